@@ -6,6 +6,7 @@ from dscheck.cli.commands import run
 from dscheck.traces.reading.thresholds import THRESHOLDS
 from tests.support.generators.lease_logs import log_line
 from tests.traces.conformance.test_durations import CRASH, PING, conformance, of_log, verdict
+from tests.traces.conformance.test_durations import EVENTS as PING_EVENTS
 
 RESTART = f"{CRASH}    recover up to 1 of A\n"
 
@@ -25,6 +26,39 @@ RESTART = f"{CRASH}    recover up to 1 of A\n"
 )
 def test_lines_before_a_crash(lines, expected, tmp_path):
     assert verdict(of_log(tmp_path, PING + RESTART, lines)) == expected
+
+
+STARTED = "0 A is starting up, 10 A did arm"
+START_UP = 'event up = "{node} is starting up" as "action=recover"\n'
+UNREACHABLE = 'event gone = "{node} is unreachable" as "action=crash"\n'
+
+
+@pytest.mark.parametrize(
+    ("more", "lines", "expected"),
+    [
+        ("", "9000 A is starting up", "unknown"),
+        ("", "9000 A is starting up, 9010 A did arm, 11010 A did t", "unknown"),
+        ("", "5000 A is alive, 9000 A is starting up, 9010 A did arm", "A.t long"),
+        ("", "1000 A is starting up, 1010 A did arm, 9000 A did t", "A.t long"),
+        ("", "20 B did rest, 1000 B is starting up, 9000 A did t", "A.t long"),
+        ("", "20 A did ping, 500 A did crash, 900 A did recover, 9000 B got", "network.delay long"),
+        ("", "20 A did ping, 500 A did work, 500 A did crash, 900 A did recover, 9000 B got", "network.delay long"),
+        (START_UP, "9000 A is starting up, 9010 A did arm, 11010 A did t", "accepted"),
+        (START_UP, "9000 A is starting up, 9010 A did arm, 15000 A did t", "A.t long"),
+        (UNREACHABLE, "8990 A is unreachable, 9000 A did crash", "accepted"),
+        (UNREACHABLE, "5000 A is alive, 8990 A is unreachable, 9000 A did crash", "A.t long"),
+        ("", "20 B did rest, 8990 B says A is unreachable, 9000 A did crash", "accepted"),
+    ],
+)
+@pytest.mark.second_tier
+def test_restarts_and_reports_of_a_crash(more, lines, expected, tmp_path):
+    finding = of_log(tmp_path, PING + RESTART.replace("1", "2"), f"{STARTED}, {lines}", PING_EVENTS + more)
+    assert verdict(finding) == expected, finding.reason
+
+
+def test_late_line_before_a_crash_suggests_declaring_it(tmp_path):
+    finding = of_log(tmp_path, PING + CRASH, "0 A did arm, 8990 A is unreachable, 9000 A did crash")
+    assert "action=crash" in finding.reason
 
 
 JOBS = """
@@ -121,15 +155,39 @@ def test_service_log_without_declarations(node, time, expected, tmp_path):
     assert verdict(conformance(log, spec=tmp_path / "spec.dsc")) == expected
 
 
-def test_last_line_in_the_middle_of_a_long_log(tmp_path):
+@pytest.mark.parametrize(
+    ("file", "lines", "expected"),
+    [
+        ("run.log", '9000 node=A msg="starting up"', "unknown"),
+        ("run.log", '9000 node=A msg="starting up", 9010 node=A action=arm', "unknown"),
+        ("run.log", '5000 node=A action=work, 9000 node=A msg="starting up"', "A.t long"),
+        ("run.log", '5000 node=A msg="cache is warm", 9000 msg="test finished"', "A.t long"),
+        ("run.log", '9000 msg="cache is warm"', "A.t long"),
+        ("a.log", '15 node=A msg="cache is warm", 9000 msg="pool is idle"', "A.t long"),
+    ],
+)
+def test_service_log_with_restarts_and_unsigned_lines(file, lines, expected, tmp_path):
+    parts = (line.split(" ", 1) for line in f"10 node=A action=arm, {lines}".split(", "))
+    (tmp_path / "spec.dsc").write_text(PING)
+    (tmp_path / file).write_text("".join(log_line(int(time), text) for time, text in parts))
+    run(["convert", str(tmp_path / file), "-o", str(tmp_path / "run.jsonl")])
+    for checked in (file, "run.jsonl"):
+        assert verdict(conformance(tmp_path / checked, spec=tmp_path / "spec.dsc")) == expected
+
+
+def test_unsigned_line_belongs_to_the_node_of_its_container(tmp_path):
+    lines = [(10, "node=A action=arm"), (15, 'node=A msg="cache is warm"'), (9000, 'msg="pool is idle"')]
+    (tmp_path / "spec.dsc").write_text(PING)
+    (tmp_path / "run.log").write_text("".join(f"web-1  | {log_line(*line)}" for line in lines))
+    assert verdict(conformance(tmp_path / "run.log", spec=tmp_path / "spec.dsc")) == "A.t long"
+
+
+@pytest.mark.parametrize("checked", ["run.log", "run.jsonl"])
+def test_last_line_in_the_middle_of_a_long_log(checked, tmp_path):
     padding = THRESHOLDS.get().lines + 100
     others = [*[("A", 15), ("B", 20)] * padding, ("A", 9000), *[("B", 9500)] * 100]
     lines = [("A", 10, "action=arm"), *((node, time, "cache is warm") for node, time in others)]
     (tmp_path / "spec.dsc").write_text(PING)
     (tmp_path / "run.log").write_text("".join(f"{node}  | {log_line(time, text)}" for node, time, text in lines))
-    assert verdict(conformance(tmp_path / "run.log", spec=tmp_path / "spec.dsc")) == "A.t long"
-
-
-def test_converted_log_keeps_its_last_lines(tmp_path):
-    run(["convert", str(write_service_log(tmp_path, "A", 9000)), "-o", str(tmp_path / "run.jsonl")])
-    assert verdict(conformance(tmp_path / "run.jsonl", spec=tmp_path / "spec.dsc")) == "A.t long"
+    run(["convert", str(tmp_path / "run.log"), "-o", str(tmp_path / "run.jsonl")])
+    assert verdict(conformance(tmp_path / checked, spec=tmp_path / "spec.dsc")) == "A.t long"

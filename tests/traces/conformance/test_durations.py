@@ -291,6 +291,15 @@ def test_convex_hull_keeps_every_order_of_hidden_steps(first, second, tmp_path, 
     assert verdict(of_log(tmp_path, HEARTBEATS, lines, HEARTBEAT_EVENTS, constants=constants)) == "accepted"
 
 
+@pytest.mark.parametrize(("suspicion", "expected"), [(3200, "accepted"), (2200, "unknown")])
+@pytest.mark.second_tier
+def test_hidden_broadcast_and_pause_within_a_limit_of_work(suspicion, expected, tmp_path, monkeypatch):
+    monkeypatch.setattr(strategy, "_MAX_IDLE_WORK", 10_000)
+    lines = ["0 leader begins", "500 leader beats", "1500 leader beats"]
+    lines += [f"{suspicion} node{node} suspects" for node in range(1, 7)]
+    assert verdict(of_log(tmp_path, HEARTBEATS, ", ".join(lines), HEARTBEAT_EVENTS, constants={"N": 6})) == expected
+
+
 def of_trace(folder, spec, events, unit="ms", **options):
     (folder / "spec.dsc").write_text(spec)
     header = {"format": "dscheck-trace/1", "clock": {"unit": unit}}

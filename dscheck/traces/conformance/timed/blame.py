@@ -25,7 +25,11 @@ _Bound = tuple[Kind, str, Side]
 
 
 class Culprit(NamedTuple):
-    """An interval without one of whose bounds an execution gets past the refusal, in the move `passing`."""
+    """An interval that explains a rejection: with one of its bounds relaxed, the refused line matches.
+
+    Attributes:
+        passing: the move of `execution` that matches this line.
+    """
 
     execution: Execution
     span: Span
@@ -59,7 +63,7 @@ def _culprit(execution: Execution, reached: int) -> Culprit:
 def _shortly_before(
     search: TimedSearch, states: Mapping[int, Sequence[TimedExplanation]]
 ) -> Iterator[TimedExplanation]:
-    """Yield the latest states, as far back as a pause and then the longest timer can have put off the refusal."""
+    """Yield a sample of the states before the refusal, latest first, going back by the sum of all durations."""
     durations = search.settings.durations
     lengths = (*durations.timers.values(), *durations.pauses.values(), *filter(None, [durations.delay]))
     reach = sum(one.high or one.low or inf for one in lengths) * UNITS[durations.unit]
@@ -69,7 +73,8 @@ def _shortly_before(
         sample = states[progress][:: 1 + len(states[progress]) // _MAX_SOURCES_PER_LINE]
         yield from sample
         count += len(sample)
-        if count >= _MAX_SOURCES or _earliest(states[progress][0]) < refusal - reach:
+        is_out_of_reach = _earliest(states[progress][0]) < refusal - reach
+        if is_out_of_reach or count >= _MAX_SOURCES:
             return
 
 
@@ -78,7 +83,7 @@ def _earliest(state: TimedExplanation) -> float:
 
 
 def _relaxations(search: TimedSearch, source: TimedExplanation) -> Iterator[tuple[Interval, TimedExplanation]]:
-    """Yield each interval that may hold the next move back, without that bound, and the state that has it so."""
+    """Remove each bound that restricts the next move. Yield the relaxed interval and a copy of the state with it."""
     zone = search.unhurried(source)
     if zone is None:
         return
@@ -87,7 +92,8 @@ def _relaxations(search: TimedSearch, source: TimedExplanation) -> Iterator[tupl
         if -zone[start][NOW] < interval.low:
             variants.append(interval._replace(low=0, relaxed="low"))
         is_binding = interval.subject.kind == "send" or search.is_enforced(source, interval)
-        if is_binding and zone[NOW][start] > search.deadline(interval):
+        may_be_late = zone[NOW][start] > search.deadline(interval)
+        if is_binding and may_be_late:
             variants.append(interval._replace(high=inf, relaxed="high"))
         for variant in variants:
             intervals = (*source.intervals[:at], variant, *source.intervals[at + 1 :])

@@ -50,19 +50,23 @@ def validate_with_time(
     finding = of_match(replace(found, steps=steps))
     if finding.outcome is TraceOutcome.ACCEPTED:
         return timed_acceptance(finding, Execution(search, furthest))
-    if found.misses_goal and ending and ending.has_refused:
+    # `final` needs the timer of 5s to fire before that of 1s.
+    ends_only_without_time = found.misses_goal and ending is not None and ending.has_refused
+    if ends_only_without_time:
         remark = "unrecorded steps could make `final` true, but only in an order that the durations exclude"
         return replace(finding, reason=f"{finding.reason}\n  {remark}")
     return _refusal(without_time()) or finding
 
 
 def _refusal(untimed: TraceFinding) -> TraceFinding | None:
-    """Return the finding of the untimed searches if it refuses a step or the end, even with a doubt."""
-    is_refusal = untimed.outcome is TraceOutcome.REJECTED or "refused" in untimed.data or UNPRINTED in untimed.data
-    return untimed if is_refusal or untimed.cause is Cause.ORDER else None
+    """Return the finding of the untimed searches if they fail too, whether it is rejected or unknown."""
+    has_unmatched_step = "refused" in untimed.data or UNPRINTED in untimed.data
+    depends_on_order = untimed.cause is Cause.ORDER  # It fails only if the clocks of two nodes agree.
+    has_failed = untimed.outcome is TraceOutcome.REJECTED or has_unmatched_step or depends_on_order
+    return untimed if has_failed else None
 
 
 def _too_many(exceeded: SearchLimitExceeded) -> TraceFinding:
     problem = f"The search explored more than {exceeded} timed executions without a result."
-    remedy = "Declare more of the steps, lower --skew or --slack, or verify a part of the trace."
+    remedy = "Declare more steps, such as a broadcast's deliveries, lower --skew or --slack, or verify fewer lines."
     return unknown(NAME, TOO_MANY, Doubt(Cause.UNFINISHED, problem, remedy))

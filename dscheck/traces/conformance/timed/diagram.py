@@ -32,7 +32,9 @@ def diagram_of(execution: Execution, span: Span, times: Sequence[float], notes: 
 
 def _chosen(execution: Execution, notes: Mapping[int, str]) -> list[int]:
     moves = range(max(1, min(notes) - _AROUND), min(len(execution.path), max(notes) + 2))
-    return [move for move in moves if len(moves) <= _MAX_MOVES or any(abs(move - at) <= _AROUND for at in notes)]
+    if len(moves) <= _MAX_MOVES:
+        return list(moves)
+    return [move for move in moves if any(abs(move - at) <= _AROUND for at in notes)]
 
 
 def _event(execution: Execution, move: int, lanes: tuple[str, ...], row: int, time: str, note: str) -> DiagramEvent:
@@ -56,7 +58,8 @@ def _arrows(execution: Execution, rows: Mapping[int, int]) -> Iterator[Arrow]:
     else:
         flights = list(_oldest_first(execution))
     for message, start, end in flights:
-        if end is not None and start in rows and end in rows:
+        is_drawn = start in rows and end in rows
+        if end is not None and is_drawn:
             yield Arrow(message, rows[start] - 1, rows[end] - 1)
 
 

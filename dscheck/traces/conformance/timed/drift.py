@@ -17,7 +17,7 @@ from dscheck.timing.runs.history import reading_name
 from dscheck.timing.runs.times import solver_of
 from dscheck.traces.conformance.steps import Process
 from dscheck.traces.conformance.timed.execution import Execution, Span
-from dscheck.traces.conformance.timed.intervals import NOW
+from dscheck.traces.conformance.timed.intervals import NOW, drift_of
 
 _ROUNDING = 2  # nanoseconds by which rounded bounds and timestamps may be off
 
@@ -38,15 +38,15 @@ def _overlapping_timers(execution: Execution) -> dict[Process, list[Span]]:
     for span in execution.spans:
         interval = span.interval
         owner = interval.subject.owner
-        if interval.subject.kind == "timer" and owner:
-            longest = interval.low if interval.high == inf else interval.high
-            if 2 * settings.durations.drift.get(owner[0], 0) * longest > settings.slack:
-                timers[owner].append(span)
-    return {
-        process: spans
-        for process, spans in timers.items()
-        if any(one.end is None or other.start < one.end for one, other in pairwise(spans))
-    }
+        longest = interval.low if interval.high == inf else interval.high
+        exceeds_slack = 2 * drift_of(interval.subject, settings.durations) * longest > settings.slack
+        if owner and exceeds_slack:
+            timers[owner].append(span)
+    return {process: spans for process, spans in timers.items() if _has_overlap(spans)}
+
+
+def _has_overlap(spans: Sequence[Span]) -> bool:
+    return any(one.end is None or other.start < one.end for one, other in pairwise(spans))
 
 
 def _of_zones(execution: Execution) -> Iterator[Formula]:
@@ -80,7 +80,7 @@ def _of_clock(execution: Execution, process: Process, spans: Sequence[Span]) -> 
 
 
 def _end_of_run(execution: Execution, span: Span) -> tuple[int, bool]:
-    """Return the move at which a timer expires and True, or else the last move that it holds back and False."""
+    """Return the last move to which the bounds of a timer apply, and whether the timer expires in it."""
     search = execution.search
     last = span.start
     for move in range(span.start + 1, len(execution.path) if span.end is None else span.end + 1):

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 from heapq import heappop, heappush
-from itertools import count
+from itertools import count, product
 from math import inf
 
 from dscheck.traces.conformance.endings.settling import Settling
@@ -43,9 +43,9 @@ class TimedSettling:
                 continue
             self._visited.add(source)
             moves = list(self._settling.moves_from(source.configuration))
-            for after in (
-                one for zone in search.waited(source) for move in moves for one in search.after(source, zone, move)
-            ):
+            choices = product(search.waited(source), moves)
+            successors = (one for zone, move in choices for one in search.after(source, zone, move))
+            for after in successors:
                 if (number := next(self._numbers)) > _MAX_STATES:
                     raise SearchLimitExceeded(f"{_MAX_STATES:,}")
                 heappush(queue, (self._settling.distance(after.state), -number, after))
@@ -54,7 +54,7 @@ class TimedSettling:
 
 
 def _without_origins(end: TimedExplanation) -> TimedExplanation:
-    """Forget the time of day, so that the states of a periodic timer recur."""
+    """Drop the bounds on absolute time, so that the states of a periodic timer recur."""
     kept = {NOW, *(start for _, start in end.running)}
     zone = [
         [bound if row == column or {row, column} <= kept else inf for column, bound in enumerate(bounds)]

@@ -36,7 +36,7 @@ class LoggedLine(NamedTuple):
 
 
 def length_text(nanoseconds: float) -> str:
-    """Format a length of time, to the millisecond if it is long enough for that."""
+    """Format a length of time, rounded to milliseconds from 100ms on, and to microseconds from 100us on."""
     digits = next((-power for power in (6, 3) if nanoseconds >= 100 * 10**power), 0)
     return time_text(Fraction(round(int(nanoseconds), digits)), "ns")
 
@@ -107,7 +107,7 @@ class Execution:
 
     @cached_property
     def moves_of_variables(self) -> list[list[int | None]]:
-        """For each state, the move whose time each variable of its zone is; None for the origin of a clock."""
+        """For each state and each variable of its zone, the move that set it; None for the origin of a clock."""
         first = self.path[0]
         origins = len(first.zone) - len(first.intervals) - NOW - 1
         result: list[list[int | None]] = [[None, 0, *[None] * origins, *[0] * len(first.intervals)]]
@@ -117,12 +117,13 @@ class Execution:
 
     @cached_property
     def spans(self) -> list[Span]:
-        """All intervals, in the order of their ends. One whose bounds change has its last ones."""
+        """All intervals, in the order of their ends. A relaxed one has its relaxed bounds."""
         spans = []
         for move, state in enumerate(self.path):
             is_last = move + 1 == len(self.path)
             for interval, variable in state.running:
-                if is_last or variable not in self.path[move + 1].sources:
+                continues = not is_last and variable in self.path[move + 1].sources
+                if not continues:
                     start = self.moves_of_variables[move][variable]
                     assert start is not None
                     spans.append(Span(interval, start, None if is_last else move + 1))
@@ -154,7 +155,7 @@ class Execution:
         return [min(max(time, earliest[move]), latest[move]) for move, time in enumerate(self._nearest(preferred))]
 
     def _nearest(self, preferred: list[float]) -> list[float]:
-        """Choose the times from the last move backwards. Each zone has only times that its past allows."""
+        """Return feasible times near the preferred ones. Going backwards needs no backtracking."""
         times = preferred.copy()
         known: dict[int, float] = {ORIGIN: 0}
         following = inf

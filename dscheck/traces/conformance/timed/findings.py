@@ -12,8 +12,9 @@ from dscheck.traces.conformance.name_matching import rules_named
 from dscheck.traces.conformance.timed.blame import Culprit
 from dscheck.traces.conformance.timed.diagram import diagram_of
 from dscheck.traces.conformance.timed.execution import Execution, Span, length_text
-from dscheck.traces.conformance.timed.intervals import Interval
+from dscheck.traces.conformance.timed.intervals import Interval, drift_of
 from dscheck.traces.conformance.timed.search import TimedExplanation, TimedSearch
+from dscheck.traces.conformance.timed.timestamps import Outage
 from dscheck.traces.event_descriptions import witness
 from dscheck.traces.finding import DURATIONS, TraceFinding, Witness, assuming, doubted, limitations
 
@@ -64,6 +65,7 @@ def _pauses(execution: Execution) -> Iterator[str]:
 
 
 def _untested(execution: Execution) -> Iterator[str]:
+    """Describe the bounds that could not have failed, such as `delay 0..50ms` with a slack of 100ms."""
     search = execution.search
     tolerance = search.settings.slack + search.timestamps.resolution
     short = {}
@@ -84,7 +86,7 @@ def _untested(execution: Execution) -> Iterator[str]:
 
 
 def timed_rejection(found: Sequence[Culprit]) -> TraceFinding:
-    """Reject a trace for the first of some culprits."""
+    """Reject a trace for the likeliest culprit. The result is unknown if an unrecorded restart may explain it."""
     execution, span, _ = found[0]
     interval = span.interval
     is_short = interval.relaxed == "low"
@@ -109,7 +111,30 @@ def timed_rejection(found: Sequence[Culprit]) -> TraceFinding:
         core.setdefault(span.end, "ends it")
     data = {"name": interval.subject.name, "logged": length, "allowed": allowed, "too": "short" if is_short else "long"}
     finding = _rejection(lines, [execution.witness(move, role) for move, role in core.items()])
+    outages = execution.search.timestamps.outages
+    is_local = interval.subject.kind == "timer" and _is_on_one_clock(execution, span, end)
+    if is_local:  # A restart of B does not explain why A logs `start` and `timeout` too far apart.
+        outages = [outage for outage in outages if outage.actor == interval.subject.owner]
+    if doubt := _unrecorded_restart(execution, outages, times[span.start], times[refused]):
+        return doubted(finding, DURATIONS, doubt)
     return replace(finding, data={DURATIONS: data}, diagram=diagram_of(execution, span, times, notes))
+
+
+def _unrecorded_restart(execution: Execution, outages: Sequence[Outage], start: float, end: float) -> Doubt | None:
+    """Return a doubt if an outage overlaps a period. The restart has ended timers that still run in the spec."""
+    for outage in outages:
+        overlaps = outage.start < end and start < outage.end
+        if overlaps:
+            problem = (
+                f"The durations do not fit if {execution.name(outage.actor)} has kept running, "
+                f"but it seems to restart after {outage.place}, and no event says so."
+            )
+            remedy = "Log `action=crash` and `action=recover`"
+            if execution.search.settings.declarations:
+                remedy = 'Declare its start-up line `as "action=recover"`'
+            remedy += ", and let the spec allow a `crash` and a `recover` for each start that is logged."
+            return Doubt(Cause.INCOMPLETE, problem, remedy, outage.place)
+    return None
 
 
 def _rejection(lines: Sequence[str], core: Sequence[Witness]) -> TraceFinding:
@@ -117,9 +142,12 @@ def _rejection(lines: Sequence[str], core: Sequence[Witness]) -> TraceFinding:
 
 
 def _refused_move(culprit: Culprit) -> int:
-    """Return the line to report. Time stops for all nodes at a deadline, but only one of them is late."""
+    """Return the move whose line is reported.
+
+    If A misses a deadline, the search fails at the next line of any node. The next line of A is more telling.
+    """
     execution, span, passing = culprit
-    if span.end and span.end <= passing:
+    if span.end and span.end <= passing:  # as for a lease that expires too early
         return span.end if execution.line(span.end) else passing
     own = execution.line_from(passing, span.interval.subject.owner)
     return own if own <= (span.end or inf) else passing
@@ -148,7 +176,7 @@ def _allowed(search: TimedSearch, interval: Interval) -> str:
     if subject.kind == "within" and high is not None:
         return f"within {Duration(high, high, durations.unit)}"
     text = str(Duration(low, high, durations.unit))
-    if subject.kind == "timer" and subject.owner and (drift := durations.drift.get(subject.owner[0])):
+    if drift := drift_of(subject, durations):
         return f"{text} with a drift of {float(drift):g}"
     return text
 
@@ -165,7 +193,7 @@ def _when(execution: Execution, move: int, *, is_late: bool = False) -> str:
 
 
 def _circumstances(found: Sequence[Culprit], end: int) -> Iterator[str]:
-    """Yield the other explanations of a rejection, and what it rests on."""
+    """Yield the equally likely culprits of a rejection, its assumptions, and hints."""
     execution, span, _ = found[0]
     search = execution.search
     best = execution.path[-1]
@@ -177,9 +205,14 @@ def _circumstances(found: Sequence[Culprit], end: int) -> Iterator[str]:
     if others := sum(bool(one.interval.relaxed) for one in execution.spans) - 1:
         yield f"up to {counted(others, 'other interval')} around it may not fit either"
     yield from (f"it is already assumed that {text}" for text in _pauses(execution))
+    refused = execution.witness(_refused_move(found[0]))
+    before_crashes = [line.witness for line in search.timestamps.last_lines if line.precedes_crash]
+    if search.settings.declarations and refused in before_crashes:  # A harness prints `A is unreachable`.
+        yield f'if another process prints {refused.place} about the crash, declare it `as "action=crash"` too'
     if actions := _undeclared_actions(search):
         yield f"if the program takes {listed(actions, _MAX_LISTED)} without a line, name that with --hidden"
-    if _may_rest_on_clocks(search) and not _is_on_one_clock(execution, span, end):
+    compares_clocks = not _is_on_one_clock(execution, span, end)
+    if compares_clocks and _may_rest_on_clocks(search):
         yield _CLOCKS_AGREE
 
 
@@ -187,7 +220,8 @@ def _undeclared_actions(search: TimedSearch) -> list[str]:
     """Name the actions that would leave no event. An unlogged `release` looks like a lease that is too short."""
     declarations = search.settings.declarations
     named = [field for template in declarations for field in template.fields if field.key == "action"]
-    if not declarations or any(field.holes for field in named):
+    may_name_any = any(field.holes for field in named)  # `as "action={step}"`
+    if not declarations or may_name_any:
         return []
     known = search.untimed.moves.hidden.union(
         *(rules_named(search.system, field.parts[0]) for field in named),
@@ -208,7 +242,7 @@ def _is_on_one_clock(execution: Execution, span: Span, end: int) -> bool:
 
 
 def unexplained_rejection(search: TimedSearch, furthest: TimedExplanation) -> TraceFinding:
-    """Reject the next line, where relaxing bounds has not got past it."""
+    """Reject the earliest unmatched line, if no single bound was found to be at fault."""
     timestamps = search.timestamps
     heads = [index for _, index, _ in search.untimed.step_order.following(furthest.read)]
     ahead = [(timestamps.windows[index], witness(search.trace.events[index], "refused")) for index in heads]
@@ -220,7 +254,11 @@ def unexplained_rejection(search: TimedSearch, furthest: TimedExplanation) -> Tr
         lines = ["the timestamps contradict the order of the events by more than --slack"]
     else:
         lines = ["no change of a single duration was found that would explain it"]
-    return _rejection([*lines, _CLOCKS_AGREE] if _may_rest_on_clocks(search) else lines, [refused])
+    if _may_rest_on_clocks(search):
+        lines.append(_CLOCKS_AGREE)
+    finding = _rejection(lines, [refused])
+    doubt = _unrecorded_restart(Execution(search, furthest), timestamps.outages, window.earliest, window.logged)
+    return doubted(finding, DURATIONS, doubt) if doubt else finding
 
 
 def _is_dated_backwards(search: TimedSearch, state: TimedExplanation) -> bool:

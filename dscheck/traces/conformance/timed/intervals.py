@@ -7,6 +7,7 @@ property. There is also one from a step to the line that records one of its send
 from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterator, Sequence
 from dataclasses import replace
+from fractions import Fraction
 from functools import lru_cache
 from math import ceil, floor, inf
 from typing import Any, Literal, NamedTuple
@@ -82,7 +83,12 @@ Dated = tuple[Interval, int]  # with the zone variable of its start
 
 
 class Change(NamedTuple):
-    """The intervals after some transitions, and those that have `elapsed` in them and so need their least length."""
+    """The effect of a move on the intervals.
+
+    Attributes:
+        running: those that run after it.
+        elapsed: those that it ends by a timeout, delivery or resumption. They must have reached their lower bound.
+    """
 
     running: list[Dated]
     elapsed: tuple[Dated, ...] = ()
@@ -104,6 +110,13 @@ def actor_of(system: System, step: Transition) -> Actor:
     """Return the process that takes a transition, or None for the network."""
     process = system.rules[step.rule].process
     return None if process is None else (process, step.bindings[0].value)
+
+
+def drift_of(subject: Subject, durations: Durations) -> Fraction | int:
+    """Return the drift of a timer's clock. All other intervals are in real time."""
+    if subject.kind != "timer" or subject.owner is None:
+        return 0
+    return durations.drift.get(subject.owner[0], 0)
 
 
 class Intervals:
@@ -132,7 +145,7 @@ class Intervals:
         self._is_true = lru_cache(MAX_CACHED_STATES)(self._evaluate)
 
     def initial(self, state: State) -> list[Dated]:
-        """Return the intervals of an initial state. Programs start at unknown times, so `on start` dates nothing."""
+        """Return the intervals of an initial state. Start times are unknown, so those of `on start` have no bounds."""
         running = []
         if self._durations.delay:
             for ends, channel in self._channels.items():
@@ -156,7 +169,7 @@ class Intervals:
         return [Change(self._still_running(change.running, target), change.elapsed) for change in changes]
 
     def ended_by(self, step: Transition) -> Subject | None:
-        """Return the timer, message or pause for whose end a transition has to wait."""
+        """Return the timer that a transition fires, the message that it delivers, or the pause that it ends."""
         rule = self._system.rules[step.rule]
         actor = actor_of(self._system, step)
         if actor is None:
@@ -166,7 +179,8 @@ class Intervals:
             return self._subject("timer", f"{rule.process}.{rule.about}", actor, index)
         if rule.kind == "resume":
             return self._pause(actor)
-        if rule.kind in ("arrival", "discard") and self._durations.delay and not rule.fault_variant:
+        ends_flight = rule.kind in ("arrival", "discard") and not rule.fault_variant
+        if ends_flight and self._durations.delay:
             note = next(note for note in step.notes if note.note.kind in RECEIVED_KINDS)
             return self._flight(ends_of(note), note.message)
         return None
@@ -202,7 +216,7 @@ class Intervals:
         unit = UNITS[self._durations.unit]
         low = duration.low * unit
         high = None if duration.high is None else duration.high * unit
-        if subject.kind == "timer" and subject.owner and (drift := self._durations.drift.get(subject.owner[0])):
+        if drift := drift_of(subject, self._durations):
             low = floor(low / (1 + drift))
             high = None if high is None else ceil(high / (1 - drift))
         return Interval(subject, low, inf if high is None else high, (duration.low, duration.high), message, line), NOW
@@ -228,7 +242,7 @@ class Intervals:
             yield change
             return
         is_unordered = subject.kind == "delay" and subject.detail[1] is not None
-        if is_unordered and recording.may_deliver:
+        if is_unordered and recording.may_deliver:  # `msg=b` may arrive before an equal `msg=a`.
             positions = [at for at in positions if recording.may_deliver(running[at][0].line)]
         else:  # All messages have the same delay, so two equal ones need never overtake.
             del positions[1:]
@@ -264,15 +278,21 @@ class Intervals:
         return running
 
     def _begun_by_send(self, note: EvaluatedNote, recording: Recording) -> Iterator[Dated]:
+        if note.note.kind != "sent":
+            return
         ends = ends_of(note)
         message = note.message[0]
         delay = self._durations.delay
-        if delay and note.note.kind == "sent":
+        if delay:
             line = recording.line if recording.may_deliver else NO_LINE
             yield self._begin(self._flight(ends, note.message), delay, message, line)
-        if message in self._separate_sends and note.note.kind == "sent":
-            # A late line counts towards the delay, unless it is the only one that dates its step.
-            limit = _INSTANT if recording.line == NO_LINE and not delay else delay or ANY_TIME
+        if message in self._separate_sends:
+            if delay:  # `ping` at 0s and `sent Ping` at 1s: the gap counts towards the delay.
+                limit = delay
+            elif recording.line == NO_LINE:  # Only `sent Ping` dates the unlogged timeout that sends it.
+                limit = _INSTANT
+            else:
+                limit = ANY_TIME
             if limit.high is not None:
                 subject = self._subject("send", "network.delay", ends[0], (ends, message))
                 yield self._begin(subject, Duration(0, limit.high), message)
@@ -283,7 +303,8 @@ class Intervals:
         delay = self._durations.delay
         result = []
         for interval, start in running:
-            if delay and interval.subject.kind == "delay" and set(interval.subject.detail[0]) in healed:
+            is_on_healed_link = interval.subject.kind == "delay" and set(interval.subject.detail[0]) in healed
+            if delay and is_on_healed_link:
                 result.append(self._begin(interval.subject, delay, interval.message, interval.line))
             else:
                 result.append((interval, start))
@@ -293,9 +314,12 @@ class Intervals:
         """Open and close the requests of `within` properties. A deadline belongs to the oldest open request."""
         for number, (name, _) in enumerate(self._instances):
             subject = self._subject("within", name, None, number)
-            if self._is_true(2 * number + 1, state):
+            is_open = bool(_positions(running, subject))
+            is_answered = self._is_true(2 * number + 1, state)
+            may_be_requested = self._is_true(2 * number, state) is not False
+            if is_answered:
                 running = [one for one in running if one[0].subject is not subject]
-            elif not _positions(running, subject) and self._is_true(2 * number, state) is not False:
+            elif may_be_requested and not is_open:
                 running = [*running, self._begin(subject, Duration(0, self._durations.within[name]))]
         return running
 
@@ -307,7 +331,7 @@ class Intervals:
             return None
 
     def _still_running(self, running: list[Dated], target: Configuration) -> list[Dated]:
-        """Drop the oldest intervals that a configuration no longer has, as after `stop` or a crash. Sort the rest."""
+        """Drop the intervals that were cancelled, as by `stop` or a crash, and sort the others by subject."""
         newer: Counter[Subject] = Counter()
         kept = []
         for one in reversed(running):
@@ -319,6 +343,7 @@ class Intervals:
         return sorted(kept, key=_by_subject)
 
     def _count(self, interval: Interval, target: Configuration) -> int:
+        """Return how many intervals of this subject a configuration has, such as two for two equal messages."""
         subject = interval.subject
         match subject.kind:
             case "timer" if subject.owner:

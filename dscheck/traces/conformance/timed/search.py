@@ -52,7 +52,7 @@ _FORCED_KINDS = ("timeout", "expiry", "arrival", "discard", "resume")
 
 @mutable
 class TimedExplanation(Explanation):
-    """A state of the timed search. Its `cost` counts the hidden pauses, and the crashes that only time calls for.
+    """A state of the timed search. Its `cost` counts the pauses and crashes that are assumed to excuse a late step.
 
     Attributes:
         intervals: those that are running. Their starts are the last variables of the zone.
@@ -133,6 +133,9 @@ class TimedSearch:
 
     Attributes:
         ends_in_time: a further test of an explanation that meets the goal of the untimed search.
+        pausable: the processes that may pause without an event.
+        frees_pauses: a pause costs nothing where no other hidden step is possible.
+        work: the variables of all zones that were computed. It is roughly proportional to the CPU time.
     """
 
     has_unrecorded_steps = True
@@ -141,6 +144,8 @@ class TimedSearch:
         self.trace = trace
         self.untimed = untimed
         self.settings = settings
+        self.work = 0
+        self.frees_pauses = False
         self.ends_in_time: Callable[[TimedExplanation], bool] | None = None
         self.system = untimed.moves.steps.system
         self.timestamps = Timestamps(trace, grouped, untimed.step_order, untimed.moves, settings)
@@ -149,10 +154,11 @@ class TimedSearch:
         patterns = filter(None, (step.first.message for step in grouped.steps.values() if step.is_lone_send))
         separate_sends = {kind for pattern in patterns for kind in pattern.kinds or moves.matcher.kinds}
         self.intervals = Intervals(self.system, settings.durations, separate_sends)
-        self._ids = _MessageIds(trace, grouped) if grouped.links.constrain and not moves.tags.is_fifo else None
+        ids_show_overtaking = grouped.links.constrain and not moves.tags.is_fifo
+        self._ids = _MessageIds(trace, grouped) if ids_show_overtaking else None
         rules = self.system.rules
         self._pauses = frozenset(at for at in moves.hidden if rules[at].kind == "pause")
-        self._pausable = [
+        self.pausable = [
             one for one in moves.steps.actors if one and one[0] in {rules[at].process for at in self._pauses}
         ]
         self._hidden = moves.hidden - self._pauses
@@ -182,11 +188,14 @@ class TimedSearch:
 
     def recorded_successors(self, source: TimedExplanation) -> Iterator[TimedExplanation]:
         """Yield the states after one of the next recorded steps, or after the last line of a node."""
+        last_lines = self.timestamps.next_last_lines(source.read, source.unread)
         for waited in self.waited(source):
             for item, index, beyond in self._following(source.read):
+                if item.actor in last_lines:  # `cache is warm` comes before the crash that is logged after it.
+                    continue
                 if (zone := self.timestamps.windows[index].reached(waited)) is not None:
                     yield from self._after_recorded(source, zone, item, index, beyond)
-            for actor, at in self.timestamps.next_last_lines(source.read, source.unread).items():
+            for actor, at in last_lines.items():
                 zone = self.timestamps.last_lines[at].window.reached(waited)
                 if zone is not None and not self._is_presumed_paused(actor, source):
                     for after in self.after(source, zone, (source.configuration, ())):
@@ -197,27 +206,31 @@ class TimedSearch:
         yield from self._stopping(source)
         untimed = self.untimed
         allows = untimed.goal.step_filter(source) if untimed.goal else None
-        hidden = [
-            move
-            for actor, move in self._hidden_in(source.configuration)
-            if actor not in source.stopped and (not allows or allows(actor, move[1][0]))
-        ]
+        hidden = []
+        for actor, move in self._hidden_in(source.configuration):
+            is_allowed = allows is None or allows(actor, move[1][0])
+            if is_allowed and actor not in source.stopped:
+                hidden.append(move)
         crashes: list[Move] = []
         if self._moves.silent_crashes:
             crashes += self._moves.crashed_successors(source.configuration, self._upcoming(source), allows)
         for zone in self.waited(source):
-            for move in hidden:
-                yield from self.after(source, zone, move)
+            after_hidden = [after for move in hidden for after in self.after(source, zone, move)]
+            yield from after_hidden
             for move in crashes:
                 yield from self.after(source, zone, move, cost=not untimed.may_need_crash(source))
             for send in untimed.early_sends(source):
                 yield from self._anticipating(source, zone, send)
-            for actor in self._pausable:
+            is_pause_free = self.frees_pauses and not after_hidden
+            for actor in self.pausable:
                 if actor not in source.stopped:
-                    yield from self._pausing(source, zone, actor)
+                    yield from self._pausing(source, zone, actor, cost=not is_pause_free)
 
     def waited(self, source: TimedExplanation) -> list[Rows]:
-        """Return the zones of the times at which the next move may happen."""
+        """Return the zones of the times at which the next move may happen.
+
+        If a step is already overdue, as a timeout is after a pause, moves can still happen but no time passes.
+        """
         now = self._before_next_lines(source, source.zone)
         if now is None:
             return []
@@ -225,7 +238,10 @@ class TimedSearch:
         is_overdue = False
         for interval, start in source.running:
             limit = self.deadline(interval)
-            if later is not None and later[NOW][start] > limit and self.is_enforced(source, interval):
+            if later is None:
+                break
+            may_be_late = later[NOW][start] > limit
+            if may_be_late and self.is_enforced(source, interval):
                 is_overdue |= now[NOW][start] > limit
                 later = None if limit < 0 else limited(later, NOW, start, limit)
         if later is None:
@@ -233,7 +249,7 @@ class TimedSearch:
         return [later, now] if is_overdue else [later]
 
     def deadline(self, interval: Interval) -> float:
-        """Return the age up to which time may pass while an interval is enforced."""
+        """Return the upper bound plus the slack, or -inf for an expired timer, which must be handled immediately."""
         is_urgent = interval.has_expired and interval.relaxed != "high"
         return -inf if is_urgent else interval.high + self.settings.slack
 
@@ -245,20 +261,22 @@ class TimedSearch:
         return self._before_next_lines(source, zone)
 
     def is_enforced(self, source: TimedExplanation, interval: Interval) -> bool:
-        """Return whether time may not pass the end of an interval."""
+        """Return whether an upper bound applies: the step that ends the interval is enabled, and its process runs."""
         subject = interval.subject
         if subject.kind == "within":
             return source.progress < self.length
-        is_hidden = self._enabled(source.configuration, subject.owner).get(subject)
-        if is_hidden is None or subject.owner in source.stopped:
+        enabled = self._enabled(source.configuration, subject.owner)
+        can_end = subject in enabled and subject.owner not in source.stopped
+        if not can_end:
             return False
-        return self.timestamps.has_deadline(subject.owner, source.read, source.unread, is_hidden=is_hidden)
+        return self.timestamps.has_deadline(subject.owner, source.read, source.unread, is_hidden=enabled[subject])
 
     def after(
         self, source: TimedExplanation, zone: Rows, move: Move, *, line: int = NO_LINE, cost: int = 0
     ) -> Iterator[TimedExplanation]:
         """Yield the states after a move at the times of a zone, with the cut of `source`."""
         target, passed = move
+        self.work += len(zone)
         running = source.running
         recording = Recording(line, self._ids.test_of(line) if self._ids else None)
         for change in self.intervals.after(running, source.state, passed, target, recording):
@@ -283,12 +301,13 @@ class TimedSearch:
             )
 
     def _stopping(self, source: TimedExplanation) -> Iterator[TimedExplanation]:
-        """Stop a process whose lines have ended. That is needed only if one of its deadlines holds time back."""
+        """Stop a process whose lines have ended and that could miss a deadline, such as a killed lease holder."""
         for interval, start in source.running:
             owner = interval.subject.owner
             if owner and self.timestamps.may_have_stopped(owner, source.read, source.unread):
                 zone = self.unhurried(source)
-                if zone and zone[NOW][start] > self.deadline(interval) and self.is_enforced(source, interval):
+                may_be_late = zone is not None and zone[NOW][start] > self.deadline(interval)
+                if may_be_late and self.is_enforced(source, interval):
                     yield replace(source, stopped=source.stopped | {owner})
 
     def _before_next_lines(self, source: TimedExplanation, zone: Rows) -> Rows | None:
@@ -299,7 +318,7 @@ class TimedSearch:
         return _all_limited(zone, [(start, NOW, -interval.low) for interval, start in change.elapsed])
 
     def _sent_in_time(self, zone: Rows, running: list[Dated], change: Change) -> Rows | None:
-        """Bound the intervals that a move without a transition ends. It records the sends of an earlier step."""
+        """Bound the gap between a step and the later line of its send, as between `ping` and `sent Ping`."""
         ended = (one for one in running if one not in change.running)
         return _all_limited(zone, [(NOW, start, interval.high + self.settings.slack) for interval, start in ended])
 
@@ -307,7 +326,9 @@ class TimedSearch:
         self, source: TimedExplanation, zone: Rows, item: RecordedStep, index: int, beyond: Cut
     ) -> Iterator[TimedExplanation]:
         for move in self.untimed.recorded_moves(source, item, index):
-            if move[1] or not self._is_presumed_paused(item.actor, source):  # A paused process prints nothing.
+            only_prints = not move[1]  # `sent Ping`, for an earlier step
+            prints_while_paused = only_prints and self._is_presumed_paused(item.actor, source)
+            if not prints_while_paused:
                 for after in self.after(source, zone, move, line=index):
                     after.read = beyond
                     after.stopped -= {item.actor}
@@ -323,33 +344,44 @@ class TimedSearch:
         return {**self.untimed.step_order.upcoming(source.read), **printing}
 
     def _anticipating(self, source: TimedExplanation, zone: Rows, send: RecordedStep) -> Iterator[TimedExplanation]:
-        """Take the action of a later send, at the time of the line that has overtaken it."""
+        """Take an action whose send is logged late, at the time of the line before it.
+
+        One thread may print `got Reply` just before another prints `sent Request`.
+        """
         heads = self.untimed.step_order.heads(source.read)
         head = next(index for index in heads if self.untimed.overtaken.get(index) is send)
         if (dated := self.timestamps.windows[head].reached(zone)) is not None:
             for move in self._moves.anticipating(source.configuration, send):
                 yield from (replace(after, anticipated=send) for after in self.after(source, dated, move))
 
-    def _pausing(self, source: TimedExplanation, zone: Rows, actor: Actor) -> Iterator[TimedExplanation]:
+    def _pausing(self, source: TimedExplanation, zone: Rows, actor: Actor, *, cost: int) -> Iterator[TimedExplanation]:
         for dated in self._times_to_pause(source, zone, actor):
             for step in self._moves.steps.of(actor, source.state, self._pauses):
                 for move in self._moves.hidden_moves(source.configuration, actor, step):
-                    yield from self.after(source, dated, move, cost=1)
+                    yield from self.after(source, dated, move, cost=cost)
 
     def _times_to_pause(self, source: TimedExplanation, zone: Rows, actor: Actor) -> Iterator[Rows]:
-        """Yield when a pause may begin. One without a least length need not, until a timer or a message is due."""
+        """Yield the times at which a pause may begin.
+
+        Usually it suffices to begin when a timer or a message is due, since only that step needs the excuse.
+        """
         assert actor is not None
         length = self.settings.durations.pauses.get(actor[0])
+        # `when not running(t)` can see that a timer of `on start` has expired.
         may_expire = self.settings.observes_expiries and self._has_undated_timer(source, actor)
-        if self.settings.observes_pauses or may_expire or (length and length.low):
+        has_lower_bound = length is not None and length.low > 0  # `pause up to 1 of A for 1s..3s`
+        may_begin_earlier = self.settings.observes_pauses or may_expire or has_lower_bound
+        if may_begin_earlier:
             yield zone
             return
         for interval, start in source.running:
             if interval.subject.owner != actor:
                 continue
-            may_show = interval.subject.kind == "timer" and self.settings.observes_expiries
-            due = interval.low if may_show or interval.has_expired else interval.high + self.settings.slack
-            if due < inf and zone[NOW][start] >= due:
+            is_expiry_visible = interval.subject.kind == "timer" and self.settings.observes_expiries
+            is_due_early = is_expiry_visible or interval.has_expired
+            due = interval.low if is_due_early else interval.high + self.settings.slack
+            may_be_due = due < inf and zone[NOW][start] >= due
+            if may_be_due:
                 enabled = self._enabled(source.configuration, actor)
                 if interval.subject in enabled and (dated := limited(zone, start, NOW, -due)):
                     yield dated
@@ -364,13 +396,12 @@ class TimedSearch:
         for step in self._moves.steps.of(actor, configuration.state, self._forced):
             if step.successor is not None:
                 subject = self.intervals.ended_by(step)
-                enabled[subject] = enabled.get(subject, False) or self._moves.is_hidden(
-                    actor, configuration.state, step
-                )
+                is_hidden = self._moves.is_hidden(actor, configuration.state, step)
+                enabled[subject] = enabled.get(subject, False) or is_hidden
         return enabled
 
     def _hidden_moves(self, source: Configuration) -> list[tuple[Actor, Move]]:
-        """Unlike the untimed search, this keeps a step that leaves the state as it is. It may restart a timer."""
+        """Return the hidden moves, including those that change only the zone, such as `on Beat: start suspect`."""
         moves = self._moves
         steps: Iterable[tuple[Actor, Transition]] = moves.hidden_transitions(source.state, self._hidden)
         return [(actor, move) for actor, step in steps for move in moves.hidden_moves(source, actor, step)]
@@ -386,7 +417,7 @@ class _MessageIds:
         self._positions = {NO_LINE: -1} | {index: position for position, index in enumerate(grouped.steps)}
 
     def test_of(self, delivery: int) -> Callable[[int], bool]:
-        """Return a test of whether a recorded step, or a hidden one for `NO_LINE`, may have sent what is delivered."""
+        """Return a test of whether a step may have sent the message of a delivery. `NO_LINE` is any hidden step."""
         sender = None if delivery == NO_LINE else self._step_of.get(self._send_of.get(delivery, NO_LINE))
         if sender is None:
             return lambda _: True

@@ -1,7 +1,11 @@
 """What the spec and the user say about time."""
 
-from collections.abc import Sequence
+from bisect import bisect_right
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import pairwise
+from operator import itemgetter
 
 from dscheck.base.diagnostics import Diagnostic, SpecError
 from dscheck.base.record import record
@@ -12,7 +16,7 @@ from dscheck.model.durations import Durations
 from dscheck.model.lowering.context import Lowering
 from dscheck.model.settings import Configuration
 from dscheck.traces.durations import NANOSECONDS, in_unit
-from dscheck.traces.events.event import LastLines, Trace
+from dscheck.traces.events.event import LastLines, Place, Trace
 from dscheck.traces.events.packed_events import column_of
 from dscheck.traces.options import VerifyOptions
 
@@ -27,7 +31,7 @@ class TimeSettings:
         durations: those of the spec that are checked.
         slack: in nanoseconds.
         declarations: the templates that have an `as`.
-        last_lines: those of some nodes, which need not be events.
+        last_lines: the last of each node, and the last before each crash or restart. They need not be events.
         is_finished: every process has deadlines until the run ends.
         has_stated_unit: an option gives the unit of the timestamps.
         observes_pauses: the spec calls `paused`, so a pause can matter even if nothing is late.
@@ -50,10 +54,11 @@ def require_durations(checked: CheckedSpec, configuration: Configuration) -> Non
     """Raise a `SpecError` unless a spec has durations that timestamps can be compared with."""
     durations = configuration.durations
     selected = durations.within.keys() & (checked.properties if configuration.only is None else configuration.only)
+    has_durations = durations.restricts_runs or bool(selected)
     if durations.ignored:
         problem = "`timed = false` ignores them"
         advice = "remove that setting, or select another check with --check"
-    elif not (durations.restricts_runs or selected):
+    elif not has_durations:
         problem = f"{checked.protocol} has none"
         advice = "give a timer one, as in `timer lease = 3s`, or the network a `delay`"
     elif not durations.unit:
@@ -70,6 +75,33 @@ def _records_timers(trace: Trace, durations: Durations) -> bool:
     return any(timer in recorded for _, timer in durations.timers)
 
 
+def _last_lines_of_services(trace: Trace) -> LastLines:
+    """Return the last line of each node of a service log, and its last event before each start-up line."""
+    logs = trace.node_logs
+    lines = {node: [log.end] if log.end else [] for node, log in logs.items()}
+    unit = NANOSECONDS[trace.header.unit]
+    events: defaultdict[str, list[tuple[int, Place]]] = defaultdict(list)
+    for at, node in enumerate(column_of(trace.events, "node")):
+        has_start_ups = node in logs and bool(logs[node].restarts)
+        if has_start_ups and (event := trace.events[at]).time is not None:
+            events[node].append((event.time * unit, event.place))
+    for node, own in events.items():
+        last = max(own + lines[node], key=itemgetter(0))
+        own.sort(key=itemgetter(0))
+        lines[node] = [*_before_start_ups([*own, last], logs[node].restarts), last]
+    return lines
+
+
+def _before_start_ups(lines: Sequence[tuple[int, Place]], start_ups: Sequence[Place]) -> Iterator[tuple[int, Place]]:
+    """Yield each line that a start-up line separates from the next one in its file."""
+    positions = sorted((place.file, place.line) for place in start_ups)
+    for (time, place), (_, following) in pairwise(lines):
+        before = bisect_right(positions, (place.file, place.line))
+        after = bisect_right(positions, (following.file, following.line))
+        if place.file == following.file and before != after:
+            yield time, place
+
+
 def time_settings(
     checked: CheckedSpec,
     configuration: Configuration,
@@ -82,14 +114,14 @@ def time_settings(
     durations = configuration.durations
     unsupported = ""
     persistent = next(filter(Lowering(checked, configuration).is_persistent, checked.messages), None)
-    if durations.delay and persistent:
+    if durations.delay and persistent:  # `message Vote kept` can be delivered again at any time.
         unsupported = f"`delay` together with the persistent message `{persistent}`"
         durations = replace(durations, delay=None)
     pausable = (info.declaration for name, info in checked.processes.items() if configuration.may_pause(name))
     observers = (*pausable, *checked.properties.values())
     calls_running = any(call.name == "running" for call in builtins_called(observers, checked.tables))
     if not declarations:
-        last_lines = {node: [log.end] for node, log in trace.node_logs.items() if log.end}
+        last_lines = _last_lines_of_services(trace)
     unit = trace.header.unit
     slack = int(in_unit(DEFAULT_SLACK if options.slack is None else options.slack, unit) * NANOSECONDS[unit])
     return TimeSettings(

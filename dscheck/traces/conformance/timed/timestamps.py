@@ -1,9 +1,10 @@
 """When each recorded step may have happened, and until when each process has deadlines."""
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from functools import cache
+from itertools import pairwise
 from math import inf
 from typing import NamedTuple
 
@@ -21,7 +22,7 @@ from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.conformance.timed.intervals import NOW
 from dscheck.traces.conformance.timed.settings import TimeSettings
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import LastLines, Trace
+from dscheck.traces.events.event import LastLines, Place, Trace
 from dscheck.traces.events.packed_events import column_of, marks_of, times_of
 from dscheck.traces.finding import Witness
 
@@ -42,11 +43,27 @@ class Window(NamedTuple):
 
 
 class LastLine(NamedTuple):
-    """A line that shows its node alive after its last recorded step, or after the last before a crash."""
+    """The last line of a node, or its last before a crash or restart, if that is no step: `A: cache is warm`."""
 
     actor: Actor
     witness: Witness
     window: Window
+    precedes_crash: bool
+
+
+class Outage(NamedTuple):
+    """A restart that no event records, as when a killed node prints `Starting server` again.
+
+    Attributes:
+        place: the last line of the old process.
+        start: the time of that line.
+        end: the time of the next step or last line of the node.
+    """
+
+    actor: Actor
+    place: Place
+    start: int
+    end: int
 
 
 def doubt_about_timestamps(trace: Trace, grouped: GroupedSteps, settings: TimeSettings) -> Doubt | None:
@@ -58,7 +75,8 @@ def doubt_about_timestamps(trace: Trace, grouped: GroupedSteps, settings: TimeSe
         return Doubt(Cause.INCOMPLETE, problem, "Log the time of each line, or record `ts`.", place)
     # A header means nanoseconds by default. If it only forgot `ms`, the whole run seems shorter than the slack.
     is_by_header = trace.has_header and int(np.ptp(times_of(trace.events)[list(grouped.steps)])) > settings.slack
-    if not (has_known_unit(trace) or settings.has_stated_unit or is_by_header):
+    has_unit = has_known_unit(trace) or settings.has_stated_unit or is_by_header
+    if not has_unit:
         problem = "--durations needs the unit of the timestamps, which are plain numbers."
         return Doubt(Cause.ORDER, problem, "Pass --time-unit, or set `clock.unit` in the header.")
     if trace.header.drift_ppm:
@@ -73,6 +91,7 @@ class Timestamps:
     Attributes:
         windows: that of each recorded step, by its index.
         actors: the process of each node, including those that print no event.
+        outages: in no particular order.
         last_lines: in the order of their times.
         resolution: that of the coarsest timestamp.
     """
@@ -96,9 +115,15 @@ class Timestamps:
         self.windows = {index: self._of_step(*group) for index, group in grouped.groups.items()}
         names = moves.matcher.names
         self.actors = {**names.actors, **match_silent_nodes(moves.steps.system, names, settings.last_lines)}
-        self.last_lines = sorted(self._last_lines(grouped), key=lambda line: line.window.logged)
+        self._steps = grouped.steps
+        self._steps_by_actor: defaultdict[Actor, list[int]] = defaultdict(list)
+        for index in sorted(grouped.steps, key=self._times.__getitem__):
+            self._steps_by_actor[grouped.steps[index].actor].append(index)
+        self.outages = list(self._outages())
+        self.last_lines = sorted(self._last_lines(), key=lambda line: line.window.logged)
         self._logging = {*order.upcoming(order.start), *(line.actor for line in self.last_lines)}
-        self._is_one_log = settings.is_finished or any(step.of_anyone for step in grouped.steps.values())
+        has_global_states = any(step.of_anyone for step in grouped.steps.values())  # as an ITF trace does
+        self._all_run_to_end = settings.is_finished or has_global_states
         self.horizon = cache(self._horizon)
         self.next_last_lines = cache(self._next_last_lines)
         self._alive = cache(self._with_lines_ahead)
@@ -119,21 +144,22 @@ class Timestamps:
             is_hidden: the step needs no event.
         """
         alive = self._alive(cut, unread)
-        return is_hidden or alive.get(actor, self._is_one_log and bool(alive))
+        runs_without_lines = self._all_run_to_end and bool(alive)
+        return is_hidden or alive.get(actor, runs_without_lines)
 
     def may_have_stopped(self, actor: Actor, cut: Cut, unread: frozenset[int]) -> bool:
-        """Return whether the lines of a process have ended. A server that logs nothing is taken to run on."""
-        runs_on = self._is_one_log or actor not in self._logging
+        """Return whether the lines of a process have ended. One without a log, such as Redis, never stops."""
+        runs_on = self._all_run_to_end or actor not in self._logging
         return not self._alive(cut, unread).get(actor, runs_on)
 
     def _next_last_lines(self, cut: Cut, unread: frozenset[int]) -> Mapping[Actor, int]:
-        """Return for some processes the position of a last line that precedes all their further steps."""
+        """Return the processes whose next line is one of `last_lines`, each with its position there."""
         steps = {self.actors[self._nodes[index]]: self.windows[index].logged for index in self._order.heads(cut)}
         lines = ((at, self.last_lines[at]) for at in sorted(unread, reverse=True))
         return {line.actor: at for at, line in lines if line.window.logged < steps.get(line.actor, inf)}
 
     def _with_lines_ahead(self, cut: Cut, unread: frozenset[int]) -> Mapping[Actor, bool]:
-        """Return the processes that have further lines, and whether those show that they are still running."""
+        """Map each process with a further line to True, or to False if that line only reports its crash."""
         alive = {}
         for actor, step in self._order.upcoming(cut).items():
             # `node 2 is down` is printed by whoever notices, some time after the crash.
@@ -160,34 +186,67 @@ class Timestamps:
         return self._window(self._nodes[index], self._times[index], self._truncations[index], self._errors[index])
 
     def _of_step(self, first: int, *sends: int) -> Window:
-        """A step has the time of its first event, but its messages cannot be sent after their delay has passed."""
+        """Return the window of a step's first event, narrowed so that each of its sends is within the `delay`.
+
+        It is empty for `ping` at 0s and its send at 3s, with `delay 1s..2s`.
+        """
         window = self._of_event(first)
         delay = self._settings.durations.delay
-        if not sends or delay is None or delay.high is None:
+        max_delay = delay.high if delay else None
+        if not sends or max_delay is None:
             return window
-        longest = delay.high * UNITS[self._settings.durations.unit] + self._settings.slack
+        longest = max_delay * UNITS[self._settings.durations.unit] + self._settings.slack
         last_send = max(self._of_event(index).earliest for index in sends)
         return window._replace(earliest=max(window.earliest, last_send - longest))
 
-    def _last_lines(self, grouped: GroupedSteps) -> Iterator[LastLine]:
+    def _steps_around(self, actor: Actor, time: int) -> tuple[int | None, int | None]:
+        """Return the last step of a process up to a timestamp, and its first step after it."""
+        own = self._steps_by_actor[actor]
+        at = bisect_right(own, time, key=self._times.__getitem__)
+        previous = own[at - 1] if at > 0 else None
+        following = own[at] if at < len(own) else None
+        return previous, following
+
+    def _fault_at(self, index: int | None) -> str:
+        return "" if index is None else fault_of(self._moves.steps.system, self._steps[index])
+
+    def _outages(self) -> Iterator[Outage]:
+        for node, actor in self.actors.items():
+            lines = self._settings.last_lines.get(node, ())
+            if len(lines) < 2:
+                continue
+            faults = [self._times[index] for index in self._steps_by_actor[actor] if self._fault_at(index)]
+            for (time, place), (end, _) in pairwise(lines):
+                previous, following = self._steps_around(actor, time)
+                resumed = end if following is None else min(end, self._times[following])
+                has_fault = bisect_left(faults, time) < bisect_right(faults, resumed)
+                is_recorded = has_fault or self._fault_at(previous) == "crash"
+                if not is_recorded:
+                    yield Outage(actor, place, time - self._first, resumed - self._first)
+
+    def _last_lines(self) -> Iterator[LastLine]:
         """Yield the lines that show a node alive for longer than its recorded steps do."""
-        system = self._moves.steps.system
         printed = self._printed_last()
-        steps: defaultdict[Actor, list[int]] = defaultdict(list)
-        for index in sorted(grouped.steps, key=self._times.__getitem__):
-            steps[grouped.steps[index].actor].append(index)
+        before_outages = {outage.place for outage in self.outages}
         error = max(self._errors)
         for node, actor in self.actors.items():
-            own = steps[actor]
-            lines: dict[int, LastLine] = {}  # the latest before each step
+            if actor is None:
+                continue
+            latest: dict[int | None, LastLine] = {}  # by the following step
             for time, place in sorted(printed.get(node, ()), key=lambda line: line[0]):
-                at = bisect_right(own, time, key=self._times.__getitem__)
-                is_step = at > 0 and self._times[own[at - 1]] == time
-                ends_life = at == len(own) or fault_of(system, grouped.steps[own[at]])
-                if actor and ends_life and not is_step:
-                    witness = Witness(place, f"{node} prints its last line")
-                    lines[at] = LastLine(actor, witness, self._window(node, time, self.resolution, error))
-            yield from lines.values()
+                previous, following = self._steps_around(actor, time)
+                is_step = previous is not None and self._times[previous] == time
+                if is_step:
+                    continue
+                fault = self._fault_at(following)
+                ends_life = following is None or bool(fault)
+                witness = Witness(place, f"{node} prints its last line")
+                line = LastLine(actor, witness, self._window(node, time, self.resolution, error), fault == "crash")
+                if place in before_outages:
+                    yield line
+                elif ends_life:
+                    latest[following] = line
+            yield from latest.values()
 
     def _printed_last(self) -> LastLines:
         """Add the last event of each node, which need not be a step, to the last lines of the log."""
