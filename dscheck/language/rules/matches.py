@@ -34,17 +34,35 @@ def declared_captures(
         fields: those of the line's record.
         process: its process id, unless the template captures a `pid`.
     """
-    values = dict(captures)
-    for hole in template.holes:
-        if hole not in values and hole != "node" and (value := _at_path(fields, hole)) is not None:
-            values[hole] = value if isinstance(value, str) else json.dumps(value, default=str, sort_keys=True)
-    result: dict[str, Any] = {**captures, MATCH: Match(template, values, captures.get("pid", process))}
+    match = Match(template, with_logged_values(template, captures, fields), captures.get("pid", process))
+    result: dict[str, Any] = {**captures, MATCH: match}
     if "ts" in template.holes:
         result.pop("ts", None)
-    for field in template.fields:
-        if field.key == "ts" and all(hole in values for hole in field.holes):
-            result["ts"] = field.filled(values)
+    if (time := declared_time(match)) is not None:
+        result["ts"] = time
     return result
+
+
+def with_logged_values(template: Template, captures: Mapping[str, str], fields: Mapping[str, Any]) -> dict[str, str]:
+    """Return the captures of a line, and those fields of its record that fill other holes."""
+    values = dict(captures)
+    for hole in template.holes:
+        if hole in values or hole == "node":
+            continue
+        value = fields[hole] if hole in fields else _at_path(fields, hole)
+        if value.__class__ is int or isinstance(value, str):
+            values[hole] = str(value)
+        elif value is not None:
+            values[hole] = json.dumps(value, default=str, sort_keys=True)
+    return values
+
+
+def declared_time(match: Match) -> str | None:
+    """Return the text of the field `ts`, if it is declared and the line fills it."""
+    for field in match.template.fields:
+        if field.key == "ts" and all(hole in match.values for hole in field.holes):
+            return field.filled(match.values)
+    return None
 
 
 def _at_path(fields: Any, path: str) -> Any:

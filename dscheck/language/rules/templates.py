@@ -42,6 +42,16 @@ class Template:
     fields: tuple[DeclaredField, ...] = field(default=(), compare=False)
     holes: tuple[str, ...] = field(default=(), compare=False)
 
+    @property
+    def logged_holes(self) -> list[str]:
+        """The holes that the fields of a line's record must fill."""
+        return [hole for hole in self.holes if hole not in self.exact.groupindex and hole != "node"]
+
+    @property
+    def may_cut_value(self) -> bool:
+        """Whether it has holes and ends with a capture, so that the next words of a line are kept as `REST`."""
+        return bool(self.holes) and self.text.endswith("}")
+
     def captures(self, match: re.Match[str]) -> dict[str, str]:
         """Return the values in a match of `exact`, without their quotes."""
         values = match.groupdict()
@@ -50,7 +60,7 @@ class Template:
                 start = match.start(name)
                 before = match.string[match.string.rfind("\n", 0, start) + 1 : start]
                 values[name] = _up_to_delimiter(values[name], before)
-        if self.holes and self.text.endswith("}") and (rest := _REST_OF_PHRASE.match(match.string, match.end())):
+        if self.may_cut_value and (rest := _REST_OF_PHRASE.match(match.string, match.end())):
             values[REST] = rest[0].rstrip()
         return {name: value.strip("\"'") for name, value in values.items()}
 

@@ -171,7 +171,7 @@ def order_between_files(trace: Trace) -> Iterator[Doubt | Assumption]:
         return
     events = packed(trace.events)
     log_of_file = {trace.files[at]: number for number, log in enumerate(logs) for at in log}
-    log = np.array([log_of_file.get(place.file, -1) for place in events.column("place")])
+    log = np.array([log_of_file.get(place.file, -1) for place in events.places_at(np.arange(len(events)))])
     node = events.nodes()[1]
     order = np.lexsort((events.numbers("seq"), node))
     tie = None

@@ -1,11 +1,13 @@
 """Turns the template matches in one file into events with the declared fields."""
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
-from functools import lru_cache
-from itertools import groupby
-from typing import Any, NamedTuple
+from functools import partial
+from itertools import count
+from operator import attrgetter
+from typing import Any, NamedTuple, TypeVar
 
 from dscheck.base.wording import hint
 from dscheck.host.interpreter import gc_paused
@@ -14,10 +16,12 @@ from dscheck.language.rules.matches import MATCH, Match
 from dscheck.language.rules.templates import Template
 from dscheck.language.rules.terms import RuleFile
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.declared.fields import value_of
-from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import ENTRY, Event, Fact, NodeLog, Place, TimeBase, Trace
-from dscheck.traces.events.packed_events import EventList, nodes_in
+from dscheck.traces.declared.filled_fields import FilledFields, as_records
+from dscheck.traces.errors import TraceError
+from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.event import ENTRY, Fact, NodeLog, Place, TimeBase, Trace
+from dscheck.traces.events.history import OPERATION_KINDS
+from dscheck.traces.events.packed_events import ATTRIBUTE_DEFAULTS, PackedEvents, nodes_in, packed
 from dscheck.traces.facts import without_fact
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.reading import ReadOptions
@@ -30,7 +34,7 @@ ORIGIN = "@origin"  # the entry of `Event.other` that holds an `Origin` until th
 
 _TIME_PAIR = re.compile(r"\b(?:ts|time|timestamp)=\{(\w+)\}", re.IGNORECASE)
 _CAPTURE = re.compile(r"\{(?!_\})(\w+)\}")
-_cached_value = lru_cache(maxsize=4096)(value_of)
+_Value = TypeVar("_Value")
 
 
 class Origin(NamedTuple):
@@ -38,7 +42,7 @@ class Origin(NamedTuple):
 
     Attributes:
         declared: the text of each field after `as`. Empty if there is none, or if one could not be filled.
-        logged: the captures, and the fields of the record.
+        logged: the fields of the record. In a long log, they may be only those that a rule reads.
         counts: a vector clock that is a list. Only the whole run shows whose entries these are.
     """
 
@@ -55,7 +59,8 @@ class Origin(NamedTuple):
     @property
     def after_entry(self) -> str:
         """The next words of the line, if the template ends with a capture that is part of `entry`."""
-        template, values, *_ = self.match
+        template = self.match.template
+        values = self.match.values
         if REST not in values or ENTRY not in self.declared:
             return ""
         holes = (hole for field in template.fields if field.key == ENTRY for hole in field.holes)
@@ -96,75 +101,107 @@ class Translator:
         keeps_times = not (self._has_logical_times and has_plain_times(trace))
         if not keeps_times and Fact.NEWEST_FIRST in trace.edges.facts:
             trace = replace(without_fact(trace, Fact.NEWEST_FIRST), events=list(trace.events)[::-1])
-        builder = EventBuilder()
-        events = EventList()
+        matched = packed(trace.events)
+        positions, matches = _in_order_of_declaration(matched)
+        writer_of_match = matched.column_at("node", positions)
+        columns = self._attributes(matched, positions, matches, writer_of_match)
+        if not keeps_times:
+            del columns["time"]
+        numbered = _number(columns, partial(matched.places_at, positions))
+        events = PackedEvents.of_attributes(matched, positions, columns)
         bases: dict[str, TimeBase] = {}
         writers: dict[str, str] = {}  # by the declared node
+        are_reports = map(attrgetter("is_report"), matches)
+        for node, writer, is_report in dict.fromkeys(zip(columns["node"], writer_of_match, are_reports, strict=True)):
+            if not is_report:
+                writers.setdefault(node, writer)
+            if keeps_times and (base := trace.time_bases.get(writer)):
+                bases[node] = max(bases.get(node, base), base, key=attrgetter("resolution"))
         processes = Processes()
-        for matched in _in_order_of_declaration(trace.events):
-            record = self._record(matched)
-            if not matched.other[MATCH].is_report:
-                writers.setdefault(record["node"], matched.node)
-            if "f" in record:
-                processes.add(record["node"], matched.place, matched.other[MATCH].process)
-            record["ts"] = matched.time if keeps_times else None
-            record.setdefault("ts_err", matched.time_error)
-            events.append(builder.event(record, matched.place))
-            if keeps_times and (base := trace.time_bases.get(matched.node)):
-                known = bases.setdefault(record["node"], base)
-                if base.resolution > known.resolution:
-                    bases[record["node"]] = base
-        translated = events.events()
+        operations = np.flatnonzero(events.marks("function"))
+        for at, place in zip(operations.tolist(), events.places_at(operations), strict=True):
+            processes.add(columns["node"][at], place, matches[at].process)
         logs = {
             node: replace(log, restarts=processes.restarts(node, log.restarts))
             for node, log in _renamed(trace.node_logs, writers).items()
         }
         return replace(
             trace,
-            header=replace(trace.header, nodes=nodes_in(translated)),
-            events=translated,
+            header=replace(trace.header, nodes=nodes_in(events)),
+            events=events,
             time_bases=bases,
             node_logs=logs if keeps_times else {},
-            edges=replace(trace.edges, numbered=builder.numbered_nodes),
+            edges=replace(trace.edges, numbered=numbered),
         )
 
-    def _record(self, matched: Event) -> dict[str, Any]:
-        """Return the native record of a match. If a field cannot be filled, it has none, and a doubt remains."""
-        match: Match = matched.other[MATCH]
-        template = match.template
-        values = {"node": matched.node, **match.values}
-        if template.line not in self._unfilled:
-            self._unfilled[template.line] = set(template.holes)
-        self._unfilled[template.line].difference_update(values)
-        record: dict[str, Any] = {"node": values["node"]}
-        texts: dict[str, str] = {}
-        for field in template.fields:
-            try:
-                texts[field.key] = field.filled(values)
-                value = _cached_value(field.key, texts[field.key])
-            except KeyError as hole:
-                return self._unreadable(matched, f"has no value for `{{{hole.args[0]}}}`")
-            except ValueError as expected:
-                return self._unreadable(matched, f"gives `{field.key}` {shortened(texts[field.key])}, not {expected}")
-            outer, _, inner = field.key.partition(".")
-            if inner:
-                record.setdefault(outer, {})[inner] = value
-            else:
-                record[outer] = value
-        if "ts" in texts and matched.time is None:
-            return self._unreadable(matched, f"gives `ts` {shortened(texts['ts'])}, not a time")
-        counts = record.pop("vc") if isinstance(record.get("vc"), list) else None
-        record[ORIGIN] = Origin(match, texts, matched.other, counts)
-        return record
+    def _attributes(
+        self, matched: PackedEvents, positions: Numbers, matches: Sequence[Match], writers: Sequence[str]
+    ) -> dict[str, list[Any]]:
+        """Return the columns of the events. If a field cannot be filled, its event has none, and a doubt remains."""
+        columns = {name: matched.column_at(name, positions) for name in ("time", "time_error")}
+        columns["node"] = list(writers)
+        logged = matched.column_at("other", positions)
 
-    def _unreadable(self, matched: Event, problem: str) -> dict[str, Any]:
-        match: Match = matched.other[MATCH]
-        template = match.template
-        place = matched.place
+        def assign(attribute: str, rows: Sequence[int], values: Iterable[Any]) -> None:
+            if attribute not in columns:
+                columns[attribute] = [None if attribute == "seq" else ATTRIBUTE_DEFAULTS[attribute]] * len(matches)
+            column = columns[attribute]
+            for row, value in zip(rows, values, strict=True):
+                column[row] = value
+
+        def filled_at(rows: Sequence[int]) -> FilledFields:
+            return FilledFields(_at(matches, rows), _at(writers, rows), _at(columns["time"], rows))
+
+        for rows in _by_template(matches):
+            template = matches[rows[0]].template
+            filled = filled_at(rows)
+            self._unfilled.setdefault(template.line, set(template.holes)).intersection_update(filled.unfilled)
+            readable = rows
+            if problems := filled.problems:
+                first = min(problems)
+                self._doubt(template, matched[positions.item(rows[first])].place, problems[first])
+                failed = _at(rows, problems)
+                assign("other", failed, ({ORIGIN: Origin(matches[row], {}, logged[row], None)} for row in failed))
+                readable = [row for at, row in enumerate(rows) if at not in problems]
+                if not readable:
+                    continue
+                filled = filled_at(readable)
+            origins = map(Origin, _at(matches, readable), filled.texts(), _at(logged, readable), filled.counts())
+            for attribute, values in filled.attributes({ORIGIN: origins}).items():
+                assign(attribute, readable, values)
+        return columns
+
+    def _doubt(self, template: Template, place: Place, problem: str) -> None:
         problem = f"{place} matches `{template.event}` ({self._rules.path}:{template.line}), but {problem}."
         remedy = "Correct the declaration, or add an earlier wording for such lines."
         self.doubts.setdefault((place.file, template.line), Doubt(Cause.UNREADABLE, problem, remedy, place, lines=1))
-        return {"node": matched.node, ORIGIN: Origin(match, {}, matched.other, None)}
+
+
+def _at(values: Sequence[_Value], positions: Iterable[int]) -> list[_Value]:
+    return list(map(values.__getitem__, positions))
+
+
+def _by_template(matches: Sequence[Match]) -> Iterable[list[int]]:
+    """Return the positions of the matches of each template."""
+    positions = defaultdict(list)
+    for at, match in enumerate(matches):
+        positions[id(match.template)].append(at)  # Hashing a template is slow.
+    return positions.values()
+
+
+def _number(columns: dict[str, list[Any]], places: Callable[[], list[Place]]) -> dict[str, list[bool]]:
+    """Supply the missing sequence numbers and operation ids. Return the value of `FileOrigins.numbered`."""
+    has_operations = not set(columns.get("kind", ())).isdisjoint(OPERATION_KINDS)
+    if "seq" not in columns and not has_operations:
+        counters = {node: count(1) for node in set(columns["node"])}
+        columns["seq"] = [next(counters[node]) for node in columns["node"]]
+        return {}
+    builder = EventBuilder()
+    records = as_records({name: columns[name] for name in ("node", "seq", "kind", "op") if name in columns})
+    numbers = [(event.seq, event.op) for event in map(builder.event, records, places())]
+    columns["seq"] = [seq for seq, _ in numbers]
+    columns["op"] = [operation for _, operation in numbers]
+    return builder.numbered_nodes
 
 
 def _renamed(logs: Mapping[str, NodeLog], writers: Mapping[str, str]) -> dict[str, NodeLog]:
@@ -173,11 +210,19 @@ def _renamed(logs: Mapping[str, NodeLog], writers: Mapping[str, str]) -> dict[st
     return quiet | {node: logs[writer] for node, writer in writers.items() if writer in logs}
 
 
-def _in_order_of_declaration(events: Iterable[Event]) -> Iterator[Event]:
-    """Yield the matches. Those of one entry keep the order of the rule file, even if the log was read backwards."""
-    matches = (event for event in events if MATCH in event.other)
-    for _, of_entry in groupby(matches, lambda event: (event.place, event.other.get(needs.ENTRY))):
-        yield from sorted(of_entry, key=lambda event: event.other[MATCH].template.line)
+def _in_order_of_declaration(events: PackedEvents) -> tuple[Numbers, list[Match]]:
+    """Return the positions of the matches, and those. Within an entry, they keep the order of the rule file.
+
+    That order is lost if the log was read backwards.
+    """
+    matches = events.field_values(MATCH)
+    positions = np.flatnonzero(matches)
+    entries = events.field_values(needs.ENTRY)[positions]
+    continues_entry = (np.diff(events.lines()[positions]) == 0) & (entries[1:] == entries[:-1])
+    if continues_entry.any():
+        declarations = [match.template.line for match in matches[positions]]
+        positions = positions[np.lexsort((declarations, np.append(0, np.cumsum(~continues_entry))))]
+    return positions, matches[positions].tolist()
 
 
 def _reads_time_key_as_data(template: Template) -> bool:

@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -14,9 +14,9 @@ from dscheck.traces.declared.crashes import repeated_crashes, with_dated_faults
 from dscheck.traces.declared.node_names import nodes_by_number
 from dscheck.traces.declared.subjects import with_resolved_subjects, writers_in
 from dscheck.traces.declared.translation import ORIGIN, Origin
-from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import ENTRY, REPORTED_LEADER, Event, Fact, Trace
-from dscheck.traces.events.packed_events import EventList, PackedEvents, nodes_in, packed
+from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.event import ENTRY, NOTHING, REPORTED_LEADER, Event, Fact, Trace
+from dscheck.traces.events.packed_events import PackedEvents, nodes_in, packed
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.header_fields import REPLICATED_LOG, header_with_field
@@ -62,18 +62,19 @@ class DeclaredRun:
         self._owners = vector_order or natural_order({nodes[at] for at in self._declared})
         self._by_number = nodes_by_number(self._owners) or nodes_by_number(self.writers)
         self._knows_owners = bool(vector_order) or len(self._by_number) == len(self._owners)
+        self._listed_clocks = {at: one.counts for at, one in enumerate(self._origins) if one.counts is not None}
         self.vector_doubt = self._wrong_length()
-        if self.vector_doubt is None and any(origin.counts for origin in self._origins):
+        if self.vector_doubt is None and any(self._listed_clocks.values()):
             text = f"The entries of vector clocks are those of {listed(self._owners, _MAX_LISTED)}, in this order."
             note = Assumption(AssumptionKind.IDENTITY, text, [Subject.MESSAGES])
             self._trace = replace(self._trace, notes=(*self._trace.notes, note))
 
     def _wrong_length(self) -> Doubt | None:
-        for at, origin in enumerate(self._origins):
-            if origin.counts is not None and len(origin.counts) != len(self._owners):
+        for at, counts in self._listed_clocks.items():
+            if len(counts) != len(self._owners):
                 place = self._events[at].place
                 nodes = f"{counted(len(self._owners), 'node')}: {listed(self._owners, _MAX_LISTED)}"
-                problem = f"The vector clock at {place} has length {len(origin.counts)}, but the log has {nodes}."
+                problem = f"The vector clock at {place} has length {len(counts)}, but the log has {nodes}."
                 remedy = "Pass the logs of all nodes, and capture `{node}` in each template."
                 return Doubt(Cause.INCOMPLETE, problem, remedy, place)
         return None
@@ -82,7 +83,7 @@ class DeclaredRun:
         """Return a doubt if neither numbers nor clocks show whose entry is whose, as for `1`, `2` and `Server`."""
         if self._knows_owners or self.vector_doubt:
             return None
-        clocked = [at for at, origin in enumerate(self._origins) if origin.counts]
+        clocked = [at for at, counts in self._listed_clocks.items() if counts]
         by_node: defaultdict[str, list[Event]] = defaultdict(list)
         for event in sorted(self._events.events_at(clocked), key=lambda event: event.seq):
             by_node[event.node].append(event)
@@ -99,6 +100,8 @@ class DeclaredRun:
 
     def unnamed_among_named(self, file_nodes: Collection[str]) -> Event | None:
         """Return an event whose node is named after its file, although that file has the events of several others."""
+        if set(file_nodes).isdisjoint(nodes_in(self._events)):
+            return None
         nodes = self._events.column("node")
         own = [at for at in self._declared if not self._origins[at].match.is_report]
         named = {nodes[at] for at in own if self._origins[at].names_node or nodes[at] not in file_nodes}
@@ -115,29 +118,41 @@ class DeclaredRun:
 
     def with_longer_entries(self) -> Trace | None:
         """Return the events with the next words of its line appended to each `entry`, or None if there are none."""
-
-        def lengthened(event: Event) -> Event:
-            rest = event.other[ORIGIN].after_entry
-            return replace(event, other={**event.other, ENTRY: event.other[ENTRY] + rest}) if rest else event
-
-        if not any(origin.after_entry for origin in self._origins):
+        rests = [origin.after_entry for origin in self._origins]
+        if not any(rests):
             return None
-        return replace(self._trace, events=self._events.mapped(lengthened))
+        pairs = zip(self._events.column("other"), rests, strict=True)
+        others = [{**other, ENTRY: other[ENTRY] + rest} if rest else other for other, rest in pairs]
+        return replace(self._trace, events=self._events.selected(np.arange(len(others)), other=others))
 
     def without(self, dropped: Iterable[Event]) -> "DeclaredRun":
         """Return the run in which some of the `translated` events have no `as`."""
         keys = {(event.node, event.seq) for event in dropped}
-
-        def undeclared(event: Event) -> Event:
-            if (event.node, event.seq) not in keys:
-                return event
-            return replace(event, action=None, other={ORIGIN: event.other[ORIGIN]._replace(declared={})})
-
-        return DeclaredRun(replace(self.translated, events=self._events.mapped(undeclared)), self._owners)
+        nodes, numbers, actions, others = map(self._events.column, ("node", "seq", "action", "other"))
+        for at, key in enumerate(zip(nodes, numbers, strict=True)):
+            if key in keys:
+                actions[at] = None
+                others[at] = {ORIGIN: self._origins[at]._replace(declared={})}
+        events = self._events.selected(np.arange(len(others)), action=actions, other=others)
+        return DeclaredRun(replace(self.translated, events=events), self._owners)
 
     def for_checks(self) -> Trace:
         """Return the events that have an `as`, with only their declared fields, node and time."""
-        trace = self._with_events(map(self._for_checks, self._events.events_at(self._declared)))
+        positions = np.array(self._declared, np.int64)
+        nodes, roles, peers = (self._events.column_at(name, positions) for name in ("node", "role", "peer"))
+        others: list[Mapping[str, Any]] = [NOTHING] * len(positions)
+        for at, translated in enumerate(self._events.column_at("other", positions)):
+            if len(translated) == 1:
+                continue
+            other = others[at] = translated.copy()
+            del other[ORIGIN]
+            if leader := other.get(REPORTED_LEADER):
+                other[REPORTED_LEADER] = self._by_number.get(leader, leader)
+                # The winner, too, prints `the leader is 5`. That must not end its leadership.
+                if other[REPORTED_LEADER] == nodes[at] and roles[at] == "follower":
+                    roles[at] = "leader"
+        peers = list(map(self._by_number.get, peers, peers))
+        trace = self._with_events(positions, node=nodes, role=roles, peer=peers, other=others)
         events = packed(trace.events)
         if len(events) < len(self._events) and not trace.edges.numbered:
             _renumber(events)
@@ -147,41 +162,33 @@ class DeclaredRun:
 
     def for_rules(self) -> Trace:
         """Return all matches under their names. A capture hides a declared field, which hides one of the record."""
-        return self._with_events(map(self._for_rules, self._events))
+        actions = [origin.match.template.event for origin in self._origins]
+        others = list(map(_fields_for_rules, self._origins))
+        return self._with_events(np.arange(len(others)), action=actions, other=others)
 
-    def _for_checks(self, event: Event) -> Event:
-        other = dict(event.other)
-        del other[ORIGIN]
-        role = event.role
-        if leader := other.get(REPORTED_LEADER):
-            other[REPORTED_LEADER] = self._by_number.get(leader, leader)
-            # The winner, too, prints `the leader is 5`. That must not end its leadership.
-            if other[REPORTED_LEADER] == event.node and role == "follower":
-                role = "leader"
-        peer = event.peer and self._by_number.get(event.peer, event.peer)
-        return replace(event, other=other, role=role, peer=peer, vector=self._vector(event))
-
-    def _for_rules(self, event: Event) -> Event:
-        origin: Origin = event.other[ORIGIN]
-        template, values, *_ = origin.match
-        captures = {name: value for name, value in values.items() if f"{{{name}}}" in template.text}
-        fields = {**origin.logged, **origin.declared, **captures}
-        other = {name: value for name, value in fields.items() if name not in (MATCH, REST, "node", "ts")}
-        return replace(event, action=template.event, other=other, vector=self._vector(event))
-
-    def _vector(self, event: Event) -> Any:
-        counts = event.other[ORIGIN].counts
-        if counts is None or self.vector_doubt:
-            return event.vector
-        return dict(zip(self._owners, counts, strict=True))
-
-    def _with_events(self, events: Iterable[Event]) -> Trace:
-        collected = EventList()
-        for event in events:
-            collected.append(event)
-        named, _ = with_names(collected.events(), self._owners, self._trace.name)
+    def _with_events(self, positions: Numbers, **changed: Sequence[Any]) -> Trace:
+        """Return a trace of some events with changed attributes, in which the entries of vector clocks have names."""
+        if self._listed_clocks and not self.vector_doubt:
+            vectors = (
+                self._events.column("vector") if self._events.marks("vector").any() else [None] * len(self._events)
+            )
+            for at, counts in self._listed_clocks.items():
+                vectors[at] = dict(zip(self._owners, counts, strict=True))
+            changed["vector"] = [vectors[at] for at in positions.tolist()]
+        named, _ = with_names(self._events.selected(positions, **changed), self._owners, self._trace.name)
         header = replace(self._trace.header, nodes=nodes_in(named))
         return replace(self._trace, header=header, events=named)
+
+
+def _fields_for_rules(origin: Origin) -> dict[str, Any]:
+    template = origin.match.template
+    captures = origin.match.values
+    if len(captures) > len(template.exact.groupindex):  # Fields of the record have filled holes.
+        captures = {name: captures[name] for name in template.exact.groupindex}
+    fields = {**origin.logged, **origin.declared, **captures}
+    for name in (MATCH, REST, "node", "ts"):
+        fields.pop(name, None)
+    return fields
 
 
 def _ticks_entry(events: Sequence[Event], entry: int) -> bool:

@@ -10,7 +10,7 @@ from array import array
 from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from copy import copy, deepcopy
 from dataclasses import MISSING, fields
-from itertools import chain, count, filterfalse, islice
+from itertools import chain, count, filterfalse, islice, repeat
 from operator import attrgetter, itemgetter
 from typing import Any, NamedTuple, overload
 
@@ -85,6 +85,7 @@ class SharedFields(NamedTuple):
 
 # The shared fields, the frozen key and value, the place and the other fields of an event.
 OperationFields = tuple[SharedFields, Hashable, Hashable, Place, Mapping[str, Any]]
+_Columns = Mapping[str, Sequence[Any]]  # by the attribute of `Event`
 _Sparse = dict[str, dict[int, Any]]  # For each field, the values of the events that have it, by position.
 
 _SHARED = SharedFields._fields
@@ -94,6 +95,7 @@ _REST = tuple(
     field.name for field in fields(Event) if field.name not in (*_SHARED, *_NUMBERED, *_CODED, "msg", "vector", "place")
 )  # fmt: skip
 _shared = attrgetter(*_SHARED)
+ATTRIBUTE_DEFAULTS = {field.name: getattr(Event("", 0), field.name) for field in fields(Event) if field.name != "place"}
 _rest = attrgetter(*_REST)
 _BLANK: tuple[Any, ...] = tuple(
     field.default if field.default is not MISSING else {} for field in fields(Event) if field.name in _REST
@@ -285,6 +287,25 @@ class PackedEvents(Sequence[Event]):
         events.lines()[:] = lines
         return events
 
+    @classmethod
+    def of_attributes(cls, located: "PackedEvents", positions: Numbers, columns: _Columns) -> "PackedEvents":
+        """Return events at the places of some others, given a column for each attribute that is not at its default."""
+        events = cls()
+        files = map(located._files.known.__getitem__, located._numbers_of(located._file)[positions].tolist())
+        events._file.fromlist(list(map(events._files.__getitem__, files)))
+        _append(events._line, located.lines()[positions])
+        events._extend_attributes(len(positions), columns)
+        return events
+
+    def selected(self, positions: Numbers, **changed: Sequence[Any]) -> "PackedEvents":
+        """Return some events without their unread fields. `changed` has new columns for some of their attributes."""
+        for name in ATTRIBUTE_DEFAULTS.keys() - changed.keys():
+            if self.marks(name).any():
+                changed[name] = self.column_at(name, positions)
+        events = PackedEvents.of_attributes(self, positions, changed)
+        events._fields = {name: values[positions] for name, values in self._fields.items()}
+        return events
+
     def set_sparse(self, attribute: str, by_position: Mapping[int, Any]) -> None:
         """Set an attribute that has no column, for some events."""
         if by_position:
@@ -308,46 +329,56 @@ class PackedEvents(Sequence[Event]):
 
     def extend(self, events: Sequence[Event]) -> None:
         """Append events. Large batches are faster."""
-        shared = self._shared
         files = self._files
-        messages = self._messages
-        shapes = self._shapes
-        start = len(self._row)
-        self._row.extend([shared[row] for row in map(_shared, events)])
         self._file.extend([files[event.place.file] for event in events])
         self._line.extend([event.place.line for event in events])
-        for name, column in self._numbers.items():
-            values = [ABSENT if value is None else value for value in map(attrgetter(name), events)]
-            if not _extend_clamped(column, values):
-                self._keep_exact(name, events, start)
-        self._message.extend([-1 if event.msg is None else messages[event.msg] for event in events])
+        self._extend_attributes(len(events), {name: list(map(attrgetter(name), events)) for name in ATTRIBUTE_DEFAULTS})
+
+    def _extend_attributes(self, size: int, columns: _Columns) -> None:
+        """Append all but the places of some events. An attribute without a column has its default."""
+
+        def column(name: str) -> Sequence[Any]:
+            return columns[name] if name in columns else [ATTRIBUTE_DEFAULTS[name]] * size
+
+        def append(codes: "array[int]", name: str, code: Callable[[Any], int], absent: int) -> None:
+            if name in columns:
+                codes.fromlist([absent if value is None else code(value) for value in columns[name]])
+            else:
+                codes.extend(array(codes.typecode, [absent]) * size)
+
+        start = len(self._row)
+        self._row.fromlist(list(map(self._shared.__getitem__, zip(*map(column, _SHARED), strict=True))))
+        for name, numbers in self._numbers.items():
+            if not _extend_clamped(numbers, [ABSENT if value is None else value for value in column(name)]):
+                self._keep_exact(name, columns[name], start)
+        append(self._message, "msg", self._messages.__getitem__, -1)
         for name in ("key", "value"):
-            recorded = map(attrgetter(name), events)
-            self._codes[name].extend([0 if value is None else self._values.code(value) for value in recorded])
-        self._codes["op"].extend([0 if event.op is None else self._id_code(event.op, event.node) for event in events])
-        clocks = [event.vector for event in events]
-        self._shape.extend([-1 if clock is None else shapes[tuple(clock)] for clock in clocks])
+            append(self._codes[name], name, self._values.code, 0)
+        operations = zip(column("op"), column("node"), strict=True)
+        self._codes["op"].fromlist([0 if op is None else self._id_code(op, node) for op, node in operations])
+        append(self._shape, "vector", lambda clock: self._shapes[tuple(clock)], -1)
+        clocks = columns.get("vector", ())
         if not _extend_clamped(self._counts, [*chain.from_iterable([clock.values() for clock in clocks if clock])]):
-            self._keep_exact("vector", events, start)
+            self._keep_exact("vector", clocks, start)
         if self._unread and len(self) > MAX_RESTORABLE_EVENTS:
             self._set_aside = None
-        self._extend_rest(events, start)
+        self._extend_rest(columns, start)
 
-    def _extend_rest(self, events: Sequence[Event], start: int) -> None:
+    def _extend_rest(self, columns: _Columns, start: int) -> None:
         """Like `_add_rest`, for consecutive events. Most fields are blank in all of them."""
         for name, blank in zip(_REST, _BLANK, strict=True):
-            values = list(map(attrgetter(name), events))
+            values = columns.get(name)
             if not values or (values[0] == blank and values.count(values[0]) == len(values)):
                 continue
             kept = given = {at: value for at, value in enumerate(values, start) if value != blank}
             if name in self._unread:
-                checked = ((at, _checked_entries(name, given[at], events[at - start].term)) for at in given)
+                checked = ((at, _checked_entries(name, given[at], columns["term"][at - start])) for at in given)
                 kept = {at: entries for at, entries in checked if entries}
             self._add_sparse(name, given, kept)
 
-    def _keep_exact(self, name: str, events: Sequence[Event], start: int) -> None:
+    def _keep_exact(self, name: str, values: Sequence[Any], start: int) -> None:
         """Store a field that exceeds 64 bits, which only happens in events that a program built."""
-        self._more.setdefault(name, {}).update(enumerate(map(attrgetter(name), events), start))
+        self._more.setdefault(name, {}).update(enumerate(values, start))
 
     def _add_rest(self, event: Event, positions: Sequence[int]) -> None:
         """Store the fields of an event that have no column, for each of some positions."""
@@ -573,6 +604,10 @@ class PackedEvents(Sequence[Event]):
         self._rows += map(SharedFields._make, self._shared.known[len(self._rows) :])
         return self._rows
 
+    def distinct(self, attribute: str) -> tuple[Any, ...]:
+        """Return the values of a shared field, in order of appearance."""
+        return tuple(dict.fromkeys(map(itemgetter(_SHARED.index(attribute)), self._shared.known)))
+
     def map_rows(self, function: Callable[[SharedFields], int], dtype: Any) -> Any:
         """Return a function of each event's shared fields. It is evaluated once per combination."""
         return self._spread(list(map(function, self.rows())), dtype)
@@ -620,15 +655,22 @@ class PackedEvents(Sequence[Event]):
     def column(self, attribute: str) -> list[Any]:
         """Return a field of each event, without what `set_field` added. This is fast for those of conformance."""
         if attribute in _SHARED:
-            return list(map([getattr(row, attribute) for row in self.rows()].__getitem__, self._row))
+            by_row = list(map(itemgetter(_SHARED.index(attribute)), self._shared.known))
+            return list(map(by_row.__getitem__, self._row))
+        if attribute in _NUMBERED and attribute not in self._more:
+            return [None if number == ABSENT else number for number in self._numbers[attribute]]
         if attribute == "msg":
             return list(map([*self._messages.known, None].__getitem__, self._message))
-        if attribute == "key":
+        if attribute in ("key", "value"):
             return list(map(self.decoded, self.codes(attribute).tolist()))
         if attribute not in _REST:
             return list(map(attrgetter(attribute), self))
         by_position, blank = self._more.get(attribute, {}), _BLANK[_REST.index(attribute)]
-        return [by_position.get(at, blank) for at in range(len(self))] if by_position else [blank] * len(self)
+        return list(map(by_position.get, range(len(self)), repeat(blank))) if by_position else [blank] * len(self)
+
+    def column_at(self, attribute: str, positions: Numbers) -> list[Any]:
+        """Like `column`, for some events."""
+        return list(map(self.column(attribute).__getitem__, positions.data))
 
     def with_other_fields(self, names: Sequence[str]) -> Marks:
         """Return a mask of the events that have one of the names in `other`."""
@@ -896,4 +938,4 @@ def times_of(events: Sequence[Event]) -> Numbers:
 
 def nodes_in(events: Sequence[Event]) -> tuple[str, ...]:
     """Return the nodes that occur, in order of appearance."""
-    return tuple(dict.fromkeys(row.node for row in packed(events).rows()))
+    return packed(events).distinct("node")

@@ -117,6 +117,20 @@ def layout_of_keys(keys: tuple[str, ...]) -> Layout:
     )
 
 
+class LocatedMessage(NamedTuple):
+    """A message, or a line in which it follows a preamble with a known timestamp."""
+
+    text: str | None
+    has_preamble: bool = False
+    time: str | None = None
+
+    def read(self, *, keeps_label: bool = True) -> str | None:
+        """Return the message. See `message_after`."""
+        if self.text is None or not self.has_preamble:
+            return self.text
+        return message_after(self.text, preamble_of(self.text, self.time).end, keeps_label=keeps_label).strip()
+
+
 class LogEntry:
     """A line of a log, a row of a table or a span.
 
@@ -217,14 +231,20 @@ class LogEntry:
 
     def message(self, *, keeps_label: bool = True) -> str | None:
         """Return the message without its preamble, or None for a record without one. See `message_after`."""
+        return self.located_message(keeps_label=keeps_label).read(keeps_label=keeps_label)
+
+    def located_message(self, *, keeps_label: bool = True) -> LocatedMessage:
+        """Return the text that has the message. This is much cheaper than `message`, and smaller than the entry."""
         if "message" in self.stated:
-            return str(self.stated["message"])
-        is_in_prose = keeps_label and isinstance(self.record, TextRecord) and self.is_prose
-        if self.texts[0] is not self.text and not is_in_prose:
-            return self.texts[0] if self.has_message else None
+            return LocatedMessage(str(self.stated["message"]))
+        has_message_key = self.texts[0] is not self.text
+        # In `10:00:01 INFO sent msg=hello`, the pair is only a part of the message.
+        is_in_prose = has_message_key and keeps_label and isinstance(self.record, TextRecord) and self.is_prose
+        if has_message_key and not is_in_prose:
+            return LocatedMessage(self.texts[0] if self.has_message else None)
         if TEXT not in self.record:
-            return None
-        return message_after(self.text, preamble_of(self.text, self.heading[1]).end, keeps_label=keeps_label).strip()
+            return LocatedMessage(None)
+        return LocatedMessage(self.text, has_preamble=True, time=self.heading[1])
 
 
 def level_in(record: Mapping[str, Any]) -> Any:

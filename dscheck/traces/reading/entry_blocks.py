@@ -4,7 +4,8 @@ Only ordinary lines are read in this way. `entries` reads all others one by one,
 """
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import filterfalse
 from typing import Any
 
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
@@ -14,6 +15,7 @@ from dscheck.traces.reading.detection.log_fields import has_nested_fields
 from dscheck.traces.reading.detection.writers import Writer, writer_of
 from dscheck.traces.reading.entries import Layout, layout_of_keys, level_in
 from dscheck.traces.reading.inner_lines import HOST_OBJECTS, PAYLOAD_KEYS
+from dscheck.traces.reading.node_logs import process_id
 from dscheck.traces.reading.signals import LOSS_WORDS, reports_lost_lines
 
 _MARKS = ("\0", "\x1b", SYSLOG_ESCAPE, "message repeated")  # These change the text of a line.
@@ -30,6 +32,8 @@ class EntryBlock(ABC):
         texts: for each line, the text in which templates are searched.
         irregular: the indices of the lines that must be read one by one. A caller may add more.
     """
+
+    is_prose = False  # as for a `LogEntry`
 
     def __init__(self, block: LineBlock, lines: list[str], texts: list[str], unusual: list[int]) -> None:
         self.first_line = block.first_line
@@ -57,10 +61,34 @@ class EntryBlock(ABC):
             yield self.first_line + selected, self.lines[selected]
             at = selected + 1
 
+    def regular(self, indices: Sequence[int]) -> list[int]:
+        """Return those of some lines that are not irregular."""
+        return list(filterfalse(self.irregular.__contains__, indices))
+
     def numbers(self, indices: Sequence[int]) -> list[int]:
         """Return the line numbers."""
         first = self.first_line
         return [first + at for at in indices]
+
+    def read_fields(self, indices: Sequence[int], are_plain: dict[tuple[str, ...], bool]) -> None:  # noqa: ARG002
+        """Let the other methods see the fields within the messages of some lines, or else make those irregular.
+
+        Args:
+            are_plain: the result of `are_plain_fields` for the keys of earlier lines. New keys are added.
+        """
+        self.irregular.update(indices)
+
+    @abstractmethod
+    def records(self, indices: Sequence[int]) -> Sequence[Mapping[str, Any]]:
+        """Return the records, without the parts of a preamble."""
+
+    @abstractmethod
+    def with_fields(self, indices: Sequence[int]) -> list[int]:
+        """Return the lines that have any field."""
+
+    @abstractmethod
+    def processes(self, indices: Sequence[int]) -> list[str]:
+        """Return the process ids, or empty strings."""
 
     @abstractmethod
     def time_key(self, index: int) -> str:
@@ -104,6 +132,18 @@ class RecordBlock(EntryBlock):
                     layouts[keys] = _ordinary_layout(record)
         super().__init__(block, lines, texts, unusual)
 
+    def records(self, indices: Sequence[int]) -> Sequence[Mapping[str, Any]]:
+        """Return the records."""
+        return list(map(self._records.__getitem__, indices))
+
+    def with_fields(self, indices: Sequence[int]) -> list[int]:
+        """Return the lines that have any field."""
+        return [at for at in indices if self._layouts[at].fields]
+
+    def processes(self, indices: Sequence[int]) -> list[str]:
+        """Return the process ids."""
+        return list(map(process_id, self.records(indices)))
+
     def time_key(self, index: int) -> str:
         """Return the key of a timestamp."""
         return self._layouts[index].times[0]
@@ -123,6 +163,13 @@ class RecordBlock(EntryBlock):
         if name == "message":
             return [self.texts[at] for at in indices]
         return [member(self._records[at], name) for at in indices]
+
+
+def are_plain_fields(keys: tuple[str, ...]) -> bool:
+    """Return whether these keys in a message leave the time, the level, the text and the order of its entry alone."""
+    layout = layout_of_keys(keys)
+    has_part = layout.messages or layout.levels or layout.times or layout.needs_native
+    return not has_part and not has_nested_fields(keys) and layout.fields == keys
 
 
 def has_ordinary_records(block: LineBlock) -> bool:

@@ -318,7 +318,12 @@ def process_id(logged: Mapping[str, Any]) -> str:
     """Return the id of the process that wrote a record, or an empty string."""
     if process := logged.get(PID) or logged.get("pid"):
         return str(process)
-    tag = SYSLOG_TAG.match(str(logged.get(TEXT, "")))
+    return process_in_tag(str(logged[TEXT])) if TEXT in logged else ""
+
+
+def process_in_tag(text: str, start: int = 0) -> str:
+    """Return the process id in a tag such as `app[12]:` at a position, or an empty string."""
+    tag = SYSLOG_TAG.match(text, start)
     return tag[1] or tag[2] if tag else ""
 
 

@@ -6,16 +6,22 @@ these positions, which `entries` has found in the first such line. The lines wit
 
 import re
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from functools import lru_cache
 from operator import itemgetter
 from typing import Any
 
+from dscheck.traces.events.event import NOTHING
+from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
     HOST,
     LOGGER,
+    TEXT,
     TIME,
+    LogRecord,
     StackTraces,
+    parse_body,
     parse_prose,
     split_prefix,
 )
@@ -23,13 +29,17 @@ from dscheck.traces.formats.service_logs.preambles import message_after, preambl
 from dscheck.traces.formats.sources import LineBlock
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.writers import Writer, writer_of
-from dscheck.traces.reading.entries import RECORD_START
-from dscheck.traces.reading.entry_blocks import EntryBlock
+from dscheck.traces.reading.entries import RECORD_START, layout_of_keys
+from dscheck.traces.reading.entry_blocks import EntryBlock, are_plain_fields
+from dscheck.traces.reading.inner_lines import HOST_OBJECTS
+from dscheck.traces.reading.node_logs import process_id, process_in_tag
 
 _DIGITS_AS_ZEROS = bytes.maketrans(b"123456789", b"0" * 9)
 # How far the parser may look beyond a preamble: one word after a level, and otherwise two words of prose.
 _NEXT_WORD = lazy_pattern(r"\s*+\S*+\s*+(?:[-|>:]++)?")
 _TWO_WORDS = lazy_pattern(r"(?:(?:\[[^\]]*+|\([^)]*+|[^\[(])*?(?<!\S)[A-Za-z][a-z]++ ++(?![-|])){2}|.*")
+# A body that certainly has a field, since no quote or brace can be left open.
+_WITH_BARE_PAIR = lazy_pattern(r"""(?:[^\s={]*+ )*+[A-Za-z_]\w*+=[^"'{]*+""")
 _MAX_NEW_HEADS = 300  # in a block; a preamble with random ids never repeats
 _MAX_HEADS = 50_000
 _FREQUENT = 0.01  # of the lines of a block
@@ -40,11 +50,15 @@ class Head(dict[object, Writer]):
 
     Attributes:
         start: where the text of the service begins, after the prefix of its container.
+        body: where the part of the line begins that may have fields.
         names: returns the parts of a line that may name its node.
     """
 
-    def __init__(self, start: int, time: slice, level: str | None, preamble_end: int, names: dict[str, slice]) -> None:
+    def __init__(
+        self, start: int, body: int, time: slice, level: str | None, preamble_end: int, names: dict[str, slice]
+    ) -> None:
         self.start = start
+        self.body = body
         self.time = time
         self.level = level
         self.preamble_end = preamble_end
@@ -56,22 +70,69 @@ class Head(dict[object, Writer]):
         return writer
 
 
-NO_HEAD = Head(0, slice(0), None, 0, {})
+NO_HEAD = Head(0, 0, slice(0), None, 0, {})
 
 
 class TextBlock(EntryBlock):
     """Lines of text with their heads."""
 
+    is_prose = True
+
     def __init__(
         self, block: LineBlock, lines: list[str], heads: list[Head], unusual: list[int], *, has_prefixes: bool
     ) -> None:
         self._heads = heads
+        self._records: dict[int, LogRecord] = {}  # of the lines whose fields matter
         texts = lines
         if has_prefixes:
             texts = [line[head.start :] for line, head in zip(lines, heads, strict=True)]
             # If a line end was lost, a line has the prefix of a second container.
             unusual += [at for at, text in enumerate(texts) if "| " in text or "[pod/" in text]
         super().__init__(block, lines, texts, unusual)
+
+    def read_fields(self, indices: Sequence[int], are_plain: dict[tuple[str, ...], bool]) -> None:
+        """Parse the bodies of some lines. The first line with each set of keys is irregular."""
+        for at in self.regular(indices):
+            record = self._record(at)
+            keys = tuple(record)
+            # as in `elected {"host": {"name": "n1"}}`
+            has_host_object = "{" in self.texts[at] and any(isinstance(record.get(key), dict) for key in HOST_OBJECTS)
+            if are_plain.get(keys) and not record.conflicts and not has_host_object:
+                self._records[at] = record
+                continue
+            self.irregular.add(at)
+            if keys not in are_plain:
+                are_plain[keys] = are_plain_fields(tuple(key for key in keys if key != TEXT))
+
+    def _record(self, at: int) -> LogRecord:
+        if at in self._records:
+            return self._records[at]
+        body = self.lines[at][self._heads[at].body :].rstrip()
+        try:
+            return parse_body(NOTHING, body)
+        except DamagedLine:  # Prose may end anywhere, as in `no such name="`.
+            return LogRecord({TEXT: body})
+
+    def records(self, indices: Sequence[int]) -> Sequence[Mapping[str, Any]]:
+        """Return the records of the bodies."""
+        return list(map(self._record, indices))
+
+    def with_fields(self, indices: Sequence[int]) -> list[int]:
+        """Return the lines that have a pair, or end with an object."""
+        lines = self.lines
+        heads = self._heads
+        has_bare_pair = _WITH_BARE_PAIR.fullmatch
+        candidates = [at for at in indices if "=" in lines[at] or "{" in lines[at]]
+        return [at for at in candidates if has_bare_pair(lines[at], heads[at].body) or len(self._record(at)) > 1]
+
+    def processes(self, indices: Sequence[int]) -> list[str]:
+        """Return the process ids."""
+        lines = self.lines
+        heads = self._heads
+        records = self._records
+        return [
+            process_id(records[at]) if at in records else process_in_tag(lines[at], heads[at].body) for at in indices
+        ]
 
     def time_key(self, index: int) -> str:  # noqa: ARG002 - the same for all lines
         """Return the key that stands for a timestamp in the preamble."""
@@ -87,15 +148,35 @@ class TextBlock(EntryBlock):
         """Return the writers."""
         lines = self.lines
         heads = self._heads
-        return [heads[at][heads[at].names(lines[at])] for at in indices]
+        writers = [heads[at][heads[at].names(lines[at])] for at in indices]
+        if not self._records:
+            return writers
+        return list(map(_with_logged_names, writers, map(self._records.get, indices)))
 
-    def values(self, indices: Sequence[int], name: str, member: Callable[[Any, str], Any]) -> list[Any]:  # noqa: ARG002
-        """Return the level or the message. A line of text has no other field outside its message."""
+    def values(self, indices: Sequence[int], name: str, member: Callable[[Any, str], Any]) -> list[Any]:
+        """Return the level, the message, or a field that `read_fields` has found."""
         if name == "level":
             return [self._heads[at].level for at in indices]
         if name == "message":
             return [message_after(self.texts[at], self._heads[at].preamble_end).strip() for at in indices]
-        return [None] * len(indices)
+        if not self._records:
+            return [None] * len(indices)
+        return [record and member(record, name) for record in map(self._records.get, indices)]
+
+
+def _with_logged_names(of_head: Writer, record: LogRecord | None) -> Writer:
+    """Add pairs such as `node=n1` to a writer. As in an entry, they follow the preamble and precede the container."""
+    if record is None:
+        return of_head
+    before, keys, after = _parts_of_writer(of_head, tuple(record))
+    return before + writer_of(record, keys) + after
+
+
+@lru_cache(maxsize=4096)
+def _parts_of_writer(of_head: Writer, keys: tuple[str, ...]) -> tuple[Writer, list[str], Writer]:
+    naming = [key for key in layout_of_keys((*dict(of_head), *keys)).writer if key in keys]
+    of_preamble = tuple(pair for pair in of_head if pair[0] != CONTAINER)
+    return of_preamble, naming, of_head[len(of_preamble) :]
 
 
 class Heads:
@@ -176,5 +257,6 @@ def _head_of(line: str) -> tuple[Head, int] | None:
     end = max(start + preamble.end, time_start + len(time), *(name.start for name in names.values()))
     lookahead = (_NEXT_WORD if preamble.level else _TWO_WORDS).match(line, end)
     assert lookahead is not None  # both also match the empty string
-    head = Head(start, slice(time_start, time_start + len(time)), preamble.level, preamble.end, names)
-    return head, len(line[: lookahead.end()].encode()) + 1
+    body = len(line.rstrip()) - len(record[TEXT])
+    head = Head(start, body, slice(time_start, time_start + len(time)), preamble.level, preamble.end, names)
+    return head, len(line[: max(body, lookahead.end())].encode()) + 1

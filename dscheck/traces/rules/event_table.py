@@ -72,29 +72,31 @@ class EventTable:
     def extend(
         self,
         lines: Sequence[int],
-        name: str | None,
+        names: Iterable[str | None],
         writers: Iterable[Writer],
         times: Iterable[Any],
         fields: Mapping[str, Sequence[Any]],
+        records: Iterable[dict[str, Any]] = (),
     ) -> None:
-        """Like `add`, for columns. The next `flush` sorts their lines among the others."""
+        """Like `add` and `amend`, for columns. The next `flush` sorts their lines among the others."""
+        self._records.update(enumerate(records, len(self._line)))
         for key, column in fields.items():
             rows, values = self._fields[key]
             rows.extend(range(len(self._line), len(self._line) + len(lines)))
             values += column
-        self._extend(lines, self._names[name], map(self.writers.__getitem__, writers), times)
+        self._extend(lines, map(self._names.__getitem__, names), map(self.writers.__getitem__, writers), times)
         self._is_in_order = False
 
     def add_times(self, lines: Sequence[int], times: Sequence[Any], *, is_in_order: bool) -> None:
         """Append the timestamps of lines that are not events. Those that are written alike share a clock."""
         spellings = "\0".join(map(str, times)).translate(_NO_DIGITS).split("\0")[: len(times)]
         clocks = {spelling: self.writers[(("", spelling),)] for spelling in dict.fromkeys(spellings)}
-        self._extend(lines, _NO_EVENT, map(clocks.__getitem__, spellings), times)
+        self._extend(lines, [_NO_EVENT] * len(lines), map(clocks.__getitem__, spellings), times)
         self._is_in_order &= is_in_order
 
-    def _extend(self, lines: Sequence[int], name: int, writers: Iterable[int], times: Iterable[Any]) -> None:
+    def _extend(self, lines: Sequence[int], names: Iterable[int], writers: Iterable[int], times: Iterable[Any]) -> None:
         self._line.fromlist(list(lines))
-        self._name.extend(array("i", [name]) * len(lines))
+        self._name.fromlist(list(names))
         self._writer.fromlist(list(writers))
         self._unparsed += times
 
@@ -119,13 +121,14 @@ class EventTable:
         self._is_in_order = True
 
     def used_writers(self, *, only_events: bool) -> list[int]:
-        """Return the numbers of the writers of all entries, or without those that are only among `lines`."""
-        names = np.asarray(self._name)
+        """Return the writers in order of appearance: of all entries, or without those that are only among `lines`."""
+        self.flush()
+        rows = np.asarray(self._order)
+        names = np.asarray(self._name)[rows]
         chosen = names != _NO_EVENT
         if only_events:
             chosen &= names != self._names.get(OTHER_LINE, _NO_EVENT)
-        used: list[int] = np.flatnonzero(np.bincount(np.asarray(self._writer)[chosen])).tolist()
-        return used
+        return list(dict.fromkeys(np.asarray(self._writer)[rows[chosen]].data))
 
     def events(self, nodes: Mapping[int, str], *, declares_seq: bool) -> PackedEvents:
         """Build the events, given the node of each used writer."""

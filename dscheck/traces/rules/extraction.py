@@ -5,7 +5,8 @@ Templates, or else the `action` or `event` of a record, say which entries are ev
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from functools import lru_cache
+from functools import partial
+from itertools import filterfalse, repeat
 from typing import Any
 
 from dscheck.language.rules.matches import MATCH, declared_captures
@@ -19,14 +20,11 @@ from dscheck.traces.formats.service_logs.log_envelopes import STREAM, WRAPPER
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER
 from dscheck.traces.formats.sources import LineBlock, Source
 from dscheck.traces.formats.writer_labels import normalized
-from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.advice import SAMPLE_LINES, SampleLine
-from dscheck.traces.reading.detection.log_fields import has_nested_fields
 from dscheck.traces.reading.detection.node_keys import NODE_KEYS
 from dscheck.traces.reading.detection.writers import GIVEN, Writer
-from dscheck.traces.reading.entries import Layout, LogEntry, Selection, layout_of_keys
+from dscheck.traces.reading.entries import Layout, LogEntry, Selection
 from dscheck.traces.reading.entry_blocks import EntryBlock, RecordBlock, has_ordinary_records
-from dscheck.traces.reading.inner_lines import HOST_OBJECTS
 from dscheck.traces.reading.log_formats import entry_reader
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.reading.node_logs import NodeLogs
@@ -37,8 +35,17 @@ from dscheck.traces.reading.signals import repeats_previous_line
 from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.reading.thresholds import THRESHOLDS
 from dscheck.traces.reading.word_queries import Word, all_of, any_of
+from dscheck.traces.rules.declared_blocks import (
+    declared_matches,
+    declared_times,
+    outermost_lines,
+    special_events,
+    start_up_lines,
+    with_matches,
+)
 from dscheck.traces.rules.event_table import EventTable
 from dscheck.traces.rules.matching import Matches, TemplateMatcher
+from dscheck.traces.rules.message_keys import MessageKeys
 from dscheck.traces.rules.needs import ENTRY, OTHER_LINE, PARTS_OF_LINE, REPEAT, Needs
 from dscheck.traces.rules.printed_lines import PrintedLines
 from dscheck.traces.rules.reports import SUBJECT, mark_report, reported_actions
@@ -47,7 +54,7 @@ from dscheck.traces.rules.values import at_path
 VARYING = str.maketrans("", "", "0123456789abcdefABCDEF")  # Without these, the lines of one shape are equal.
 MAX_EXAMPLES = 2000
 _MESSAGE_KINDS = ("send", "recv")
-_ANY_KEY = lazy_pattern(r"""(?<![\w.@/-])([\w.@/-]++)(?: ?=|\\?["']\s*+:)""")
+_KEYS_OF_NAMES = ("action", "event")
 _MAX_WHOLE_RECORDS = 2000  # events that keep all their fields for diagrams, beside one for each set of keys
 _MAX_REPEATS = 1_000_000  # entries that syslog's summaries may add to a file
 
@@ -100,10 +107,17 @@ class Extraction:
         self._templates = rules.templates
         self._has_fields = rules.has_fields
         self._matcher = matcher
-        self._keeps_all = keeps_all or rules.has_fields
+        self._keeps_all = keeps_all
         self._maps_seq = "seq" in mapping_of(options).fields
         self._shapes: set[tuple[str | None, ...]] = set()
-        self._harmless_keys: set[str] = set()
+        # A rule such as `forall e in charged` then ranges over the records with that `action`.
+        self._needs_native_events = not rules.templates and not (self.needs.only_lines and self.needs.all_lines)
+        wanted = self.needs.fields | {"pid"} if rules.has_fields else self.needs.fields
+        self._keys_of_lines = MessageKeys(wanted if rules.templates else wanted.union(_KEYS_OF_NAMES))
+        self._keys_of_events = {
+            template: MessageKeys(wanted.union(template.logged_holes).difference(template.exact.groupindex))
+            for template in rules.templates
+        }
         self._no_captures = (
             declared_captures(template_of(OTHER_LINE, OTHER_LINE, 0), {}, {}) if rules.has_fields else {}
         )
@@ -121,7 +135,7 @@ class Extraction:
         matcher = self._matcher
         parses_all = needs.ends or self._has_fields or self._reads_all()
         previous: Sequence[str] = ()
-        for line in self.reader.lines(select or self._selected):
+        for line in self.reader.lines(partial(self._selected, wanted=select)):
             number, envelope, text, _, _ = line
             if matcher.unmatched and len(self.examples) < MAX_EXAMPLES:
                 self.examples.setdefault(text.translate(VARYING), text)
@@ -168,7 +182,7 @@ class Extraction:
         if self._has_fields:
             for captures in found.values():
                 mark_report(captures, self._reported_actions)
-            self.printed.add(entry, (captures[MATCH] for captures in found.values()))
+            self.printed.add(entry, [captures[MATCH] for captures in found.values()])
         events: list[tuple[str | None, dict[str, Any]]] = list(found.items())
         names = list(found)
         order = self._order_fields(entry) if entry.native and not self._has_fields else {}
@@ -258,7 +272,8 @@ class Extraction:
             shape = (name, *own)
             record = None
             columns = {}
-            if self._keeps_all or is_whole or self.event_count <= _MAX_WHOLE_RECORDS or shape not in self._shapes:
+            is_example = self.event_count <= _MAX_WHOLE_RECORDS or shape not in self._shapes
+            if self._keeps_all or self._has_fields or is_whole or is_example:
                 self._shapes.add(shape)
                 for part, keys in self.part_keys.items():
                     if own[part] is not None:
@@ -283,23 +298,26 @@ class Extraction:
 
     # --- A block at a time ---
 
-    def _selected(self, blocks: Iterable[LineBlock]) -> Iterator[tuple[int, str]]:
+    def _selected(self, blocks: Iterable[LineBlock], wanted: Selection | None) -> Iterator[tuple[int, str]]:
         """Yield the lines that must be read one by one. Add the events of the others, and count the rest."""
-        prefilter = Prefilter(self._relevance, self.skipped, self.reader.needs_next_line)
+        select = wanted or Prefilter(self._relevance, self.skipped, self.reader.needs_next_line).lines
         for whole in blocks:
             first, block = whole.split(max(THRESHOLDS.get().lines - whole.first_line + 1, 0))
             yield from first.lines()
             if not block.line_count:
                 continue
             self.is_filtered = True
-            columns = self._as_columns(block)
-            yield from self._read_block(columns) if columns else prefilter.lines([block])
+            if columns := self._as_columns(block):
+                printed = [number - block.first_line for number, _ in wanted([block])] if wanted else []
+                yield from self._read_block(columns, printed)
+            else:
+                yield from select([block])
             self.table.flush()
 
     def _as_columns(self, block: LineBlock) -> EntryBlock | None:
         if self._keeps_all or self.reader.has_mapping or self.reader.has_stated_layout:
             return None
-        if self._templates and has_ordinary_records(block):
+        if not self._needs_native_events and has_ordinary_records(block):
             return RecordBlock(block, self._layouts)
         return self._heads.read(block)
 
@@ -312,70 +330,82 @@ class Extraction:
         query = any_of((*(all_of(map(Word, own)) for own in words), signal_query()))
         return Relevance(query, whole_entries=True, needs_ends=self.needs.ends)
 
-    def _read_block(self, block: EntryBlock) -> Iterator[tuple[int, str]]:
+    def _read_block(self, block: EntryBlock, printed: Sequence[int] = ()) -> Iterator[tuple[int, str]]:
+        """Yield the irregular lines, and add the others. Those at the indices `printed` count even without an event."""
         needs = self.needs
-        if self._reads_all():
-            with_fields = (at for at, text in enumerate(block.texts) if "=" in text or "{" in text)
-            block.irregular.update(at for at in with_fields if self._needs_record(block.texts[at]))
-        elif needs.order:
-            block.irregular.update(at for at, text in enumerate(block.texts) if "kind" in text and _may_order(text))
-        found = self._matcher.in_block(block, self._needs_record)
+        self._examine_fields(block, printed)
+        found = self._matcher.in_block(block, self._keys_of_events)
+        matched = {at for matches in found for at in matches.indices}
+        others = list(filterfalse(matched.__contains__, range(len(block.texts))))
+        if self._has_fields:
+            for matches in found:
+                block.irregular.update(special_events(block, matches, self._reported_actions))
+            block.irregular.update(start_up_lines(block))
+            block.irregular.update(outermost_lines(block, block.regular(others)))
         yield from block.irregular_lines(self.reader.needs_next_line)
-        taken = set(block.irregular)
         for matches in found:
             regular = matches.without(block.irregular)
-            taken.update(regular.indices)
             self._add_columns(block, regular.indices, regular)
-        rest = [at for at in range(len(block.texts)) if at not in taken]
+        rest = block.regular(others)
         if needs.all_lines:
             self._add_columns(block, rest, None)
         elif rest:
-            self.skipped.add(block.first_line + rest[0], len(rest))
+            self.skipped.add(block.numbers(rest[:1])[0], len(rest))
             if needs.ends:
                 self.table.add_times(block.numbers(rest), block.times(rest), is_in_order=False)
+        if printed:
+            self.printed.add_other_lines(block, sorted(set(rest).intersection(printed)))
 
-    def _needs_record(self, text: str) -> bool:
-        """Return whether a message has a key that matters, or one that is new and may be what a rule misspells."""
-        if not self._templates:
-            return True
-        keys = _ANY_KEY.findall(text)
-        if self._harmless_keys.issuperset(keys):
-            return False
-        self._harmless_keys.update(key for key in keys if _is_harmless(key, self.needs.fields))
-        return True
+    def _examine_fields(self, block: EntryBlock, printed: Sequence[int]) -> None:
+        """Find the lines whose fields matter even if they match no template."""
+        texts = block.texts
+        if self._needs_native_events:
+            block.irregular.update(at for at, text in enumerate(texts) if "=" in text or "{" in text)
+        elif self._reads_all():
+            self._keys_of_lines.examine(block, range(len(texts)))
+        else:
+            self._keys_of_lines.examine(block, printed)
+            if self.needs.order:
+                block.irregular.update(at for at, text in enumerate(texts) if "kind" in text and _may_order(text))
 
     def _add_columns(self, block: EntryBlock, indices: list[int], matches: Matches | None) -> None:
         """Add the lines of a block that match one template, or none."""
         if not indices:
             return
         wanted = self.needs.fields
-        columns: dict[str, Sequence[Any]] = {}
-        if matches:
-            captured = matches.template.exact.groupindex.keys() & {*wanted, "node", "ts"}
-            columns |= {name: matches.values(name) for name in captured}
-        elif not self._templates:
-            self.prose_count += len(indices)
-        if "level" in wanted and "level" not in columns:
-            columns["level"] = block.values(indices, "level", at_path)
-        columns |= {name: block.values(indices, name, at_path) for name in wanted if name not in columns}
+        captured = set(matches.template.exact.groupindex) if matches else set()
+        columns: dict[str, Sequence[Any]] = {name: block.values(indices, name, at_path) for name in wanted - captured}
+        records: Iterable[dict[str, Any]] = ()
+        names: list[str | None] = [matches.template.event if matches else OTHER_LINE] * len(indices)
         writers = block.writers(indices)
-        if nodes := columns.pop("node", None):
-            writers = [(*writer, (GIVEN, node)) for writer, node in zip(writers, nodes, strict=True)]
-        self.time_keys[GIVEN if "ts" in columns else block.time_key(indices[0])] = None
-        times = columns.pop("ts", None) or block.times(indices)
-        self.table.extend(
-            block.numbers(indices), matches.template.event if matches else OTHER_LINE, writers, times, columns
-        )
+        times: Sequence[Any] = matches.values("ts") if matches and "ts" in captured else ()
+        if self._has_fields:
+            declared = [self._no_captures[MATCH]] * len(indices)
+            if matches:
+                declared = declared_matches(block, matches)
+                times = declared_times(declared, times)
+                self.printed.add_events(block, indices, writers, declared)
+            columns, records = with_matches(columns, declared)
+        elif matches:
+            columns |= {name: matches.values(name) for name in wanted & captured}
+        elif not self._templates:
+            self.prose_count += len(indices) * block.is_prose
+            names = _logged_names(block, indices)
+        if matches and "node" in captured:
+            writers = [(*writer, (GIVEN, node)) for writer, node in zip(writers, matches.values("node"), strict=True)]
+        self.time_keys[GIVEN if times else block.time_key(indices[0])] = None
+        self.table.extend(block.numbers(indices), names, writers, times or block.times(indices), columns, records)
         self.event_count += len(indices)
 
 
-@lru_cache(maxsize=4096)
-def _is_harmless(key: str, wanted: frozenset[str]) -> bool:
-    """Return whether a key changes no part of an entry, and is in no field that a rule reads."""
-    layout = layout_of_keys((key,))
-    is_part = layout.messages or layout.levels or layout.times or layout.writer or layout.needs_native
-    is_nested = has_nested_fields((key,)) or key in HOST_OBJECTS or key.startswith("@")
-    return not (is_part or is_nested or any(name.endswith(key) or name.startswith(f"{key}.") for name in wanted))
+def _logged_names(block: EntryBlock, indices: Sequence[int]) -> list[str | None]:
+    """Name some lines without templates. One with fields is an event, even if it has no `action` or `event`."""
+    events = block.with_fields(indices)
+    names: dict[int, str | None] = dict.fromkeys(events)
+    for key in reversed(_KEYS_OF_NAMES):
+        values = zip(events, block.values(events, key, dict.get), strict=True)
+        names |= {at: name for at, name in values if isinstance(name, str)}
+    return list(map(names.get, indices, repeat(OTHER_LINE)))
 
 
 def _states_node(writer: Writer, events: Iterable[tuple[str | None, Mapping[str, Any]]]) -> bool:

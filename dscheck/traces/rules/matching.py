@@ -1,8 +1,8 @@
 """Matches the templates of a rule file with entries, one at a time or a block at once."""
 
 import re
-from collections.abc import Callable, Sequence
-from itertools import compress
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import chain, compress
 from typing import Any, NamedTuple
 
 from dscheck.language.rules.matches import declared_captures
@@ -15,6 +15,7 @@ from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.traces.reading.entries import KEY, PAIR, LogEntry
 from dscheck.traces.reading.entry_blocks import EntryBlock
 from dscheck.traces.reading.node_logs import process_id
+from dscheck.traces.rules.message_keys import MessageKeys
 from dscheck.traces.rules.needs import OF_LINE, Needs
 
 
@@ -33,10 +34,23 @@ class Matches(NamedTuple):
     def values(self, name: str) -> list[str]:
         """Return one capture of each match."""
         values = [match[name] for match in self.matches]
-        joined = "".join(values)
-        if any(character in joined for character in "\"'&|"):  # Only a quote or a delimiter may be cut off.
+        if _may_be_trimmed(values):
             return [self.template.captures(match)[name] for match in self.matches]
         return values
+
+    def captures(self) -> list[dict[str, str]]:
+        """Return all captures of each match."""
+        groups = list(map(re.Match.groupdict, self.matches))
+        has_rest = self.template.may_cut_value and any(match.end() < match.endpos for match in self.matches)
+        if has_rest or _may_be_trimmed(chain.from_iterable(map(dict.values, groups))):
+            return list(map(self.template.captures, self.matches))
+        return groups
+
+
+def _may_be_trimmed(values: Iterable[str]) -> bool:
+    """Return whether a captured value has a quote or a delimiter, as `'7'` and `7&try=2` do."""
+    joined = "".join(values)
+    return any(character in joined for character in "\"'&|")
 
 
 class TemplateMatcher:
@@ -119,23 +133,23 @@ class TemplateMatcher:
                 remedy = f"Use words of the message, or test the field, as in `forall e in lines: e.{key} != …`."
                 self._in_fields[template] = Doubt(Cause.SETUP, problem, remedy, place)
 
-    def in_block(self, block: EntryBlock, needs_record: Callable[[str], bool]) -> list[Matches]:
+    def in_block(self, block: EntryBlock, keys: Mapping[Template, MessageKeys]) -> list[Matches]:
         """Return the matches of each template. A line that `in_entry` must see is made irregular.
 
         Args:
-            needs_record: whether the fields of a line with `=` or `{` matter.
+            keys: those in the lines that have the words of each template.
         """
         found = []
         for literal, template in self._literals:
             indices = [at for at, text in enumerate(block.texts) if literal in text]
             texts = [block.texts[at] for at in indices]
             matches = list(map(template.exact.search, texts))
+            keys[template].examine(block, indices)
             first_word = template.words[0] if template.words else "\n"
             block.irregular.update(
                 at
                 for at, text, match in zip(indices, texts, matches, strict=True)
-                if (("=" in text or "{" in text) and needs_record(text))
-                or (text.count(first_word) > 1 and template.is_repeated(text, match))
+                if (text.count(first_word) > 1 and template.is_repeated(text, match))
                 or (match is None and template.loose.match(text))
             )
             found.append(Matches(template, list(compress(indices, matches)), list(filter(None, matches))))

@@ -1,17 +1,22 @@
 """Records who wrote each line of a log, and when. Even a line that is no event shows that its node is alive."""
 
 import re
+from array import array
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from copy import copy
+from functools import cached_property
+from itertools import chain, repeat, starmap
 from sys import intern
 from typing import Any, NamedTuple
 
 from dscheck.language.rules.matches import Match
 from dscheck.language.rules.templates import Template, problem_of, template_of
+from dscheck.traces.events.packed_events import Numbering
 from dscheck.traces.reading.detection.log_fields import message_text
 from dscheck.traces.reading.detection.writers import Writer
-from dscheck.traces.reading.entries import LogEntry, Selection
+from dscheck.traces.reading.entries import LocatedMessage, LogEntry, Selection
+from dscheck.traces.reading.entry_blocks import EntryBlock
 from dscheck.traces.reading.node_logs import process_id
 from dscheck.traces.reading.signals import START_UP
 from dscheck.traces.rules.reports import action_of, node_holes, reported_actions
@@ -32,11 +37,9 @@ class PrintedLine(NamedTuple):
     Attributes:
         writer: its index in `PrintedLines.writers`.
         names: the words that stand where the templates have the node.
-        time: its timestamp as it is written, or None.
+        time: its timestamp as it is written. None if it has none, or if it is an event, which has its own.
         process: its process id, or an empty string.
-        shape: is equal for messages that differ only in numbers and ids.
-        start_up: the words that make it a start-up line, or an empty string.
-        task: what that line starts, if it may be only a part of a program, such as `worker 2`; or an empty string.
+        body: the text that may make it a start-up line.
     """
 
     number: int
@@ -44,9 +47,27 @@ class PrintedLine(NamedTuple):
     names: tuple[str, ...]
     time: Any
     process: str
-    shape: int
-    start_up: str
-    task: str
+    message: LocatedMessage
+    body: str
+
+    @property
+    def shape(self) -> int:
+        """A number that is equal for messages that differ only in numbers and ids."""
+        return hash(_NUMBER_OR_ID.sub("", self.message.read() or ""))
+
+    @property
+    def start_up(self) -> str:
+        """The words that make it a start-up line, or an empty string."""
+        return _start_up_and_task(self.body)[0]
+
+    @property
+    def task(self) -> str:
+        """What it starts, if that may be only a part of a program, such as `worker 2`; or an empty string."""
+        return _start_up_and_task(self.body)[1]
+
+
+# A line without its `names`, the text that has them, and the events of its writer.
+_Unnamed = tuple[PrintedLine, str, Sequence[Match]]
 
 
 class WantedLines(NamedTuple):
@@ -69,9 +90,11 @@ class PrintedLines:
     """
 
     def __init__(self, templates: Sequence[Template]) -> None:
-        self.lines: list[PrintedLine] = []
-        self.writers: dict[Writer, int] = {}
+        self.writers = Numbering()
         self.sources: Sequence[str] = ()
+        self._single: list[_Unnamed] = []
+        self._of_blocks: list[Callable[[], Iterator[_Unnamed]]] = []
+        self._captured_nodes = {id(one): one.exact.groupindex.keys() & node_holes(one) for one in templates}
         reported = reported_actions(templates)
         own = [template for template in templates if action_of(template, {}) not in reported]
         starts = dict.fromkeys(filter(None, map(_up_to_node, own)))
@@ -80,21 +103,59 @@ class PrintedLines:
         # What has preceded the node in a message: `worker `, once `{node} wins` has matched `worker 3 wins`.
         self._leads = {""} if any(start.startswith("{node}") for start in starts) else set()
 
-    def add(self, entry: LogEntry, matches: Iterable[Match]) -> None:
+    def add(self, entry: LogEntry, matches: Sequence[Match]) -> None:
         """Take note of the next line, and of the templates that it matches."""
-        process = process_id(entry.record)
-        message = entry.message() or ""
-        is_event_of_writer = False
-        for match in matches:
-            if not match.is_report:
-                process = match.process
-                is_event_of_writer = True
-                self._learn_lead(message, match)
-        names = tuple(map(intern, self._names(entry.texts[0], message))) if message and not is_event_of_writer else ()
-        writer = self.writers.setdefault(entry.writer, len(self.writers))
-        shape = hash(_NUMBER_OR_ID.sub("", message))
-        start_up, task = _start_up_and_task(message_text(entry.record))
-        self.lines.append(PrintedLine(entry.line, writer, names, entry.time, intern(process), shape, start_up, task))
+        own = [match for match in matches if not match.is_report]
+        process = own[-1].process if own else process_id(entry.record)
+        time = None if matches else entry.time
+        body = message_text(entry.record)
+        line = PrintedLine(entry.line, self.writers[entry.writer], (), time, process, entry.located_message(), body)
+        self._single.append((line, entry.texts[0], own))
+
+    def add_events(
+        self, block: EntryBlock, indices: Sequence[int], writers: Sequence[Writer], matches: Sequence[Match]
+    ) -> None:
+        """Take note of the lines of a block that are one event each, and neither reports nor start-up lines."""
+        lines = self._lines_in(block, indices, writers, repeat(None), [match.process for match in matches])
+        self._of_blocks.append(lambda: ((line, "", (match,)) for line, match in zip(lines(), matches, strict=True)))
+
+    def add_other_lines(self, block: EntryBlock, indices: Sequence[int]) -> None:
+        """Take note of the lines of a block that are neither events nor start-up lines."""
+        lines = self._lines_in(block, indices, block.writers(indices), block.times(indices), block.processes(indices))
+        texts = [block.texts[at] for at in indices]
+        self._of_blocks.append(lambda: ((line, text, ()) for line, text in zip(lines(), texts, strict=True)))
+
+    def _lines_in(
+        self,
+        block: EntryBlock,
+        indices: Sequence[int],
+        writers: Sequence[Writer],
+        times: Iterable[Any],
+        processes: Sequence[str],
+    ) -> Callable[[], Iterator[PrintedLine]]:
+        """Return a function that builds the lines. It holds only some columns of the block."""
+        numbers = array("q", block.numbers(indices))
+        codes = array("i", map(self.writers.__getitem__, writers))
+        messages = block.values(indices, "message", dict.get)
+        return lambda: map(
+            PrintedLine, numbers, codes, repeat(()), times, processes, map(LocatedMessage, messages), repeat("")
+        )
+
+    @cached_property
+    def lines(self) -> list[PrintedLine]:
+        """The lines, once all are added. Most runs never need them. A limit may interrupt this, so it drops nothing."""
+        unnamed = self._single
+        if self._of_blocks:
+            unnamed = sorted(chain(unnamed, *(build() for build in self._of_blocks)), key=lambda one: one[0].number)
+        return list(starmap(self._named, unnamed))
+
+    def _named(self, line: PrintedLine, text: str, events: Sequence[Match]) -> PrintedLine:
+        for match in events:
+            self._learn_lead(line.message, match)
+        may_have_names = not events and bool(self._leads or self._patterns)
+        if may_have_names and (message := line.message.read()):
+            return line._replace(names=tuple(map(intern, self._names(text, message))), message=LocatedMessage(message))
+        return line
 
     def within(self, numbers: range) -> "PrintedLines":
         """Return the lines that have these numbers."""
@@ -115,9 +176,12 @@ class PrintedLines:
 
         return lambda blocks: (line for block in blocks for line in block.lines() if is_selected(*line))
 
-    def _learn_lead(self, message: str, match: Match) -> None:
-        if len(self._leads) < _MAX_LEADS and (found := match.template.exact.search(message)):
-            holes = found.re.groupindex.keys() & node_holes(match.template)
+    def _learn_lead(self, located: LocatedMessage, match: Match) -> None:
+        holes = self._captured_nodes[id(match.template)]
+        if not holes or len(self._leads) >= _MAX_LEADS:
+            return
+        message = located.read() or ""
+        if found := match.template.exact.search(message):
             self._leads.update(message[: found.start(hole)] for hole in holes)
 
     def _names(self, text: str, message: str) -> Iterator[str]:
@@ -136,7 +200,7 @@ class PrintedLines:
 
 def _start_up_and_task(text: str) -> tuple[str, str]:
     """Return `starting worker` and `worker 2` for `Starting worker 2 on port 80`."""
-    found = START_UP.search(text)
+    found = text and START_UP.search(text)
     if not found:
         return "", ""
     phrase = found[0].lower()

@@ -16,7 +16,7 @@ from dscheck.language.rules.terms import ALL_LINES, RuleFile
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Doubt
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import FileOrigins, NodeLog, Place, Trace, TraceHeader
-from dscheck.traces.events.packed_events import nodes_in, packed
+from dscheck.traces.events.packed_events import at_nodes, nodes_in, packed
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.delimited import LogPart, read_parts
@@ -71,7 +71,7 @@ class RuleReader:
         self._rules = rules
         self._needs = Needs(rules)
         self._matcher = TemplateMatcher(rules)
-        self._keeps_all = keeps_all or not rules.rules
+        self._keeps_all = keeps_all or not (rules.rules or rules.has_fields)
         self._offsets: set[str] = set()
         self._ends: dict[str, list[tuple[str, int]]] = {}  # the scale and the first and last time of each clock
         self._examples: dict[str, str] = {}
@@ -116,7 +116,7 @@ class RuleReader:
         if file in self._partly_printed and (wanted is None or _lacks_any(printed, file, wanted)):
             form, options = self._partly_printed[file]
             matcher = TemplateMatcher(self._rules)
-            found = Extraction(open_source(file), form, options, self._rules, matcher, keeps_all=True)
+            found = Extraction(open_source(file), form, options, self._rules, matcher, keeps_all=False)
             found.read_lines(printed.selection(wanted))
             self._nodes(found, file, form, options)
             printed = self._printed[file] = found.printed
@@ -305,7 +305,7 @@ def _node_logs(found: Extraction, trace: Trace, nodes: Mapping[int, str], servic
         if not writers:
             return {}
         own = {node for _, node in writers}
-        trace = replace(trace, events=packed([event for event in trace.events if event.node in own]))
+        trace = replace(trace, events=packed(trace.events).selected(at_nodes(trace.events, own).nonzero()[0]))
     return found.node_logs.of_declared(trace, writers, service)
 
 

@@ -360,8 +360,8 @@ def parse_line(line: str) -> LogRecord:
         if _OBJECT_START.match(line):
             raise DamagedLine
     if _FIRST_KEY.match(line) and "]: " not in line:  # logfmt has no preamble
-        return _record({}, line)
-    return _record(*_split_head(line))
+        return parse_body({}, line)
+    return parse_body(*_split_head(line))
 
 
 def parse_prose(line: str) -> TextRecord:
@@ -411,7 +411,8 @@ def _ends_in_data(text: str) -> bool:
     return any(_DATA_KEY.fullmatch(key) for key in keys[:1] + keys[-1:])
 
 
-def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
+def parse_body(preamble: Mapping[str, Any], text: str) -> LogRecord:
+    """Like `parse_line`, for the text that follows a parsed preamble."""
     start = _OBJECT_START.search(text) if "{" in text else None
     head, rest = (text[: start.start()], text[start.start() :]) if start else (text, "")
     if rest and _ends_in_data(head):

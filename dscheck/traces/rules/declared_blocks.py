@@ -1,0 +1,99 @@
+"""What a rule file with an `as` needs from a block: a `Match` for each event, and the lines that delimit each log."""
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import repeat
+from typing import Any
+
+from dscheck.language.rules.matches import MATCH, Match, declared_time, with_logged_values
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER
+from dscheck.traces.formats.writer_labels import normalized
+from dscheck.traces.reading.detection.log_fields import message_text
+from dscheck.traces.reading.detection.node_keys import NODE_KEYS
+from dscheck.traces.reading.entries import layout_of_keys
+from dscheck.traces.reading.entry_blocks import EntryBlock
+from dscheck.traces.reading.signals import START_UP
+from dscheck.traces.rules.matching import Matches
+from dscheck.traces.rules.message_keys import keys_in, pair_pattern
+from dscheck.traces.rules.reports import action_of
+
+_MAX_NAMES = 200  # of one key in a block. More are those of requests or customers, as in `client=10.0.3.7:51234`.
+
+
+def declared_matches(block: EntryBlock, found: Matches) -> list[Match]:
+    """Return the `Match` of each line, as `declared_captures` does for one."""
+    template = found.template
+    values = found.captures()
+    if template.logged_holes:
+        values = list(map(with_logged_values, repeat(template), values, block.records(found.indices)))
+    processes = found.values("pid") if "pid" in template.exact.groupindex else block.processes(found.indices)
+    return list(map(Match, repeat(template), values, processes))
+
+
+def declared_times(matches: Sequence[Match], captured: Sequence[str]) -> Sequence[str | None]:
+    """Return the times that one template gives its matches, or none. With `lc={ts}`, the `captured` are no times."""
+    if declared_time(matches[0]) is not None:
+        return list(map(declared_time, matches))
+    return () if "ts" in matches[0].template.holes else captured
+
+
+def with_matches(
+    logged: Mapping[str, Sequence[Any]], matches: Sequence[Match]
+) -> tuple[dict[str, Sequence[Any]], list[dict[str, Any]]]:
+    """Return the columns and the records that hold some matches. Only a rule on a `logged` field needs records."""
+    columns = {name: values for name, values in logged.items() if values.count(None) < len(values)}
+    columns[MATCH] = matches
+    if len(columns) == 1:
+        return columns, []
+    return {}, [dict(zip(columns, row, strict=True)) for row in zip(*columns.values(), strict=True)]
+
+
+def special_events(block: EntryBlock, found: Matches, reported_actions: Sequence[str]) -> Iterator[int]:
+    """Yield the matches that may report on another node, as `leader n1 is down` does, or lack their declared time."""
+    template = found.template
+    fields = {field.key: field for field in template.fields}
+    if action_of(template, {}) in reported_actions:
+        yield from found.indices
+    elif "ts" in fields or ("action" in fields and fields["action"].holes):
+        found = found.without(block.irregular)
+        for at, match in zip(found.indices, declared_matches(block, found), strict=True):
+            lacks_time = "ts" in fields and declared_time(match) is None
+            if lacks_time or action_of(template, match.values) in reported_actions:
+                yield at
+
+
+def start_up_lines(block: EntryBlock) -> list[int]:
+    """Return the regular lines such as `Starting server`."""
+    whole = "\n".join(block.texts).lower()
+    candidates = set()
+    for word in filter(whole.__contains__, START_UP.keywords):
+        candidates |= {at for at, text in enumerate(block.texts) if word in text.lower()}
+    indices = list(candidates - block.irregular)
+    messages = map(message_text, block.records(indices))
+    return [at for at, message in zip(indices, messages, strict=True) if START_UP.search(message)]
+
+
+def outermost_lines(block: EntryBlock, indices: Sequence[int]) -> set[int]:
+    """Return the first and the last of some lines for each name of a writer and each layout of its time."""
+    writers = block.writers(indices)
+    texts = [block.texts[at] for at in indices]
+    keys = keys_in([text for text in texts if "=" in text or "{" in text])
+    if naming := layout_of_keys(tuple(keys)).writer:  # as in `heartbeat node=n2`
+        pairs = map(pair_pattern(naming).findall, texts)
+        writers = [(*writer, *own) for writer, own in zip(writers, pairs, strict=True)]
+    kinds = list(zip(writers, map(len, map(str, block.times(indices))), strict=True))
+    counts = Counter(key for key, _ in {pair for writer in set(writers) for pair in writer})
+    of_nodes = {key for key, count in counts.items() if count <= _MAX_NAMES or _always_names_node(key)}
+    chosen: set[int] = set()
+    for step in (1, -1):
+        last_of_kind = dict(zip(kinds[::step], indices[::step], strict=True))
+        last_of_name: dict[object, int] = {}
+        for (writer, layout), at in sorted(last_of_kind.items(), key=lambda item: item[1])[::step]:
+            last_of_name[layout] = at
+            last_of_name.update({(key, name, layout): at for key, name in writer if key in of_nodes})
+        chosen.update(last_of_name.values())
+    return chosen
+
+
+def _always_names_node(key: str) -> bool:
+    return key == CONTAINER or normalized(key) in NODE_KEYS
