@@ -7,7 +7,7 @@ numbers that are normally in order already, it takes linear time.
 
 import re
 from collections import defaultdict
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import compress, pairwise, permutations
 from typing import Any, NamedTuple
@@ -147,8 +147,12 @@ class _Log:
                 yield node if self.group is None else f"{node} in group {self.group}"
 
 
-def check(trace: Trace, options: VerifyOptions) -> TraceFinding:
-    """Compare the entries that the nodes apply. A rejection is about the lowest index with a violation."""
+def check(trace: Trace, options: VerifyOptions, printed_names: Collection[str] = ()) -> TraceFinding:
+    """Compare the entries that the nodes apply. A rejection is about the lowest index with a violation.
+
+    Args:
+        printed_names: the words that may name the node of a line that is no event.
+    """
     try:
         logs = _logs_of(trace, options)
     except _UnusableIndex as error:
@@ -168,7 +172,7 @@ def check(trace: Trace, options: VerifyOptions) -> TraceFinding:
         doubt = Doubt(Cause.VACUOUS, "No event has an `entry`.", "Log it, declare it with `as`, or map it.")
         return unknown(CHECK, "nothing checked", doubt)
     is_finished = examines_end(trace, options)
-    if is_finished and (unequal := _unequal_ends(trace, options, logs, counts)):
+    if is_finished and (unequal := _unequal_ends(trace, options, logs, counts, printed_names)):
         return unequal
     if not any(log.shared for log in logs):
         problem = "No index is applied by two nodes, so there is nothing to compare."
@@ -190,7 +194,7 @@ def examines_end(trace: Trace, options: VerifyOptions) -> bool:
 
 
 def _unequal_ends(
-    trace: Trace, options: VerifyOptions, logs: Sequence[_Log], counts: dict[str, int]
+    trace: Trace, options: VerifyOptions, logs: Sequence[_Log], counts: dict[str, int], printed_names: Collection[str]
 ) -> TraceFinding | None:
     """Return a finding if a replica that has not crashed ends before another, or may do so."""
     faults = _faults(trace, options)
@@ -207,7 +211,7 @@ def _unequal_ends(
                 return finding
             undecided = unconfirmed(finding, BEHIND, _ENDS_WITH_RECOVERY)
     crashed = {node for node, own in faults.items() if own and own[-1].action == CRASH}
-    if idle := sorted(_idle_replicas(trace, logs) - crashed):
+    if idle := sorted(_idle_replicas(trace, logs, printed_names) - crashed):
         problem = f"No entry is applied at {listed_values(idle)}."
         remedy = f"For a live replica, that is the bug. Otherwise record `action={CRASH}`, or omit its lines."
         return unknown(CHECK, BEHIND, Doubt(Cause.AMBIGUOUS, problem, remedy), counts=counts)
@@ -231,15 +235,22 @@ def _fault_after(applied: Event, faults: Sequence[Event]) -> str | None:
     return of_group[-1].action if of_group and of_group[-1].seq > applied.seq else None
 
 
-def _idle_replicas(trace: Trace, logs: Sequence[_Log]) -> set[str]:
-    """Return the nodes that apply nothing, but have a role or are named like a replica, as `n3` beside `n1`."""
+def _idle_replicas(trace: Trace, logs: Sequence[_Log], printed_names: Collection[str]) -> set[str]:
+    """Return the nodes that apply nothing, but may be replicas."""
     events = packed(trace.events)
     replicas = {node for log in logs for node in log.replicas}
     stems = {_DIGITS.sub("", node) for node in replicas}
     quiet = (node_of_file(source.name, trace.files) for source in trace.quiet_sources)
     nodes = {*trace.header.nodes, *nodes_in(events), *trace.node_logs, *quiet}
     with_role = set(compress(events.column("node"), events.marks("role")))
-    return {node for node in nodes - replicas if node in with_role or _DIGITS.sub("", node) in stems}
+    mentioned = {*nodes, *printed_names, *filter(None, events.column("peer"))}
+    named_alike = {node for node in mentioned if _DIGITS.sub("", node) in stems}  # `n3` beside `n1`
+    candidates = with_role | named_alike
+    has_irregular_names = len(stems) > 1 and not any(map(_DIGITS.search, replicas))
+    if has_irregular_names:  # `carol` may be a replica like `alice` and `bob`.
+        callers = set(compress(events.column("node"), kinds_of(events, ("invoke",))))
+        candidates |= {node for node in nodes - callers if "client" not in node.lower()}
+    return candidates - replicas
 
 
 def _translated(action: str | None, words: Mapping[str, str]) -> str | None:
@@ -309,9 +320,11 @@ def _acceptance(logs: Sequence[_Log], counts: dict[str, int], *, is_finished: bo
     groups = f" in {len(logs):,} groups" if len(logs) > 1 else ""
     # The example shows whether a template has captured the whole entry.
     tested = f"{counted(counts['replicas'], 'replica')} agree on {entries}{groups}, such as `{shortened(compared[-1])}`"
+    limits = []
     if is_finished:
         tested += "; the live ones end at the same entry"
-    limits = []
+        replicas = listed_values(sorted({node for log in logs for node in log.replicas}))
+        limits.append(f"The known replicas are {replicas}. One that applies nothing needs an event, such as its start.")
     if alone := [replica for log in logs for replica in log.uncompared()]:
         limits.append(f"No other replica applies an index of {listed_values(alone)}.")
     if len(compared) > 1 and len(set(map(frozen, compared))) == 1:

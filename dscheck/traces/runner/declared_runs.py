@@ -139,8 +139,8 @@ class Declarations:
         if finding.check == replicated_log.CHECK:
             with self._limited():
                 if replicated_log.examines_end(trace, self._options):  # A stuck replica may have no event at all.
-                    with_all_nodes = replace(trace, header=replace(trace.header, nodes=tuple(output.names())))
-                    of_all_nodes = replicated_log.check(with_all_nodes, self._options)
+                    with_all_nodes = replace(trace, header=replace(trace.header, nodes=run.translated.header.nodes))
+                    of_all_nodes = replicated_log.check(with_all_nodes, self._options, output.names())
                     if of_all_nodes.outcome is not TraceOutcome.ACCEPTED:
                         return of_all_nodes
                 if (longer := run.with_longer_entries()) is not None:

@@ -7,6 +7,8 @@ import dscheck
 EVENTS = """event applies = "{node} applies {i}" as "entry=x{i} index={i}"
 optional event fault = "{node} does {a}" as "action={a}"
 optional event follows = "{node} follows" as "role=follower term=1"
+optional event sends = "{node} sends to {q}" as "kind=send peer={q}"
+optional event starts = "starting {node}"
 """
 FLAG = """protocol Flag
 process Store:
@@ -15,6 +17,7 @@ process Store:
         raised = not raised
 """
 AHEAD = "n1 applies 1; n1 applies 2; n2 applies 1"
+NAMED = "alice applies 1; bob applies 1"
 
 
 @pytest.mark.parametrize(
@@ -34,6 +37,12 @@ AHEAD = "n1 applies 1; n1 applies 2; n2 applies 1"
         (f"{AHEAD}; n2 applies 2; n3 is ready", "unknown"),
         (f"{AHEAD}; n2 applies 2; spare follows", "unknown"),
         (f"{AHEAD}; n2 applies 2; n3 does crash; client does work", "accepted"),
+        (f"{AHEAD}; n2 applies 2; n1 sends to n3", "unknown"),
+        (f"{AHEAD}; n2 applies 2; n1 sends to proxy; proxy does work", "accepted"),
+        (f"starting n3; {AHEAD}; n2 applies 2", "unknown"),
+        (f"starting carol; {NAMED}", "unknown"),
+        (f"{NAMED}; carol does work", "unknown"),
+        (f"{NAMED}; carol does crash; client does work; test passed", "accepted"),
     ],
 )
 def test_live_replicas_end_at_the_same_entry(tmp_path, log, outcome):
