@@ -56,6 +56,7 @@ class Transition:
         notes: The message events, in order.
         branches: The branch outcomes taken, each encoded as 2 × number, plus one for `otherwise`.
         timing: What the step does to the zone, as `ZoneChange` tuples. A failed step has those up to the failure.
+        multicasts: Only in trace validation: the message and the receiving process set of each executed multicast.
     """
 
     rule: int
@@ -66,6 +67,7 @@ class Transition:
     notes: tuple[EvaluatedNote, ...] = ()
     branches: tuple[int, ...] = ()
     timing: tuple[Value, ...] = ()
+    multicasts: tuple[tuple[Value, str], ...] = field(default=(), compare=False)
 
     def weights(self, system: System) -> tuple[int, ...] | None:
         """Return the increments of `System.counters`, or None if there are no counters or the step failed."""

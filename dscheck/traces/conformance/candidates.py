@@ -27,42 +27,15 @@ def kinds_sent(system: System) -> tuple[frozenset[str], ...]:
 def multicasts(system: System) -> Multicasts:
     """Return the messages that each rule sends to a set of processes."""
     to_sets = set()
-    possibly_empty = set()
     in_loops: set[tuple[int, str]] = set()
     for at, rule in enumerate(system.rules):
         for effect in effects_in(rule.body):
             match effect:
-                case LetIn(_, Apply("message", (Literal(kind), *_)), (ForEach(over=receivers),)):
+                case LetIn(_, Apply("message", (Literal(kind), *_)), (ForEach(),)):
                     to_sets.add((at, kind))
-                    if rule.torn or _may_be_empty(receivers):
-                        possibly_empty.add((at, kind))
                 case ForEach(over=over, body=body) if isinstance(element_of(over.domain), Id):
                     in_loops.update((at, kind) for kind, _ in _messages_sent(replace(rule, body=body)))
-    of_one_kind = to_sets | in_loops
-    unconditional = {(at, kind) for at, kind in of_one_kind if _always_multicasts(system.rules[at], kind)}
-    return Multicasts(to_sets, of_one_kind, unconditional, possibly_empty | in_loops)
-
-
-def _may_be_empty(receivers: Expression) -> bool:
-    """Return whether a set may have no members, unlike `Node` or `others`."""
-    match receivers:
-        case Literal(members):
-            return not members
-        case Apply("difference", (Literal(members), Apply("set", excluded))):
-            return len(members) <= len(excluded)
-    return True
-
-
-def _always_multicasts(rule: Rule, kind: str) -> bool:
-    """Return whether a rule has a loop that sends only one kind of message, and that no `if` can skip."""
-    for effect in rule.body:
-        match effect:
-            case LetIn(_, Apply("message"), (ForEach(),)) | ForEach():
-                if {sent for sent, _ in _messages_sent(replace(rule, body=(effect,)))} == {kind}:
-                    return True
-            case LetIn(body=body) | Choose(body=body) if _always_multicasts(replace(rule, body=body), kind):
-                return True
-    return False
+    return Multicasts(to_sets, to_sets | in_loops)
 
 
 def _messages_sent(rule: Rule) -> Iterator[tuple[str, tuple[Expression, ...]]]:

@@ -5,7 +5,7 @@ from dataclasses import field
 from typing import Any, NamedTuple
 
 from dscheck.base.record import mutable, record
-from dscheck.model.domains import Domain, Value
+from dscheck.model.domains import Bool, Domain, Enum, Id, Int, Set, Stamp, Value
 from dscheck.model.layout import State
 from dscheck.semantics.step import Binding, EvaluatedNote
 from dscheck.traces.conformance.steps import Actor, Process, process_set
@@ -14,6 +14,7 @@ from dscheck.traces.events.event import EVERYWHERE, Event
 START = -1  # in place of a rule, for the messages that `on start` sends
 TORN_START = -2  # likewise, if the process crashes in the middle of it
 STARTS = (START, TORN_START)
+NOBODY = -1  # in place of the index of a receiver, for a multicast to an empty set
 Ticket = int | str  # stands for a message id; see `message_links`
 Ends = tuple[Process, Process]  # the sender and the receiver of a message
 
@@ -22,6 +23,13 @@ def ends_of(note: EvaluatedNote) -> Ends:
     """Return the sender and the receiver of a message that a transition handles."""
     sender = (process_set(note.note.sender.domain), note.sender)
     return sender, (process_set(note.note.receiver.domain), note.receiver)
+
+
+def is_whole(recorded: object, domain: Domain) -> bool:
+    """Return whether a recorded value matches at most one value of a domain."""
+    if isinstance(domain, Set):
+        return isinstance(recorded, list | tuple) and all(is_whole(part, domain.element) for part in recorded)
+    return recorded is not None and isinstance(domain, Bool | Enum | Id | Int | Stamp)
 
 
 class Link(NamedTuple):
@@ -68,6 +76,11 @@ class SentMessage:
     def ends(self) -> Ends:
         """The sender and the receiver."""
         return self.sender, self.receiver
+
+    @property
+    def reaches_nobody(self) -> bool:
+        """Whether it stands for a multicast to an empty set. If the fields are unknown, `message` has only the kind."""
+        return self.receiver[1] == NOBODY
 
 
 @record

@@ -89,6 +89,10 @@ class EventTranslator:
         if event.kind == "recv":
             # A delivery bypasses the handlers only if the event says so. A crashed process records nothing.
             rules = self._handlers if rules is None else rules & (self._handlers | self._unhandled)
+        names_everyone = bool(event.peer) and event.peer in BROADCAST_PEERS and event.peer not in self._names.actors
+        is_broadcast = event.kind == "send" and names_everyone
+        if is_broadcast and kinds:
+            self.matcher.broadcast_kinds.update(kinds)
         return EventConstraint(
             event,
             rules,
@@ -97,7 +101,7 @@ class EventTranslator:
             tuple(self._variables.of(actor, event.variables)),
             tuple(self._variables.of(actor, event.before)),
             None if event.other.get("torn") in (None, "") else bool(switch_of(event, "torn")),
-            event.kind == "send" and bool(event.peer) and event.peer in BROADCAST_PEERS - self._names.actors.keys(),
+            is_broadcast,
             involves,
         )
 

@@ -245,11 +245,13 @@ class Moves:
         mine = tuple(sent for sent in source.unrecorded if sent.sender == item.actor)
         others = tuple(sent for sent in source.unrecorded if sent.sender != item.actor)
         may_follow = [sent for sent in mine if sent.is_remaining or self.habits.delays_first_send]
+        if item.first.event.kind != "recv":  # Only a handler thread gets between `leaves` and `replies to all`.
+            may_follow = [sent for sent in may_follow if not sent.reaches_nobody]
         for arrival, step in self.possible(item, state):
             whole = step if arrival is None else _joined(arrival, step)
             if step.successor is None or not self.matcher.accepts(item, state, whole):
                 continue
-            sent = self.matcher.sent(whole, state if self._keeps_origins else None)
+            sent = self.matcher.recordable_sends(whole, state if self._keeps_origins else None)
             kept = () if self._is_fault(step) else pending.kept(may_follow, sent)
             numbers = {one.number for one in kept}
             tags = self.tags.unmarked(source.tags, item.actor, numbers) if len(kept) < len(mine) else source.tags
@@ -407,15 +409,10 @@ class Moves:
         """Return the unmatched messages and the tags, once for each way of matching the recorded sends."""
         if not self._pairs_sends(item):
             return [((), tags)]
-        sent = self.matcher.sent(step, state if self._keeps_origins else None)
+        sent = self.matcher.recordable_sends(step, state if self._keeps_origins else None)
         return self._paired(item, sent, tags)
 
     def _paired(self, item: RecordedStep, sent: _Sent, tags: Tags) -> Collection[tuple[_Sent, Tags]]:
-        if not sent and item.first.is_broadcast:  # The matcher has accepted a multicast to an empty set.
-            return [((), tags)]
-        if self.matcher.reaches_nobody(item.first, sent):
-            has_begun = self.pending is not None and not self.habits.delays_first_send
-            return [(tuple(replace(one, is_remaining=has_begun) for one in sent), tags)]
         if len(sent) == len(item.sends) == 1 and item.links:
             # The common case leaves no choice: the one send event has been compared with the one message.
             named = self.tags.named(tags, sent, item.links[1])
@@ -558,7 +555,12 @@ def _joined(arrival: Transition, step: Transition) -> Transition:
     """Add the sends and the choices of a delivery to the quorum step that it enables."""
     taken = {binding.name for binding in step.bindings}
     choices = (binding for binding in arrival.bindings if binding.shown and binding.name not in taken)
-    return replace(step, bindings=(*step.bindings, *choices), notes=(*_sends(arrival), *step.notes))
+    return replace(
+        step,
+        bindings=(*step.bindings, *choices),
+        notes=(*_sends(arrival), *step.notes),
+        multicasts=(*arrival.multicasts, *step.multicasts),
+    )
 
 
 def _by_sender(messages: Iterable[SentMessage]) -> _Sent:

@@ -192,7 +192,7 @@ class NearMisses:
     def _previous_sends(self) -> Iterator[NearMiss]:
         """Compare a lone send with each unmatched message of the previous step of its process."""
         matcher, send, state = self._matcher, self._item.first, self._source.state
-        mine = [sent for sent in self._source.unrecorded if sent.sender == self._item.actor]
+        mine = [sent for sent in self._source.unrecorded if sent.sender == self._item.actor and not sent.reaches_nobody]
         mine = [sent for sent in mine if not sent.is_overtaken or self._has_recorded_ends(sent)]
         if not self._item.is_lone_send or send.message is None:
             return

@@ -72,7 +72,7 @@ class PendingSends:
         messages = []
         for one in sent:
             # Programs usually bypass the network for a message to the sender itself.
-            is_excused = one.receiver in item.circumstances.absent or one.receiver == one.sender
+            is_excused = one.receiver in item.circumstances.absent or one.receiver == one.sender or one.reaches_nobody
             is_required = (one.sender[0], one.message[0]) in self._complete and not is_excused
             messages.append(replace(one, number=first_number + one.number, step=first_number, is_required=is_required))
         return tuple(messages)

@@ -14,6 +14,7 @@ from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.semantics.step import Binding, EvaluatedNote, Transition
 from dscheck.traces.conformance.constraints import (
+    NOBODY,
     START,
     TORN_START,
     Ends,
@@ -43,14 +44,10 @@ class Multicasts(NamedTuple):
     Attributes:
         of_one_message: as in `send Reply to deferred`.
         of_one_kind: those, and loops such as `for q in live: send Update(q) to q`.
-        unconditional: those of them that every step of the rule executes, if only for an empty set.
-        possibly_empty: those that may have no receiver. A step that sends nothing has skipped any other.
     """
 
     of_one_message: Collection[tuple[int, str]] = ()
     of_one_kind: Collection[tuple[int, str]] = ()
-    unconditional: Collection[tuple[int, str]] = ()
-    possibly_empty: Collection[tuple[int, str]] = ()
 
 
 NO_MULTICASTS = Multicasts()
@@ -64,6 +61,7 @@ class StepMatcher:
         ids: the values of the ids in `events` that stand for integers.
         arguments: for each rule, the names of its parameters and choices.
         choices_of_sends: the arguments of send events that may be choices of their steps.
+        broadcast_kinds: the messages that some event sends with `peer=*`.
     """
 
     def __init__(
@@ -91,6 +89,7 @@ class StepMatcher:
         self.arguments = tuple(map(argument_names, system.rules))
         self._aliases = tuple(map(aliases, system.rules))
         self.choices_of_sends: set[str] = set()
+        self.broadcast_kinds: set[str] = set()
 
     def ignore(self, what: str) -> None:
         """Report something that is recorded but not compared."""
@@ -121,11 +120,11 @@ class StepMatcher:
                 yield Mismatch("the step", f"{send.recorded_name()} after another event of it", "recorded by one event")
                 return
         if item.sends:
-            sent = self.sent(step)
             recorded = [send for send in (constraint, *item.sends) if send.event.kind == "send"]
-            left = first_unpaired(recorded, sent, self.is_sent)
-            if left is not None and not (differences and recorded[left] is constraint):
-                text = ", ".join(map(self.text.message, sent)) or "nothing"
+            left = first_unpaired(recorded, self.recordable_sends(step), self.is_sent)
+            is_reported = left is not None and differences and recorded[left] is constraint
+            if left is not None and not is_reported:
+                text = ", ".join(map(self.text.message, self.sent(step))) or "nothing"
                 yield Mismatch("what is sent", self.text.pattern(recorded[left]), text)
         for send in (constraint, *item.sends):
             matching = [one for one in self.sent(step) if self.is_sent(send, one)] if send.is_broadcast else ()
@@ -167,6 +166,20 @@ class StepMatcher:
             SentMessage(step.rule, one.message, *ends_of(one), at, origin, choices) for at, one in enumerate(notes)
         )
 
+    def recordable_sends(self, step: Transition, origin: State | None = None) -> tuple[SentMessage, ...]:
+        """Return what a transition has `sent`, and one entry for each of its multicasts that reached nobody."""
+        sent = self.sent(step, origin)
+        for message, receivers in step.multicasts:
+            kind = message[0]
+            may_be_logged = kind in self.broadcast_kinds and (step.rule, kind) in self._multicasts.of_one_kind
+            if may_be_logged and not any(one.message[: len(message)] == message for one in sent):
+                process = self.system.rules[step.rule].process
+                assert process is not None
+                sender = (process, step.bindings[0].value)
+                choices = tuple(self._choices(step, self.choices_of_sends))
+                sent += (SentMessage(step.rule, message, sender, (receivers, NOBODY), len(sent), origin, choices),)
+        return sent
+
     def sent_at_start(self, state: State, notes: tuple[EvaluatedNote, ...]) -> list[SentMessage]:
         """Return the messages that `on start` sent on the way to an initial state."""
         slots = zip(self.layout.slots, state, strict=True)
@@ -188,6 +201,9 @@ class StepMatcher:
 
         These are its `copies`, and the messages of its step that differ only in fields which the event omits.
         """
+        if sent.reaches_nobody:
+            return [[sent]]
+        others = [one for one in others if not one.reaches_nobody]
         kind = sent.message[0]
         copies = self.copies(sent, others)
         of_kind = {one.receiver: one for one in copies}
@@ -214,20 +230,19 @@ class StepMatcher:
         is_complete |= (sent.rule, sent.message[0]) in multicasts
         return is_complete or self.is_torn(sent)
 
-    def reaches_nobody(self, constraint: EventConstraint, sent: Sequence[SentMessage]) -> bool:
-        """Return whether an event records a multicast to an empty set, in a step that has `sent` other messages."""
-        kinds = constraint.message.kinds if constraint.is_broadcast and constraint.message else None
-        if not (kinds and sent) or any(one.message[0] in kinds for one in sent):
-            return False
-        return any((sent[0].rule, kind) in self._multicasts.unconditional for kind in kinds)
-
     def is_sent(self, constraint: EventConstraint, sent: SentMessage) -> bool:
         """Return whether a send event matches a sent message, and the choices of the step that sent it."""
         pattern = constraint.message
-        if pattern is None or (constraint.rules is not None and sent.rule not in constraint.rules):
+        names_another_step = constraint.rules is not None and sent.rule not in constraint.rules
+        if pattern is None or names_another_step:
             return False
         if constraint.torn is not None and constraint.torn != self.is_torn(sent):
             return False
+        if sent.reaches_nobody:
+            if not constraint.is_broadcast:
+                return False
+            if len(sent.message) == 1:  # `Update(q)` has no value if the loop over `q` is empty.
+                pattern = replace(pattern, fields={})
         return not any(self._with_choices(pattern, sent.choices, sent.message, sent.ends))
 
     def is_torn(self, sent: SentMessage) -> bool:
@@ -288,15 +303,14 @@ class StepMatcher:
         """Return the differences from the closest message that a transition sends or receives."""
         pattern = constraint.message
         assert pattern is not None
+        if constraint.is_broadcast:
+            empty = (one for one in self.recordable_sends(step) if one.reaches_nobody)
+            if any(self.is_sent(constraint, one) for one in empty):
+                return []
         transfers = [(note.message, ends_of(note)) for note in step.notes if note.note.kind in kinds]
         if not transfers:
-            may_be_empty = any((step.rule, kind) in self._multicasts.possibly_empty for kind in pattern.kinds or ())
-            if constraint.is_broadcast and may_be_empty:
-                return []
             absent = f"absent (the step {'sends' if pattern.is_send else 'receives'} nothing)"
             return [Mismatch("the message", self.text.pattern(constraint), absent)]
-        if constraint.is_broadcast and self.reaches_nobody(constraint, self.sent(step)):
-            return []
         choices = list(self._choices(step, pattern.fields))
         return min((list(self._with_choices(pattern, choices, *transfer)) for transfer in transfers), key=len)
 

@@ -19,6 +19,7 @@ from dscheck.model.lowering.starts import noted_start
 from dscheck.model.system import TALLY, Rule, System, Variable
 from dscheck.search.stepper import Edge, Formulas
 from dscheck.semantics.step import Binding, EvaluatedNote, Transition
+from dscheck.traces.conformance.multicast_log import Multicast, with_multicast_log
 from dscheck.traces.known_parameters import with_known
 
 Process = tuple[str, int]  # process set and index
@@ -100,7 +101,7 @@ class Steps:
 
     def __init__(self, system: System) -> None:
         self.system = system
-        self._tags: list[Logged | Effect] = []
+        self._tags: list[Logged | Effect | Multicast] = []
         self._width = len(layout_of(system).slots)
         self._stepper = cache(self._compiled)
 
@@ -139,7 +140,9 @@ class Steps:
     def _compiled(self, rule: int, known: tuple[int, ...]) -> GeneratedStepper:
         """Compile one rule that logs its label, and whose `known` parameters range over values in the state."""
         with_log = replace(self.system, variables=(*self.system.variables, LOG))
-        logging = with_logging(self.system.rules[rule], self._log_entry, notes=True)
+        plain = self.system.rules[rule]
+        logging = replace(plain, body=with_multicast_log(self.system, plain.body, self._log_entry))
+        logging = with_logging(logging, self._log_entry, notes=True)
         logging = replace(logging, body=map_effects(logging.body, self._log_start))
         return GeneratedStepper(with_known(with_log, logging, known), Formulas())
 
@@ -147,7 +150,7 @@ class Steps:
         values = noted_start(effect)
         return None if values is None else (self._log_entry(effect, values),)
 
-    def _log_entry(self, what: Logged | Effect, values: tuple[Expression, ...]) -> Write:
+    def _log_entry(self, what: Logged | Effect | Multicast, values: tuple[Expression, ...]) -> Write:
         """Return the effect that logs an index into `_tags`, followed by some values."""
         number = len(self._tags)
         self._tags.append(what)
@@ -162,6 +165,7 @@ class Steps:
         notes: list[EvaluatedNote] = []
         choices: list[Binding] = []
         starts: list[Value] = []
+        multicasts: list[tuple[Value, str]] = []
         for number, *values in successor[self._width]:
             match self._tags[number]:
                 case Rule(parameters=parameters):
@@ -175,8 +179,12 @@ class Steps:
                     notes.append(EvaluatedNote(note, *values))
                 case LetIn():
                     starts.append(tuple(values))
+                case Multicast(kind, receivers):
+                    multicasts.append((values[0] if values else (kind,), receivers))
         state = successor[: self._width]
-        return Transition(rule, (*bindings, *choices), state, None, notes=tuple(notes), timing=tuple(starts))
+        return Transition(
+            rule, (*bindings, *choices), state, notes=tuple(notes), timing=tuple(starts), multicasts=tuple(multicasts)
+        )
 
     @cached_property
     def with_receipts(self) -> "Steps":
