@@ -20,7 +20,7 @@ from dscheck.language.rules.templates import Template
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, System
-from dscheck.semantics.step import initial_states
+from dscheck.semantics.step import Transition, initial_states
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.happens_before import is_program_log, matching_of
 from dscheck.traces.causality.known_order import is_declared_total
@@ -61,7 +61,7 @@ from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.quorum_deliveries import readings, unmarked_tallies, unrecorded_counting
 from dscheck.traces.conformance.search import TOO_MANY
 from dscheck.traces.conformance.step_matcher import NO_MULTICASTS, StepMatcher
-from dscheck.traces.conformance.steps import Steps, channels_of, messages_between
+from dscheck.traces.conformance.steps import Actor, Steps, channels_of, messages_between
 from dscheck.traces.conformance.timed.settings import TimeSettings
 from dscheck.traces.conformance.validation import Validation
 from dscheck.traces.event_descriptions import listed_values
@@ -101,7 +101,8 @@ class _Problem:
     Attributes:
         chosen: their indices, in program order.
         distinct: the first event of each of their classes.
-        hides_unseen: each delivery, timeout and fair action that would leave no line may happen at any time.
+        unseen: the process sets whose deliveries, timeouts and fair actions are hidden if they would leave no line.
+        has_all_logs: a process set without events has printed nothing. Otherwise its log may be missing.
     """
 
     trace: Trace
@@ -120,7 +121,8 @@ class _Problem:
     declarations: Sequence[Template]
     ending: Ending | None
     time: TimeSettings | None
-    hides_unseen: bool = False
+    unseen: Collection[str] = ()
+    has_all_logs: bool = False
 
     @property
     def is_finished(self) -> bool:
@@ -194,31 +196,60 @@ def conforms(
 
 
 def _with_unseen_deliveries(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
-    """Validate a trace. If it is rejected and no delivery is declared, allow all steps that would leave no line.
+    """Validate a trace. If it is rejected at a node that logs no delivery, allow the steps that would leave no line.
 
     A server that logs only its sends shows the requests that it grants, but not those that it queues.
     """
     finding = _with_unprinted_steps(problem, unread)
     is_refused = finding.outcome is TraceOutcome.REJECTED and ("event" in finding.data or finding.kind == STUCK)
-    if not is_refused or not _lacks_deliveries(problem):
+    if not is_refused or not (unseen := _without_deliveries(problem, finding)):
         return finding
-    widened = replace(problem, hides_unseen=True, effort=min(problem.effort, _UNSEEN_EFFORT))
+    widened = replace(problem, unseen=unseen, effort=min(problem.effort, _UNSEEN_EFFORT))
     wider = _with_unprinted_steps(widened, unread)
+    if wider.outcome is TraceOutcome.ACCEPTED and (doubt := _missing_log(widened, unread)):
+        return unconfirmed(finding, "unprinted step", doubt)
     if wider.kind != TOO_MANY:
         return wider
     if finding.kind == STUCK:  # Every line is explained, and the same steps after the last one do not help.
         return finding
     if OPEN in wider.data:
         return wider
-    cause = "No delivery is declared, and there are too many orders of them to check all."
+    cause = f"No delivery at {listed_values(sorted(unseen))} is declared, and they have too many orders to check all."
     return unconfirmed(finding, TOO_MANY, Doubt(Cause.UNFINISHED, cause, "Log the deliveries, and declare them."))
 
 
-def _lacks_deliveries(problem: _Problem) -> bool:
-    if not problem.habits.omits_steps or problem.time is not None:
-        return False
-    has_handlers = any(rule.kind == "arrival" for rule in problem.steps.system.rules)
-    return has_handlers and all(event.kind != "recv" for event in problem.distinct)
+def _without_deliveries(problem: _Problem, rejection: TraceFinding) -> Collection[str]:
+    """Return the process sets whose unrecorded deliveries may be the reason for a rejection."""
+    system = problem.steps.system
+    has_handlers = any(rule.kind == "arrival" for rule in system.rules)
+    if not has_handlers or not problem.habits.omits_steps or problem.time is not None:
+        return ()
+    if all(event.kind != "recv" for event in problem.distinct):
+        return frozenset(system.processes)
+    # The clients of a lock may print `got the lock`, although its server prints only `grants`.
+    matcher = _translator(problem, ()).matcher
+    data = rejection.data
+    nodes = data["nodes"] if rejection.kind == STUCK else [problem.trace.events[data["event"]].node]
+    concerned = {actor[0] for actor in map(matcher.names.actors.get, nodes) if actor}
+    recordable = Recordable(matcher, (), problem.declarations, problem.words, problem.ignored)
+    return concerned & recordable.without_deliveries()
+
+
+def _missing_log(accepted: _Problem, unread: Sequence[str]) -> Doubt | None:
+    """Return a doubt if an acceptance needs declared lines of a process set that has no event.
+
+    A participant commits, but no line says `coordinator sends Decide`. Either that log is missing, or it is a bug.
+    """
+    actors = _translator(accepted, ()).matcher.names.actors
+    logging = {actor[0] for event in accepted.distinct if (actor := actors[event.node])}
+    silent = sorted(set(accepted.unseen) - logging)
+    if not silent:
+        return None
+    if _with_unprinted_steps(replace(accepted, has_all_logs=True), unread).outcome is TraceOutcome.ACCEPTED:
+        return None
+    cause = f"The run needs steps of {listed_values(silent)} whose lines are declared, but no such node has an event."
+    remedy = "If they never happen, that is the bug. Otherwise include their log, or name them with --hidden."
+    return Doubt(Cause.INCOMPLETE, cause, remedy)
 
 
 def _with_unprinted_steps(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
@@ -499,17 +530,24 @@ def _unseen_steps(
     problem: _Problem, matcher: StepMatcher, grouped: GroupedSteps, hidden: frozenset[int]
 ) -> UnseenSteps | None:
     """Return the steps that are hidden since no declaration can record them. Time forces timeouts and handlers."""
-    if problem.time is None and not problem.hides_unseen:
+    if problem.time is None and not problem.unseen:
         return None
     recordable = _recordable(problem, matcher, grouped)
     rules = matcher.system.rules
     unrecorded = frozenset(at for at in recordable.unrecorded_rules() - hidden if not rules[at].is_fault)
+    logging = {step.actor[0] for step in grouped.steps.values() if step.actor}
+
+    def leaves_event(actor: Actor, before: State, step: Transition) -> bool:
+        has_log = actor is not None and (problem.has_all_logs or actor[0] in logging)
+        return has_log and recordable.leaves_event(actor, before, step)
+
     if problem.time is None:
-        return UnseenSteps(unrecorded, recordable.leaves_event, frozenset())
+        of_unseen = frozenset(at for at in unrecorded if rules[at].process in problem.unseen)
+        return UnseenSteps(of_unseen, leaves_event, frozenset())
     forced = frozenset(at for at in unrecorded if rules[at].kind != "action")
     are_pauses_visible = problem.time.observes_pauses or problem.time.observes_expiries
     only_timed = frozenset(at for at in hidden if rules[at].kind == "pause" and not are_pauses_visible)
-    return UnseenSteps(forced, recordable.leaves_event, only_timed)
+    return UnseenSteps(forced, leaves_event, only_timed)
 
 
 def _end_check(

@@ -28,6 +28,7 @@ class UnprintedSteps:
         self._system = search.moves.steps.system
         self._steps = list({step.index: step for lane in search.step_order.lanes for step in lane.steps}.values())
         self._recorded = {at for step in self._steps for at in self._recorded_by(step)}
+        self._records_messages = any(step.first.message for step in self._steps)
         self._rules = frozenset(self._unrecorded_rules())
 
     def _unrecorded_rules(self) -> Iterator[int]:
@@ -53,12 +54,9 @@ class UnprintedSteps:
             sources = [one.configuration for one in ends]
             if refused.first.event.kind == "recv":
                 sources += self._before_sender_moved(refused, ends[0])
-            if (
-                needed := self._needed_by(refused, sources)
-                or self._deliveries_for(refused)
-                or self._requests_for(refused)
-            ):
-                return needed
+            needed = self._needed_by(refused, sources) or self._deliveries_for(refused) or self._requests_for(refused)
+            if needed:
+                return sorted({*needed, *self._handlers_that_assign(refused, needed)})
         return []
 
     def _before_sender_moved(self, delivery: RecordedStep, end: Explanation) -> Iterator[Configuration]:
@@ -124,9 +122,25 @@ class UnprintedSteps:
         sent = {kind for at, kinds in enumerate(kinds_sent(self._system)) if at in taken for kind in kinds}
         return sorted({rule.name for rule in self._enabling(refused, "arrival") if rule.about in sent})
 
+    def _handlers_that_assign(self, refused: RecordedStep, senders: Sequence[str]) -> list[str]:
+        """Name the handlers that assign an observed variable on a message of some steps, in a trace without messages.
+
+        `1 follows 1` needs an election, which may repeat without end. No later search would then fail at
+        `0 follows 1`, and show that `on Coordinator` is needed too.
+        """
+        if not refused.observes or self._records_messages:
+            return []
+        slots = self._moves.matcher.layout.slots
+        observed = {slots[one.slot][0].name for one in refused.first.after}
+        unprinted = (self._system.rules[at] for at in self._rules - self._moves.hidden)
+        rules = zip(self._system.rules, kinds_sent(self._system), strict=True)
+        sent = {kind for rule, kinds in rules if rule.name in senders for kind in kinds}
+        handlers = (rule for rule in unprinted if rule.kind == "arrival" and rule.about in sent)
+        return [rule.name for rule in handlers if observed & written_by(rule.body)]
+
     def _requests_for(self, refused: RecordedStep) -> list[str]:
         """Name the actions that may enable a step by asking other nodes, if the trace records no message."""
-        if any(step.first.message for step in self._steps):
+        if self._records_messages:
             return []
         if self.awaited_messages(refused):  # No recorded step answers: with only `enter`, any log would match.
             return []

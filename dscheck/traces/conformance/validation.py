@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import partial
 
 from dscheck.base.wording import counted
-from dscheck.model.domains import Bool, Domain, Enum, Id, Int, Set, Stamp
+from dscheck.model.domains import Stamp
 from dscheck.model.layout import State
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.columns import TableTooLarge, columns_of
@@ -24,6 +24,7 @@ from dscheck.traces.causality.known_order import (
 )
 from dscheck.traces.causality.late_sends import with_early_sends
 from dscheck.traces.conformance.absences import are_faults_dated, may_recover
+from dscheck.traces.conformance.constraints import is_whole
 from dscheck.traces.conformance.endings.check import EndCheck
 from dscheck.traces.conformance.explanation import (
     NAME,
@@ -257,7 +258,7 @@ class Validation:
         (kind,) = pattern.kinds or frozenset()
         constant = {(CARRIED_CLOCK, Stamp())} if isinstance(moves.steps, FreeClockSteps) else set()
         return all(
-            (name, domain) in constant or _is_whole(pattern.fields.get(name), domain)
+            (name, domain) in constant or is_whole(pattern.fields.get(name), domain)
             for name, domain in moves.matcher.kinds[kind].fields
         )
 
@@ -310,13 +311,6 @@ def _acceptance(search: ConformanceSearch, found: SearchResult) -> TraceFinding:
     names = ", ".join(f"`{node}`" for node in down)
     text = f"It is assumed that {names} crashed without a line in the log; declare crashes as `action=crash`."
     return accepted(NAME, tested, Assumption(AssumptionKind.COMPLETENESS, text), data={PRESUMED_DOWN: down})
-
-
-def _is_whole(recorded: object, domain: Domain) -> bool:
-    """Return whether a recorded value matches at most one value of a domain."""
-    if isinstance(domain, Set):
-        return isinstance(recorded, list | tuple) and all(_is_whole(part, domain.element) for part in recorded)
-    return recorded is not None and isinstance(domain, Bool | Enum | Id | Int | Stamp)
 
 
 def _with_basis(finding: TraceFinding, *, by_timestamps: bool) -> TraceFinding:

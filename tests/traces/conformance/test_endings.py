@@ -80,6 +80,10 @@ EVENTS = {
     "prepares": '"{node} prepares" as "kind=send message=Prepare peer=*"',
     "votes": '"{node} votes {yes}" as "kind=send message=Vote args.yes={yes}"',
     "commits": '"{node} commits" as "kind=send message=Decide peer=* args.commit=true"',
+    "granted": '"{node} has it" as "kind=recv message=Grant"',
+    "becomes": '"{node} becomes {state}" as "vars.state={state}"',
+    "tells": '"{node} tells {yes}" as "kind=send message=News peer=* args.yes={yes}"',
+    "news": '"{node} news" as "kind=send message=News"',
     "wants": '"{node} wants" as "action=request"',
     "enters": '"{node} enters" as "action=enter"',
     "leaves": '"{node} leaves" as "action=leave"',
@@ -133,6 +137,14 @@ WRITTEN = delivered("Client Operation 0, 0 Update 1, 1 Ack 0, 0 Done Client")
 QUEUED = (
     "client0 sends Request to Server; client1 sends Request to Server; Server sends Grant to client0; "
     "client0 sends Release to Server"
+)
+SERVED_BY_1 = delivered("Client Operation 1, 1 Done Client")
+CALLS_0, CALLS_1 = (delivered(f"Client Operation {number}") for number in range(2))
+COLLECTING = {"spec": (SPECS / "ring_election.dsc").read_text("utf-8"), "constants": {"N": 3}}
+FIRST_LAP = "0 sends Election to 1; 1 sends Election to 2; 2 sends Election to 0; 0 sends Coordinator to 1"
+TAKES_TURNS = (
+    "client0 sends Request to Server; Server sends Grant to client0; client0 has it; client1 sends Request to Server; "
+    "client0 sends Release to Server; Server sends Grant to client1; client1 has it; client1 sends Release to Server"
 )
 SETTLED = {
     "live winner": ("out got dies", f"{ELECTED}; 0 dies", RING),
@@ -201,10 +213,68 @@ def test_stuck_run_is_rejected_only_if_finished(verify, events, log, options):
     assert "--finished" in stopped.reason or "holds" in events
 
 
+ENDS = {
+    "first operation dropped": ("out got", CALLS_0, REPLICAS, "rejected"),
+    "first operation only sent": ("out", "Client sends Operation to 0", REPLICAS, "rejected"),
+    "dropped before an answered one": ("out got", f"{CALLS_0}; {WRITTEN}", REPLICAS, "rejected"),
+    "dropped among sends": ("out", f"{WRITTEN}; {CALLS_0}", REPLICAS, "rejected"),
+    "answered among sends": ("out", f"{WRITTEN}; {WRITTEN}", REPLICAS, "accepted"),
+    "nobody takes over": ("out got dies", f"{WRITTEN}; 0 dies; {CALLS_1}", REPLICAS, "rejected"),
+    "successor drops one": ("out got dies", f"0 dies; {SERVED_BY_1}; {CALLS_1}; {SERVED_BY_1}", REPLICAS, "rejected"),
+    "retry during a failover": ("out got dies", f"{WRITTEN}; 0 dies; {CALLS_1}; {SERVED_BY_1}", REPLICAS, "accepted"),
+    "backup ignores a call": ("out got dies", f"{CALLS_1}; {WRITTEN}; 0 dies", REPLICAS, "accepted"),
+    "announcement stops": ("out", FIRST_LAP, COLLECTING, "rejected"),
+    "second lap": ("out", f"{FIRST_LAP}; 1 sends Coordinator to 2; 2 sends Coordinator to 0", COLLECTING, "accepted"),
+    "only clients log deliveries": ("out granted", TAKES_TURNS, LOCK, "accepted"),
+    "reported leader": ("follows dies", "0 follows 2; 2 dies; 1 follows 1; 0 follows 1", {"spec": BULLY}, "accepted"),
+    "reported split": ("follows dies", "2 follows 2; 1 follows 1; 0 follows 1", {"spec": BULLY}, "rejected"),
+    "missing report": ("follows dies", "2 dies; 1 follows 1", {"spec": BULLY}, "rejected"),
+}
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("events", "log", "options", "outcome"), ENDS.values(), ids=ENDS)
+def test_end_of_a_course_program(verify, events, log, options, outcome):
+    finding = conformance(verify(events, log, **options))
+    assert (finding.outcome, finding.kind == "stuck") == (outcome, outcome == "rejected"), finding.reason
+
+
+def test_report_before_the_last_event_of_a_node_proves_no_bad_end(verify, monkeypatch):
+    monkeypatch.setattr(check, "_STATES_BEFORE_PROOF", 0)
+    spec = JOBS.replace("    on Job:", "    action nap:\n        mode = mode\n\n    on Job:")
+    assert verify("mode does", "Boss does ask; Worker is idle; Worker does nap", spec, **WORKER).ok
+
+
+@pytest.mark.parametrize(("events", "outcome"), [("prepares commits becomes", "unknown"), ("becomes", "accepted")])
+def test_declared_sends_of_a_node_without_events_are_not_invented(verify, events, outcome):
+    log = "rm0 votes true; rm1 votes true; rm0 becomes committed"
+    spec = (SPECS / "two_phase_commit.dsc").read_text("utf-8")
+    assert verify(f"votes {events}", log, spec, finished=False).outcome == outcome
+
+
+@pytest.mark.parametrize(("values", "recorded"), [("Node", "Node[1]"), ("Colour", "green")])
+def test_argument_with_two_types_leaves_a_stuck_run_rejected(verify, values, recorded):
+    spec = f"""
+protocol Names
+type Colour = red | green
+process Node[2]:
+    var level: 0..3 = 0
+    var picked: {values}? = none
+    action pick(x in {values}):
+        picked = x
+    action lift(x in 0..3):
+        level = x
+final: forall p in Node: p.level == 1
+"""
+    finding = conformance(verify("", f"node=Node[0] action=pick args.x={recorded}", spec))
+    assert (finding.outcome, finding.kind) == ("rejected", "stuck"), finding.reason
+
+
 @pytest.mark.parametrize(
     ("events", "log", "options"),
     [
         ("out", f"{QUEUED}; Server sends Grant to client0", LOCK),
+        ("out granted", TAKES_TURNS.replace("client0 sends Release to Server; ", ""), LOCK),
         ("enters leaves", "0 enters; 1 enters; 0 leaves; 1 leaves", TWO),
     ],
 )
@@ -312,3 +382,64 @@ process Node[2]:
         waiting += {{q}}
 """
     assert verify("wins", "0 wins; 1 wins", spec, finished=False).outcome == outcome
+
+
+NEWS = """
+protocol Gossip
+message News(yes: bool)
+process Node[2]:
+    var waiting: set[Node] = {}
+    var won: bool = false
+    var begun: bool = false
+    action ask when not begun:
+        begun = true
+        BODY
+    action rest:
+        begun = true
+    on News(yes) from q:
+        waiting += {q}, won = yes
+"""
+TO_NOBODY = "send News(true) to waiting"
+
+
+def gossip(body):
+    """Return the spec with the statements of `ask`. A colon opens a block."""
+    lines = body.replace("; ", "\n        ").split(": ")
+    indented = (" " * (8 + 4 * depth) + line for depth, line in enumerate(lines))
+    return NEWS.replace("        BODY", ":\n".join(indented))
+
+
+@pytest.mark.parametrize(
+    ("body", "outcome"),
+    [
+        (f"if not won: {TO_NOBODY}", "accepted"),
+        (f"if won: {TO_NOBODY}", "rejected"),
+        ("send News(won) to waiting", "rejected"),
+        ("for q in waiting: send News(q != self) to q", "accepted"),
+        ("for q in waiting: send News(won) to q", "rejected"),
+        ("if won: for q in others: send News(true) to q", "rejected"),
+        ("for q in others: if q in waiting: send News(true) to q", "accepted"),
+        ("for q in others: if won: send News(true) to q", "rejected"),
+        ("for q in others: if q != self and won: send News(true) to q", "rejected"),
+        ("for q in waiting: if 2 / len(waiting) > 0: send News(true) to q", "accepted"),
+    ],
+)
+def test_multicast_to_nobody_matches_only_a_step_that_executes_it(verify, body, outcome):
+    assert verify("tells", "0 tells true; 1 tells true", gossip(body), finished=False).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("lines", "outcome"),
+    [
+        ("0 tells true", "accepted"),
+        ("1 sends Job to 0; 0 got Job from 1; 0 tells true", "accepted"),
+        ("0 tells true; 0 tells true", "rejected"),
+        ("0 rests; 0 tells true", "rejected"),
+        ("0 news; 1 tells true", "rejected"),
+        ("0 tells true; 1 got News from 0", "rejected"),
+    ],
+)
+def test_multicast_to_nobody_may_be_the_last_line_of_its_step(verify, lines, outcome):
+    spec = gossip(f"send Job to others; {TO_NOBODY}") + "    on Job:\n        won = true\nmessage Job\n"
+    log = f"0 asks; 0 sends Job to 1; {lines}"
+    assert verify("asks rests tells news out got", log, spec, finished=False).outcome == outcome

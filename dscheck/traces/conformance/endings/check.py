@@ -6,9 +6,11 @@ from typing import NamedTuple
 
 from dscheck.model.layout import State
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
+from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
 from dscheck.traces.conformance.endings.ending import FINAL
 from dscheck.traces.conformance.endings.explanation import OPEN, StuckRun, closest_end
 from dscheck.traces.conformance.endings.goal import FinalGoal
+from dscheck.traces.conformance.endings.last_values import fixed_slots
 from dscheck.traces.conformance.endings.local_runs import LocalRuns
 from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.grouping import GroupedSteps
@@ -84,8 +86,14 @@ class EndCheck:
         if self._is_proved is None:
             end = self._ends[0]
             has_violation = any(one.violation for one in end.path())  # The searches report that instead.
-            self._is_proved = not has_violation and self._fails_locally(end)
+            self._is_proved = not has_violation and (self._contradicts_last_lines(end) or self._fails_locally(end))
         return self._is_proved
+
+    def _contradicts_last_lines(self, end: Explanation) -> bool:
+        """Return whether what the nodes report last makes `final` false, as `1 follows 1` and `2 follows 2` do."""
+        fixed = fixed_slots(self._search.moves, self._grouped.steps.values(), self._settling.recordable, self._initial)
+        unmet = false_conjuncts(self._settling.final.condition, self._settling.scope(end.state))
+        return any(conjunct.slots <= fixed for conjunct in unmet)
 
     def fails_in_any_order(self, furthest: Explanation | None) -> bool:
         """Return whether the latest search, which has failed at an explanation, would fail in all interleavings."""

@@ -93,7 +93,7 @@ class StuckRun:
         for one in undone:
             lines += [one.text, *(f"  {detail}" for detail in one.details)]
         if not undone:
-            lines.append("no message is in flight, and no timeout or fair action is enabled")
+            lines.append(self._nothing_open())
         core = [one.witness for one in undone[: len(self._owed)] if one.witness]
         for process in shown:
             lines += islice(self._awaited(process), 1)
@@ -111,6 +111,12 @@ class StuckRun:
             MID_STEP: bool(self._owed),
         }
         return replace(rejected(STUCK, joined(lines), core, **data), core=tuple(core))
+
+    def _nothing_open(self) -> str:
+        inboxes = (channel for (_, receiver), channel in self._matcher.channels.items() if receiver in self._live)
+        if any(self._state[channel.slot] for channel in inboxes):
+            return "the messages in flight cannot make `final` true without a further line in the log"
+        return "no message is in flight, and no timeout or fair action is enabled"
 
     def _broken_final(self) -> Iterator[str]:
         if not self._conjuncts:

@@ -22,6 +22,7 @@ from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.absences import fault_of, may_recover
 from dscheck.traces.conformance.constraints import Ends, MessagePattern, RecordedStep
 from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
+from dscheck.traces.conformance.endings.last_values import has_one_node_per_process
 from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.independence import detects_crashes, shared_variables
 from dscheck.traces.conformance.moves import Configuration
@@ -34,6 +35,7 @@ _MAX_WIDTH = 500  # configurations of one process after one event
 _MAX_COMBINATIONS = 5_000
 _MAX_FAULTY = 5  # processes whose crashes others can detect
 
+_Input = tuple[int, Value]  # the slot of a channel, and a message
 _Successors = Callable[[Configuration], Iterable[Configuration]]
 
 
@@ -75,6 +77,8 @@ class LocalRuns:
         up_flags = [at for at, (variable, _) in enumerate(self._slots) if variable.role == "up"]
         self._detectable = [at for at in up_flags if self._owner(at) in faulty] if detects_crashes(self._system) else []
         self._anticipated: dict[Hashable, list[Configuration]] = {}
+        self._known_inputs: defaultdict[Process, dict[Hashable, list[_Input]]] = defaultdict(dict)
+        self._with_message = cache(self._with_only_message)
         self._alone = cache(self._without_channels)
         self._with_failures = cache(self._failure_views)
 
@@ -107,9 +111,7 @@ class LocalRuns:
         hides_faults = any(system.rules[at].is_fault and system.rules[at].process for at in moves.hidden)
         if hides_faults or len(self._detectable) > _MAX_FAULTY:
             return False
-        nodes = {(step.first.event.node, step.actor) for step in self._steps.values()}
-        has_one_node_each = len(nodes) == len({actor for _, actor in nodes})
-        return has_one_node_each and all(map(self._is_local, self._steps.values()))
+        return has_one_node_per_process(self._steps.values()) and all(map(self._is_local, self._steps.values()))
 
     @cached_property
     def _shared_rules(self) -> list[Rule]:
@@ -196,21 +198,33 @@ class LocalRuns:
         self, process: Process, source: Configuration, rules: frozenset[int], step: RecordedStep | None = None
     ) -> Iterator[Configuration]:
         """Yield a configuration with each choice of crashed peers, and of one message that some rules may handle."""
-        kinds = {self._system.rules[at].about for at in rules if self._system.rules[at].kind == "arrival"}
-        discards = any(self._system.rules[at].kind == "discard" for at in rules)
-        delivery = step.first.message if step and step.first.event.kind == "recv" else None
-        inputs = [
-            (self._channels[ends].slot, message)
-            for ends, messages in self._sendable.items()
-            if ends[1] == process and (delivery is None or delivery.peer in (None, ends[0]))
-            for message in messages
-            if discards or message[0] in kinds
-            if delivery is None or self._may_record(delivery, message, ends)
-        ]
+        is_delivery = step is not None and step.first.event.kind == "recv"
+        inputs = self._inputs(process, rules, step if is_delivery else None)
         for view in self._with_failures(process, source):
             yield view
             for slot, message in inputs:
-                yield self._in_state(view, _assigned(view.state, {slot: (message,)}))
+                yield self._with_message(view, slot, message)
+
+    def _inputs(self, process: Process, rules: frozenset[int], delivery: RecordedStep | None) -> list[_Input]:
+        """Return the sendable messages that some rules of a process may handle, in a recorded delivery if given."""
+        known = self._known_inputs[process]
+        key = (rules, delivery and delivery.index)
+        if key not in known:
+            kinds = {self._system.rules[at].about for at in rules if self._system.rules[at].kind == "arrival"}
+            discards = any(self._system.rules[at].kind == "discard" for at in rules)
+            pattern = delivery.first.message if delivery else None
+            known[key] = [
+                (self._channels[ends].slot, message)
+                for ends, messages in self._sendable.items()
+                if ends[1] == process
+                for message in messages
+                if discards or message[0] in kinds
+                if pattern is None or self._may_record(pattern, message, ends)
+            ]
+        return known[key]
+
+    def _with_only_message(self, source: Configuration, slot: int, message: Value) -> Configuration:
+        return self._in_state(source, _assigned(source.state, {slot: (message,)}))
 
     def _may_record(self, delivery: MessagePattern, message: Value, ends: Ends) -> bool:
         """Compare the kind and the fields of a message. Other recorded names may be choices of its handler."""
@@ -245,6 +259,7 @@ class LocalRuns:
             if state[channel.slot] and not self._sendable[ends].issuperset(state[channel.slot]):
                 self._sendable[ends].update(state[channel.slot])
                 self._outdated[ends[1]] = None
+                self._known_inputs[ends[1]].clear()
 
     def _in_state(self, configuration: Configuration, state: State) -> Configuration:
         return self._moves.configuration(state, configuration.unrecorded)

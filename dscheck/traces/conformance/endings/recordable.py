@@ -55,7 +55,6 @@ class Recordable:
         self.recorded: _Traffic = {"send": set(), "recv": set()}
         self.observed: defaultdict[Actor, set[int]] = defaultdict(set)
         self._announced: defaultdict[Actor, list[tuple[int, DeclaredField]]] = defaultdict(list)
-        self._logging: set[str] = set()  # the process sets that have events
         for template in declarations:
             self._declare({field.key: field for field in template.fields})
         if _has_unnamed_sections(declarations):
@@ -82,6 +81,12 @@ class Recordable:
             return inbox not in self.declared["recv"] or inbox in self.recorded["recv"]
         return rule.kind == "timeout" or (rule.kind == "action" and bool(rule.fairness))
 
+    def without_deliveries(self) -> frozenset[str]:
+        """Return the process sets that have message handlers, none of which a declaration can record."""
+        handlers = {(rule.process, rule.about) for rule in self._system.rules if rule.kind == "arrival"}
+        logging = {process for process, _ in handlers & self.declared["recv"]}
+        return frozenset(process for process, _ in handlers if process and process not in logging)
+
     def is_declared(self, sent: SentMessage) -> bool:
         """Return whether a message would leave an event. Programs bypass the network for one to the sender itself."""
         kind = sent.message[0]
@@ -91,7 +96,7 @@ class Recordable:
 
     def leaves_event(self, actor: Actor, before: State, step: Transition) -> bool:
         """Return whether the process of a transition would print one of its sends, or a value that it assigns."""
-        if actor is None or actor[0] not in self._logging or (after := step.successor) is None:
+        if actor is None or (after := step.successor) is None:
             return False
         sends = (note for note in step.notes if note.note.kind == "sent" and ends_of(note)[1] != actor)
         if any((actor[0], note.message[0]) in self.declared["send"] for note in sends):
@@ -104,8 +109,6 @@ class Recordable:
         return str(as_json(state[slot], domain, self._system.singletons)).lower()
 
     def _record(self, step: RecordedStep) -> None:
-        if step.actor:
-            self._logging.add(step.actor[0])
         for event in (step.first, *step.sends):
             if event.message and step.actor:
                 self.recorded[event.event.kind].update((step.actor[0], kind) for kind in self._kinds_of(event))
