@@ -82,14 +82,15 @@ class Absences:
 
     def _is_absent(self, process: Process, now: _Moment) -> bool:
         own = self._moments[process]
-        if not own:
+        if not own:  # a node without any event
             return not self._is_finished
-        if not self._is_ordered:
+        if not self._is_ordered:  # one file for each node, without timestamps
             return process in self._faulty
         position = bisect_right(own, now)
-        if position > 0 and self._faults[own[position - 1][1]] == "crash":
+        has_crashed = position > 0 and self._faults[own[position - 1][1]] == "crash"
+        if has_crashed:
             return True
-        if position == len(own):
+        if position == len(own):  # It may have been killed after its last line.
             return not (self.records_crashes or self._is_finished)
         time, following = own[position]
         starts_later = position == 0 and time - now[0] > self._lag

@@ -41,9 +41,12 @@ def multicasts(system: System) -> Multicasts:
 def _messages_sent(rule: Rule) -> Iterator[tuple[str, tuple[Expression, ...]]]:
     """Yield the kind and the fields of each message that the body of a rule builds."""
     for effect in effects_in(rule.body):
-        for part in parts_of(effect.value) if isinstance(effect, LetIn) else ():
-            if isinstance(part, Apply) and part.operator == "message" and isinstance(part.arguments[0], Literal):
-                yield part.arguments[0].value, part.arguments[1:]
+        if not isinstance(effect, LetIn):
+            continue
+        for part in parts_of(effect.value):
+            match part:
+                case Apply("message", (Literal(kind), *fields)):
+                    yield kind, tuple(fields)
 
 
 class CandidateRules:
@@ -74,16 +77,21 @@ class CandidateRules:
         if kind == "recv":
             return True
         # A process takes no part in these steps, so its event records one only by naming it.
-        if rule.kind in {"discard", *UNOBSERVED_KINDS} and item.first.rules is None and not item.of_anyone:
+        is_passive = rule.kind in {"discard", *UNOBSERVED_KINDS}
+        is_unnamed = item.first.rules is None and not item.of_anyone
+        if is_passive and is_unnamed:
             return False
         # An action taken without a quorum must not be explained as one more counted delivery.
         # Only a sequence of global states lists those as steps.
         names_handler = item.first.rules is not None and not item.of_anyone
-        if rule.only_counts and (names_handler or rule.handles_persistent or rule.about in self._received):
+        has_recorded_deliveries = rule.about in self._received
+        cannot_be_a_vote = names_handler or rule.handles_persistent or has_recorded_deliveries
+        if rule.only_counts and cannot_be_a_vote:
             return False
         if kind != "send":
             return True
-        if item.is_lone_send and rule.kind == "arrival" and rule.about in self._received:
+        needs_own_event = rule.kind == "arrival" and has_recorded_deliveries  # `got Request` before `sends Reply`
+        if item.is_lone_send and needs_own_event:
             return False
         pattern = item.first.message
         return pattern is None or pattern.kinds is None or not pattern.kinds.isdisjoint(self._sent[index])
@@ -121,9 +129,12 @@ def _is_chosen(rule: Rule, name: str) -> bool:
 def _is_other_field(matcher: StepMatcher, rule: Rule, name: str) -> bool:
     """Return whether a rule sends a field with the name of a parameter, but perhaps with another value."""
     for kind, values in _messages_sent(rule):
-        for (field, _), value in zip(matcher.kinds[kind].fields, values, strict=False) if kind in matcher.kinds else ():
+        if kind not in matcher.kinds:
+            continue
+        for (field, _), value in zip(matcher.kinds[kind].fields, values, strict=False):
             plain = value.value if isinstance(value, Narrow) else value
-            if field == name and not (isinstance(plain, Bound) and plain.name == name):
+            is_parameter = isinstance(plain, Bound) and plain.name == name
+            if field == name and not is_parameter:  # `action ask(n)` sends `Ask(n + 1)`.
                 return True
     return False
 
@@ -131,7 +142,10 @@ def _is_other_field(matcher: StepMatcher, rule: Rule, name: str) -> bool:
 def with_messages(matcher: StepMatcher, item: RecordedStep, rule: Rule, known: Choices, state: State) -> Choices:
     """Add the messages of an unordered channel that a delivery from a known sender may consume."""
     pattern = item.first.message
-    if rule.kind != "arrival" or not (known.get(1) and pattern and pattern.peer and item.actor):
+    if rule.kind != "arrival" or pattern is None:
+        return known
+    has_sender = bool(known.get(1))
+    if not (has_sender and pattern.peer and item.actor):
         return known
     if not isinstance(channel := rule.parameters[2].over, Read):
         return known  # A FIFO rule only considers the head of the channel anyway.

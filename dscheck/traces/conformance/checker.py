@@ -85,7 +85,7 @@ from dscheck.traces.finding import (
 from dscheck.traces.formats.header_fields import RECORDER, REPLICATED_LOG, has_mark
 
 EFFORT = 50_000
-_UNPRINTED_EFFORT = 10_000  # Hidden steps make each state dearer.
+_UNPRINTED_EFFORT = 10_000  # Hidden steps make each state more expensive.
 _UNSEEN_EFFORT = 3_000
 _ALWAYS_HIDDEN = {"loss", "duplicate", "discard", *UNOBSERVED_KINDS}  # no process can observe these
 _HANDLER_KINDS = {"arrival", "quorum"}
@@ -222,7 +222,8 @@ def _without_deliveries(problem: _Problem, rejection: TraceFinding) -> Collectio
     """Return the process sets whose unrecorded deliveries may be the reason for a rejection."""
     system = problem.steps.system
     has_handlers = any(rule.kind == "arrival" for rule in system.rules)
-    if not has_handlers or not problem.habits.omits_steps or problem.time is not None:
+    may_hide_steps = problem.habits.omits_steps and problem.time is None  # A timed search hides them anyway.
+    if not has_handlers or not may_hide_steps:
         return ()
     if all(event.kind != "recv" for event in problem.distinct):
         return frozenset(system.processes)
@@ -253,7 +254,7 @@ def _missing_log(accepted: _Problem, unread: Sequence[str]) -> Doubt | None:
 
 
 def _with_unprinted_steps(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
-    """Validate a trace. While it fails for want of steps that the program never prints, hide those and repeat."""
+    """Validate a trace. If it needs steps that the program never prints, hide those and repeat."""
     unprinted: list[str] = []
     finding = _without_events_of_other_checks(problem, unread)
     while needed := [name for name in finding.data.get(UNPRINTED, ()) if name not in unprinted]:
@@ -277,7 +278,8 @@ def _without_events_of_other_checks(problem: _Problem, unread: Sequence[str]) ->
         problem = _restricted(problem, lambda event: ENTRY not in event.other or concerns_spec(event))
     named = _restricted(problem, concerns_spec) if Fact.DECLARED in problem.trace.edges.facts else problem
     has_bare_holds = any(event.holds is not None and not concerns_spec(event) for event in problem.distinct)
-    if named is not problem and has_bare_holds and not problem.is_finished:
+    skips_holds = named is not problem and has_bare_holds
+    if skips_holds and not problem.is_finished:
         named = replace(named, ending=None)  # The skipped events may be the steps that a note would call open.
     finding = _with_flat_fields(named, unread) if named.chosen else _NO_STEPS
     if named is problem or finding.outcome is not TraceOutcome.REJECTED:
@@ -291,13 +293,14 @@ def _without_events_of_other_checks(problem: _Problem, unread: Sequence[str]) ->
     may_be_misread = as_steps.kind != STUCK or as_steps.data[MID_STEP]
     if may_be_misread and finding.kind == STUCK:
         return _unless_holds_settle(finding, named, unread)
-    if may_be_misread and as_steps.kind == STUCK and UNPRINTED in finding.data:
+    ends_mid_step = may_be_misread and as_steps.kind == STUCK
+    if ends_mid_step and UNPRINTED in finding.data:
         return finding
     return max(finding, as_steps, key=lambda rejection: (rejection.kind == STUCK, rejection.data.get("event", 0)))
 
 
 def _unless_holds_settle(stuck: TraceFinding, problem: _Problem, unread: Sequence[str]) -> TraceFinding:
-    """Doubt a stuck end if it lacks only actions for which the skipped `hold` lines may stand.
+    """Make a stuck run unknown if the skipped `hold` lines may record the actions that it lacks.
 
     They match no step if, for example, a program prints `hold=false` after its deferred replies.
     """
@@ -400,7 +403,8 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
         return doubted(replace(finding, core=()), finding.kind, _no_step_named(problem, system))
     if "event" in finding.data and (doubt := matcher.ids.doubt_about(trace.events[finding.data["event"]])):
         return doubted(replace(finding, core=()), "unbound id", doubt)
-    if "event" in finding.data and (Fact.DECLARED in trace.edges.facts or is_program_log(trace)):
+    is_of_program = Fact.DECLARED in trace.edges.facts or is_program_log(trace)
+    if "event" in finding.data and is_of_program:
         refused = trace.events[finding.data["event"]]
         if doubt := matcher.ids.doubt_about_processes(refused, problem.distinct, matcher.recorded):
             return unconfirmed(finding, "unbound id", doubt)
@@ -570,13 +574,14 @@ def _undeclared_sender(
     """Return a doubt if a delivery is refused, and no event records any of the steps that send its message."""
     refused = grouped.steps.get(finding.data.get("event", -1))
     pattern = refused.first.message if refused else None
-    if pattern is None or pattern.is_send or not pattern.kinds:
+    if pattern is None or not (kinds := pattern.delivered_kinds):
         return None
-    senders = {at for at, sent in enumerate(kinds_sent(system)) if sent & pattern.kinds}
-    if not senders or senders & hidden or any(senders & step.rules for step in grouped.steps.values()):
+    senders = {at for at, sent in enumerate(kinds_sent(system)) if sent & kinds}
+    may_be_sent = senders & hidden or any(senders & step.rules for step in grouped.steps.values())
+    if not senders or may_be_sent:
         return None
     event = grouped.events[finding.data["event"]]
-    name = event.other.get("message", min(pattern.kinds))
+    name = event.other.get("message", min(kinds))
     problem = f"{event.place}: {event.node} receives `{name}`, but no event sends such a message."
     remedy = f"Include the log of its sender and declare the send, or pass --ignore {name}."
     return Doubt(Cause.INCOMPLETE, problem, remedy, event.place)
@@ -596,7 +601,8 @@ def _guessed_nodes(problem: _Problem, matcher: StepMatcher) -> Iterator[str]:
     is_alone = len(matcher.names.ids) == 1
     guesses = {node: process for node, process in matcher.names.by_position.items() if node in silent or not is_alone}
     guesses |= matcher.names.guessed
-    if EVERYWHERE in acting and matcher.names.actors[EVERYWHERE] is None and problem.trace.format != "itf":
+    has_anonymous_steps = EVERYWHERE in acting and matcher.names.actors[EVERYWHERE] is None
+    if has_anonymous_steps and problem.trace.format != "itf":
         guesses[EVERYWHERE] = "any process"
     if texts := [f"`{node}` is {process}" for node, process in guesses.items()]:
         yield f"It is assumed that the node {listed_values(texts, 3)}; assign it with --node."
@@ -618,9 +624,11 @@ def _names_of_values(system: System) -> frozenset[str]:
 
 
 def _is_validated(event: Event, ignored: Collection[str], flat_names: Sequence[str], *, sends_only: bool) -> bool:
-    if event.kind not in STEP_KINDS or event.action in ignored or f"{event.kind} {event.action}" in ignored:
+    has_ignored_action = event.action in ignored or f"{event.kind} {event.action}" in ignored  # `recv tok`
+    if event.kind not in STEP_KINDS or has_ignored_action:
         return False
-    if event.kind != "internal" and event.action is None and str(event.other.get("message")) in ignored:
+    is_named_by_message = event.kind != "internal" and event.action is None  # `kind=send message=PING`
+    if is_named_by_message and str(event.other.get("message")) in ignored:
         return False
     if not sends_only:
         return True
@@ -645,7 +653,8 @@ def _nodes(trace: Trace, events: Sequence[Event]) -> list[str]:
 
 def _may_be_anyone(system: System, events: Sequence[Event], nodes: Mapping[str, str]) -> bool:
     """Return whether the events record global states without the process that took each step, as in ITF."""
-    if EVERYWHERE in nodes or EVERYWHERE in map(str.lower, system.processes) or sum(system.processes.values()) < 2:
+    names_a_process = EVERYWHERE in nodes or EVERYWHERE in map(str.lower, system.processes)
+    if names_a_process or sum(system.processes.values()) < 2:
         return False
     return all(event.kind == "internal" for event in events if EVERYWHERE in (event.node, event.peer))
 

@@ -135,6 +135,11 @@ class MessagePattern:
     peer: Actor
     is_send: bool = False
 
+    @property
+    def delivered_kinds(self) -> frozenset[str]:
+        """The message kinds that a delivery names. Empty for a send, or if it names none."""
+        return frozenset() if self.is_send or self.kinds is None else self.kinds
+
 
 @record
 class EventConstraint:

@@ -78,7 +78,8 @@ class EventTranslator:
         if self._flat_names:
             is_bare = event.kind == "internal" and not (event.action or involves or event.variables or event.before)
             event = self._with_flat_fields(event, rules, kinds)
-            if is_bare and event.variables and not event.arguments:
+            has_only_variables = event.variables and not event.arguments  # `node=n1 role=leader`
+            if is_bare and has_only_variables:
                 self.has_bare_states = True
                 if self._observes and not event.other.get("observes"):
                     event = replace(event, other={**event.other, "observes": True})
@@ -116,7 +117,9 @@ class EventTranslator:
     def _kinds_of_action(self, event: Event) -> frozenset[str] | None:
         """Return the message kinds that the action of a send or delivery names, or None if it may name a step."""
         name = self._word(event.action)
-        if not name or name in self._rule_names or (event.kind == "send" and name.startswith("on ")):
+        is_sent_by_handler = event.kind == "send" and name.startswith("on ")  # `kind=send action="on Ask"`
+        names_a_step = name in self._rule_names or is_sent_by_handler
+        if not name or names_a_step:
             return None
         return self._messages_named(name) or None
 
@@ -147,7 +150,8 @@ class EventTranslator:
         fields.update(event.arguments)
         for field in list(fields):
             is_known = field.isdecimal() or field in self.matcher.fields or any(field in own for own in self._arguments)
-            if not is_known and not (event.kind == "recv" and self._is_sender(field, event, kinds)):
+            names_sender = event.kind == "recv" and not is_known and self._is_sender(field, event, kinds)
+            if not is_known and not names_sender:
                 self._ignore(f"`{field}`, which is not a message field of the spec")
                 del fields[field]
             elif event.kind == "send" and field not in declared:

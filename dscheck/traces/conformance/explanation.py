@@ -101,12 +101,14 @@ def _explain_refusal(
 
 
 def _send_ahead_of(search: ConformanceSearch, action: RecordedStep, source: Explanation) -> RecordedStep | None:
-    """Return the send just before a refused action for which the execution has had to take that action already."""
+    """Return a send that belongs to a refused action but precedes its line, as `sends Reply` before `leaves`."""
     if action.first.message or not action.first.event.action:
         return None
     for new, old in pairwise(reversed(source.path())):
         step = search.step_order.between(old.read, new.read)
-        if step and step.actor == action.actor and new.passed:
+        if step is None or step.actor != action.actor:
+            continue
+        if new.passed:
             return step if step.is_lone_send and step.rules == action.rules else None
     return None
 
@@ -120,7 +122,8 @@ def _refused_step(search: ConformanceSearch, found: SearchResult) -> tuple[Recor
     for item, cut in islice(search.step_order.steps_after({one.read for one in found.furthest}), _MAX_SOURCES):
         sources = [candidate for candidate in found.furthest if candidate.read == cut][:_MAX_SOURCES]
         configuration = sources[0].configuration
-        if item.first.event.kind != "recv" or item.links or search.moves.matching(configuration, item):
+        is_delivery_without_id = item.first.event.kind == "recv" and not item.links
+        if not is_delivery_without_id or search.moves.matching(configuration, item):
             return item, sources
         if not NearMisses(search.moves, item, configuration).closest().lacks_message:
             return item, sources
@@ -161,7 +164,7 @@ def identities(matcher: StepMatcher, processes: Collection[Actor]) -> Iterator[s
 
 
 def presumed_down(search: ConformanceSearch, end: Explanation) -> list[str]:
-    """Name the nodes that are down after a matching execution, or lack a message for that reason, without an event."""
+    """Name the nodes that must have crashed for an execution to match, although no event records a crash."""
     moves = search.moves
     if not moves.silent_crashes or not moves.ends_are_crashes:
         return []
@@ -182,7 +185,11 @@ def unfinished_step(search: ConformanceSearch, end: Explanation) -> Doubt | None
         return None
     for new, old in pairwise(reversed(end.path())):
         step = search.step_order.between(old.read, new.read)
-        if step and step.actor and (missing := owed.pop(step.actor, None)) and step.first.event.kind != "send":
+        if step is None or step.actor is None:
+            continue
+        missing = owed.pop(step.actor, None)
+        has_begun_sending = step.first.event.kind == "send"
+        if missing and not has_begun_sending:
             event = step.first.event
             lines = [f"{_where(event)}{event.node} must send {moves.matcher.text.message(missing)}, but its log ends."]
             lines += identities(moves.matcher, missing.ends)

@@ -155,8 +155,10 @@ class Moves:
         if self._sends_only:
             ledgers = initial_ledgers(self.matcher)
             return [self.configuration(state, ledger=ledger) for state, ledger in ledgers if state in found]
+        if not senders:
+            return list(map(self.configuration, found))
         configurations = []
-        for state, notes in initial_notes(self.steps.system) if senders else ():
+        for state, notes in initial_notes(self.steps.system):
             if state not in found or not notes:
                 continue
             found[state] = True
@@ -188,7 +190,8 @@ class Moves:
         state = source.state
         if item.observes:
             seen = not any(self.matcher.values((*item.first.before, *item.first.after), state))
-            if seen and not (item.quiet and self.is_active(state)):
+            denies_activity = seen and item.quiet and self.is_active(state)
+            if seen and not denies_activity:
                 yield source, ()
             return
         if source.ledger is not None:
@@ -205,7 +208,8 @@ class Moves:
             if step.successor is None or not self.matcher.accepts(item, state, whole):
                 continue
             actor = item.actor
-            if (source.unrecorded or item.precedes_lone_send) and item.of_anyone:  # Only the transition says who acts.
+            needs_actor = source.unrecorded or item.precedes_lone_send
+            if needs_actor and item.of_anyone:  # In ITF, only the transition says who acts.
                 process = self.steps.system.rules[step.rule].process
                 actor = (process, step.bindings[0].value) if process else None
                 others, tags = self._without_last_step(source, actor)
@@ -227,7 +231,7 @@ class Moves:
     def _is_due(self, send: RecordedStep, sent: SentMessage) -> bool:
         """Return whether a send event records a pending message, so that it need not be tried as another step.
 
-        An optional message may be an attempt that failed without a line, unless such attempts are evidently logged.
+        An optional message to a node that is up again may have failed without a line, so the event may be a new send.
         """
         is_expected = sent.is_required or sent.receiver in send.circumstances.absent
         return is_expected and self.matcher.is_sent(send.first, sent)
@@ -298,7 +302,8 @@ class Moves:
             state = self.steps.after_timestamp(state, actor, clock)
         if self.pending is not None and not self._follows_ids:
             return self.configuration(state, renumbered(_by_sender((*others, *left)), actor), tags, votes)
-        if self.pending is not None or (left and item.precedes_lone_send):
+        may_be_recorded_next = left and item.precedes_lone_send
+        if self.pending is not None or may_be_recorded_next:
             return self.configuration(state, _by_sender((*others, *left)), tags, votes)
         if left and tags:
             tags = self.tags.unmarked(tags, actor)
@@ -364,7 +369,10 @@ class Moves:
                 continue
             if (after := ledger.after_step(self.steps, self.matcher, state, step)) is None:
                 continue
-            for updated in after.after_send(self.matcher, item) if item.is_lone_send else (after,):
+            if not item.is_lone_send:
+                yield self.configuration(step.successor, ledger=after), (step,)
+                continue
+            for updated in after.after_send(self.matcher, item):
                 yield self.configuration(step.successor, ledger=updated), (step,)
 
     def possible(self, item: RecordedStep, state: State) -> Iterator[tuple[Transition | None, Transition]]:
@@ -382,7 +390,9 @@ class Moves:
             yield None, step
             # One event may record both a delivery and the quorum handler that it enables.
             is_arrival = quorums and rules[step.rule].kind == "arrival" and (queued or not rules[step.rule].only_counts)
-            if is_arrival and step.successor is not None and self.matcher.receives(item, step):
+            if not is_arrival or step.successor is None:
+                continue
+            if self.matcher.receives(item, step):
                 counting = frozenset(at for at in quorums if rules[at].about == rules[step.rule].about)
                 yield from ((step, handler) for handler in self._of_rules(item, counting, step.successor))
 
@@ -396,8 +406,10 @@ class Moves:
     # Send events
 
     def _pairs_sends(self, item: RecordedStep) -> bool:
-        """Return whether it matters later which message of its transition each send event of a step records."""
-        if self.pending is not None or item.precedes_lone_send or any(item.links[item.first.event.kind != "send" :]):
+        """Return whether each send event of a step must be paired with one message, since later events need that."""
+        sends_may_follow = self.pending is not None or item.precedes_lone_send
+        links_of_sends = item.links if item.first.event.kind == "send" else item.links[1:]
+        if sends_may_follow or any(links_of_sends):
             return True
         if self.tags.is_fifo and len(item.sends) + (item.first.event.kind == "send") > 1:
             return True
@@ -433,7 +445,8 @@ class Moves:
         receivers = set() if link is None or event.message.peer else {receiver for receiver, _ in link.tickets}
         if not event.is_broadcast:
             matching = [one for one in matching if one.receiver in receivers] or matching
-        if self.pending is not None and not self._follows_ids and event.message.peer:
+        are_interchangeable = not self._follows_ids and event.message.peer  # two lines `1 sends Reply to 2`
+        if self.pending is not None and are_interchangeable:
             # Nothing tells these messages apart later, so the oldest required one stands for all.
             matching = sorted(matching, key=lambda one: not one.is_required)[:1]
         for at, one in enumerate(matching):
@@ -441,7 +454,8 @@ class Moves:
             is_repeated = any(
                 other.message == one.message and other.receiver == one.receiver for other in matching[:at]
             )
-            if is_repeated and not (self._follows_ids and self.tags.ordered):
+            order_matters = self._follows_ids and self.tags.ordered
+            if is_repeated and not order_matters:
                 continue
             if event.is_broadcast:
                 choices = self.matcher.broadcasts(one, matching)

@@ -100,7 +100,9 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
     open_nodes = [node for node in nodes if node not in actors]
     sizes = {process.lower(): size for process, size in system.processes.items()}
     for node in open_nodes:
-        if (match := _INDEXED.fullmatch(node.lower())) and match[1] in sizes and int(match[2]) >= sizes[match[1]]:
+        match = _INDEXED.fullmatch(node.lower())
+        is_out_of_range = match and match[1] in sizes and int(match[2]) >= sizes[match[1]]  # `Node[3]` with N = 3
+        if is_out_of_range:
             raise _no_process(node, written)
     others, guessed = _by_number(system, open_nodes, actors)
     open_nodes = [node for node in open_nodes if node not in actors]
@@ -148,16 +150,20 @@ def numbered_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str
     sets = system.processes.keys() - system.singletons
     matches = [match for node in nodes if node not in given and (match := _NUMBERED.fullmatch(node))]
     prefixes = {match[1].lower() for match in matches} - {""}
-    if len(sets) != 1 or len(prefixes) > 1 or any(map(_INDEXED.fullmatch, (*nodes, *given.values()))):
+    is_one_group = len(sets) == 1 and len(prefixes) <= 1  # unlike `client1` beside `server1`
+    has_spec_names = any(map(_INDEXED.fullmatch, (*nodes, *given.values())))  # `Node[0]`
+    if not is_one_group or has_spec_names:
         return {}
     if not prefixes.isdisjoint(map(str.lower, system.singletons)):
         return {}
     (process,) = sets
     numbers = sorted({int(match[2]) for match in matches})
     size = system.processes[process]
-    if len(numbers) < size and 0 in numbers and numbers[-1] < size:
+    has_silent_nodes = 0 < len(numbers) < size  # only `P1` and `P3`, with N = 3
+    fits_from_zero = 0 in numbers and numbers[-1] < size
+    if has_silent_nodes and fits_from_zero:
         numbers = list(range(size))
-    elif numbers and len(numbers) < size and numbers[-1] <= size:
+    elif has_silent_nodes and numbers[-1] <= size:
         numbers = list(range(1, size + 1))
     if len(numbers) > size:
         problem = f"the trace has {len(numbers)} numbered nodes, but the spec has {size} of {process}"
@@ -193,7 +199,9 @@ def _naming(system: System, actors: Mapping[str, Actor], named: Mapping[tuple[st
         texts = {name, name.lower()}
         if process not in renumbered:
             texts.add(str(index))
-            for node in sorted(own) if index == 0 and process not in system.singletons else ():
+        is_first_of_set = index == 0 and process not in system.singletons
+        if is_first_of_set and process not in renumbered:
+            for node in sorted(own):
                 if (match := _NUMBERED.fullmatch(node)) and int(match[2]) == 1:
                     from_one[process] = node
         ids[process, index] = frozenset(own | {text for text in texts if (process, text) not in claimed})
@@ -210,7 +218,10 @@ def require_distinct(system: System, names: Naming, nodes: Iterable[str], given:
     first: dict[Actor, str] = {}
     for node in sorted(nodes, key=given.__contains__):
         actor = names.actors[node]
-        if actor is not None and (other := first.setdefault(actor, node)) != node and other not in given:
+        if actor is None:
+            continue
+        other = first.setdefault(actor, node)
+        if other != node and other not in given:
             problem = f"the nodes `{other}` and `{node}` both match {system.process_name(*actor)}"
             raise UnknownName(problem, "Assign them with --node NODE=PROCESS, or add processes with --set")
 
@@ -264,7 +275,8 @@ def _by_number(
         if max(numbers) - first < size and len(numbers) == len(numbered):
             actors.update({node: (fitting[0], number - first) for number, node in numbered})
             may_shift = first == 1 and max(numbers) < size and fitting[0] not in system.symmetric | system.rings
-            if may_shift or (alike != fitting and len(system.processes) > 1):
+            may_be_another_set = alike != fitting and len(system.processes) > 1  # `p1`, for `Server` and `Client`
+            if may_shift or may_be_another_set:
                 guessed.update({node: system.process_name(fitting[0], number - first) for number, node in numbered})
             number, node = numbered[0]
             before, digits, after = node.rpartition(str(number))

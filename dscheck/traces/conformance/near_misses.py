@@ -144,7 +144,8 @@ class NearMisses:
         mismatches = list(self._matcher.mismatches(item, state, step))
         differences = self._text.differences(mismatches)
         bindings = {binding.name: binding.value for binding in step.bindings[: len(rule.parameters)]}
-        if self._is_delivery and rule.kind == "arrival" and bindings and not self._is_recorded_message(rule, bindings):
+        handles_a_message = self._is_delivery and rule.kind == "arrival" and bool(bindings)
+        if handles_a_message and not self._is_recorded_message(rule, bindings):
             head = f"{self._text.pattern(item.first)} cannot be delivered; in the closest message that can:"
             return NearMiss(_distance(mismatches), (head, f"  {differences}"))
         steps = self._moves.steps
@@ -221,12 +222,16 @@ class NearMisses:
     def _unrecorded_delivery(self) -> Iterator[NearMiss]:
         """Name the handlers that could make a lone send, but only after a delivery."""
         item = self._item
-        if not (item.is_lone_send and item.actor and item.first.message and (kinds := item.first.message.kinds)):
+        if not item.is_lone_send or item.actor is None:
+            return
+        kinds = item.first.message.kinds if item.first.message else None
+        if not kinds:
             return
         head = f"the previous step sends no {' or '.join(sorted(kinds))} beyond those already recorded"
         for at, (rule, sent) in enumerate(zip(self._system.rules, kinds_sent(self._system), strict=True)):
             is_handler = rule.kind == "arrival" and rule.process == item.actor[0] and not rule.torn
-            if is_handler and kinds & sent and at not in item.rules:
+            could_send_it = is_handler and kinds & sent
+            if could_send_it and at not in item.rules:
                 yield NearMiss((_Rank.DELIVERY,), (f"{head}, and `{rule.name}` needs a recorded delivery",))
 
     # Disabled transitions
@@ -247,7 +252,8 @@ class NearMisses:
             return
         source = self._source_text(best.expression)
         head = f"`{rule.name}` needs {best.text}" if best.text else f"`{rule.name}` is disabled"
-        if rule.kind == "timeout" and not best.text and isinstance(best.expression, Read):
+        is_internal_flag = not best.text and isinstance(best.expression, Read)
+        if rule.kind == "timeout" and is_internal_flag:
             head = f"`{rule.name}` needs a running timer"
         lines = [f"  {fact}" for fact in facts[:MAX_VALUES] if fact != f"{source} = {source}"]
         yield NearMiss(best.distance, (f"{head}, but:" if lines else head, *lines), best.kind)

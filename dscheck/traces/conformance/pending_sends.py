@@ -22,8 +22,8 @@ from dscheck.traces.conformance.steps import Actor, Process, channels_of
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of, times_of
 
-_Way = tuple[Actor, Actor, str | None]  # a sender, a receiver and a kind of message; None where it is not recorded
-_MAX_ATTEMPTS = 16  # optional messages of one way that may be pending together
+_Route = tuple[Actor, Actor, str | None]  # a sender, a receiver and a kind of message; None where it is not recorded
+_MAX_ATTEMPTS = 16  # optional messages of one route that may be pending together
 
 
 class PendingSends:
@@ -35,10 +35,10 @@ class PendingSends:
 
     def __init__(self, system: System, steps: Mapping[int, RecordedStep]) -> None:
         self._positions = {index: position for position, index in enumerate(steps)}
-        self._sends: defaultdict[_Way, list[int]] = defaultdict(list)  # their positions
+        self._sends: defaultdict[_Route, list[int]] = defaultdict(list)  # their positions
         self._last_crash: dict[Actor, int] = {}
-        self._logged_attempts: set[_Way] = set()  # the sends to processes that may be down
-        deliveries: Counter[_Way] = Counter()
+        self._logged_attempts: set[_Route] = set()  # the sends to processes that may be down
+        deliveries: Counter[_Route] = Counter()
         for position, step in enumerate(steps.values()):
             if fault_of(system, step):
                 self._last_crash[step.actor] = position
@@ -50,21 +50,23 @@ class PendingSends:
                             self._logged_attempts.add((step.actor, pattern.peer, kind))
                     else:
                         deliveries[pattern.peer, step.actor, kind] += 1
-        self._recorded = {kind for _, _, kind in self._sends}
-        self._mentioned = self._recorded.union(kind for _, _, kind in deliveries)
+        self._sent_kinds = {kind for _, _, kind in self._sends}
+        self._mentioned = self._sent_kinds.union(kind for _, _, kind in deliveries)
         self._system = system
         self._steps = steps
         self._has_deliveries = bool(deliveries)
         # More deliveries than sends show that some wording of the send is not declared, or that the log is cut.
-        self._partial = {way[2] for way, times in deliveries.items() if times > self._count(way, after=-1)}
-        self._complete = {(sender[0], kind) for sender, _, kind in self._sends if sender and kind not in self._partial}
+        self._partly_logged = {route[2] for route, times in deliveries.items() if times > self._count(route, after=-1)}
+        self._fully_logged = {
+            (sender[0], kind) for sender, _, kind in self._sends if sender and kind not in self._partly_logged
+        }
 
-    def _count(self, way: _Way, *, after: int) -> int:
+    def _count(self, route: _Route, *, after: int) -> int:
         """Count the send events beyond a position that may record a message."""
-        sender, receiver, kind = way
+        sender, receiver, kind = route
         senders = {sender} if sender else {one for one, _, _ in self._sends}
-        ways = {(one, to, name) for one in senders for to in (receiver, None) for name in (kind, None)}
-        found = (self._sends[one] for one in ways if one in self._sends)
+        routes = {(one, to, name) for one in senders for to in (receiver, None) for name in (kind, None)}
+        found = (self._sends[one] for one in routes if one in self._sends)
         return sum(len(positions) - bisect_right(positions, after) for positions in found)
 
     def of_step(self, item: RecordedStep, sent: Iterable[SentMessage], first_number: int) -> tuple[SentMessage, ...]:
@@ -72,26 +74,34 @@ class PendingSends:
         messages = []
         for one in sent:
             # Programs usually bypass the network for a message to the sender itself.
-            is_excused = one.receiver in item.circumstances.absent or one.receiver == one.sender or one.reaches_nobody
-            is_required = (one.sender[0], one.message[0]) in self._complete and not is_excused
+            bypasses_network = one.receiver == one.sender or one.reaches_nobody
+            is_excused = bypasses_network or one.receiver in item.circumstances.absent
+            is_required = (one.sender[0], one.message[0]) in self._fully_logged and not is_excused
             messages.append(replace(one, number=first_number + one.number, step=first_number, is_required=is_required))
         return tuple(messages)
 
     def kept(self, earlier: Sequence[SentMessage], sent: Iterable[SentMessage]) -> tuple[SentMessage, ...]:
         """Return the earlier messages of a process that stay pending when it takes a step that has `sent` others."""
-        newer = Counter(map(_way_of, sent))
+        newer = Counter(map(_route_of, sent))
         kept = []
         for one in reversed(earlier):
-            way = _way_of(one)
-            limit = _MAX_ATTEMPTS if way in self._logged_attempts or one.message[0] in self._partial else 1
-            if one.is_required or (one.message[0] in self._recorded and newer[way] < limit):
+            route = _route_of(one)
+            # `cannot send to 3` may follow several elections, once for each of them.
+            may_pile_up = route in self._logged_attempts or one.message[0] in self._partly_logged
+            limit = _MAX_ATTEMPTS if may_pile_up else 1
+            may_still_be_logged = one.message[0] in self._sent_kinds and newer[route] < limit
+            if one.is_required or may_still_be_logged:
                 kept.append(one if one.is_overtaken else replace(one, is_overtaken=True))
-            newer[way] += 1
+            newer[route] += 1
         return tuple(reversed(kept))
 
     def unrecorded_answers(self, state: State, hidden: Collection[int]) -> list[str]:
-        """Return the kinds of reply in flight that would have changed a timer, and that no event mentions."""
-        if not self._has_deliveries or None in self._mentioned:
+        """Return the kinds of reply that are in flight and would change a timer, but occur in no event.
+
+        A bully program that never sends `Answer` would otherwise match a run in which every answer is slow.
+        """
+        has_unnamed_messages = None in self._mentioned  # `1 got a message from 2`
+        if not self._has_deliveries or has_unnamed_messages:
             return []
         system = self._system
         timers = {one.name for one in system.variables if one.role == "timer"}
@@ -104,29 +114,37 @@ class PendingSends:
         return sorted(answers.intersection(in_flight).difference(self._mentioned))
 
     def omitted_receivers(self, pending: Iterable[SentMessage]) -> set[Process]:
-        """Return the receivers of messages that need no send event only because the receiver's events have ended."""
+        """Return the processes that must have crashed to excuse a missing send.
+
+        If the primary updates 2 but not 3, and 3 logs nothing further, that is 3.
+        """
         omitted = set()
         for one in pending:
             kind = one.message[0]
-            is_listed = (one.sender[0], kind) in self._complete and (one.sender, None, kind) not in self._sends
-            if is_listed and not one.is_required and one.receiver != one.sender:
+            has_multicast_lines = (one.sender, None, kind) in self._sends  # `1 tells everyone`
+            has_line_per_receiver = (one.sender[0], kind) in self._fully_logged and not has_multicast_lines
+            is_excused = not one.is_required and one.receiver != one.sender
+            if has_line_per_receiver and is_excused:
                 own = (step for step in self._steps.values() if step.actor == one.sender)
                 absent = [one.receiver in step.circumstances.absent for step in own]
-                if any(absent) and absent == sorted(absent):  # It has not started late, or come back.
+                is_gone_for_good = any(absent) and absent == sorted(absent)  # no late start, and no restart
+                if is_gone_for_good:
                     omitted.add(one.receiver)
         return omitted
 
     def missing(self, pending: Sequence[SentMessage], actor: Actor, index: int) -> SentMessage | None:
-        """Return a message that a process must still record after a step, although no later event can."""
+        """Return a required message of a process for which no send event is left after the step at `index`."""
         position = self._positions[index]
-        if position < self._last_crash.get(actor, -1):
+        crashes_later = position < self._last_crash.get(actor, -1)  # It may be killed in the middle of a broadcast.
+        if crashes_later:
             return None
-        owed: dict[_Way, int] = {}
+        owed: dict[_Route, int] = {}
         for one in pending:
-            if one.is_required and one.is_overtaken and one.sender == actor:
-                way = _way_of(one)
-                owed[way] = owed.get(way, 0) + 1
-                if owed[way] > self._count(way, after=position):
+            is_overdue = one.is_required and one.is_overtaken
+            if is_overdue and one.sender == actor:
+                route = _route_of(one)
+                owed[route] = owed.get(route, 0) + 1
+                if owed[route] > self._count(route, after=position):
                     return one
         return None
 
@@ -146,9 +164,9 @@ def renumbered(pending: Iterable[SentMessage], actor: Actor) -> tuple[SentMessag
 
 
 def overtaken_actions(trace: Trace, system: System, steps: Mapping[int, RecordedStep]) -> dict[int, RecordedStep]:
-    """Return, for deliveries, the next send of their node, if its action may have come first.
+    """Map each delivery to the next send of its node, if the action of that send may have preceded it.
 
-    One thread decides to send, and another logs a delivery before the first has logged anything.
+    In `1 got Request from 2`, `1 sends Request to 2`, another thread of 1 may have made its request first.
     """
     is_timed = marks_of(trace.events, "time").all()
     times = times_of(trace.events).tolist() if is_timed else [0] * len(trace.events)
@@ -172,7 +190,7 @@ def overtaken_actions(trace: Trace, system: System, steps: Mapping[int, Recorded
 
 
 def announced_steps(trace: Trace, steps: Mapping[int, RecordedStep]) -> dict[int, RecordedStep]:
-    """Return, for observations, the send that follows at their node. A winner prints `I lead`, and then says so."""
+    """Map each observation to the next send of its node. A winner prints `I lead` before `sends Coordinator`."""
     next_send: dict[Actor, RecordedStep] = {}
     found: dict[int, RecordedStep] = {}
     if not any(step.observes for step in steps.values()):
@@ -187,5 +205,5 @@ def announced_steps(trace: Trace, steps: Mapping[int, RecordedStep]) -> dict[int
     return found
 
 
-def _way_of(sent: SentMessage) -> _Way:
+def _route_of(sent: SentMessage) -> _Route:
     return sent.sender, sent.receiver, sent.message[0]

@@ -69,7 +69,7 @@ class RecordedIds:
             self.values[domain] = dict(zip(opaque, free, strict=False))
 
     def _holds_ids(self, system: System, domain: Int, name: str, values: list[Any]) -> bool:
-        """Return whether a field has ids. Beside numbers of the range, they are wrong values instead."""
+        """Return whether a field has ids. If it also has numbers of the range, as in 1, 2, 48213, it has none."""
         if not any(map(is_id, values)):
             # A number near the range is more likely to be a wrong value.
             least = max(_MIN_NUMERIC_ID, 10 * domain.high)
@@ -124,7 +124,8 @@ class RecordedIds:
             valid = [(name, value) for name, domain, value in leaves if typed.values(value, domain) != ()]
             for name, domain, value in leaves:
                 is_name = is_id(value) or str(value).isdecimal()  # unlike the -1 of a missing leader
-                if isinstance(domain, Id) and is_name and (name, value) not in valid:
+                is_unknown_name = is_name and (name, value) not in valid
+                if isinstance(domain, Id) and is_unknown_name:
                     problem = f"`{name}` is `{value}` at {event.place}, which is the name of no node."
                     remedy = (
                         f"Assign each node and its id to one process, as in --node 'NAME={domain.process}[0]' "
@@ -139,7 +140,8 @@ class RecordedIds:
         of_processes = {(name, domain.process) for name, domain, _ in leaves if isinstance(domain, Id)}
         for name, domain, value in leaves:
             is_process = isinstance(value, str) and (name, value.partition("[")[0]) in of_processes
-            if isinstance(domain, Int) and not is_process and not self._is_enum_value(name, value):
+            has_another_type = is_process or self._is_enum_value(name, value)
+            if isinstance(domain, Int) and not has_another_type:
                 yield name, domain, value
 
     def _is_enum_value(self, name: str, value: Any) -> bool:
@@ -155,7 +157,9 @@ class RecordedIds:
         ):
             for name, domains in declared.items():
                 value = recorded.get(name, flat_value(event, name))
-                for domain in domains if value is not None else ():
+                if value is None:
+                    continue
+                for domain in domains:
                     yield from ((name, *leaf) for leaf in _leaves_in(value, domain))
 
 

@@ -73,7 +73,8 @@ class StepOrder:
         enabled = sorted(self._enabled(cut), key=itemgetter(1))
         for entry in sorted(enabled, key=self._rank):
             step, index, _ = entry
-            if index in self.eager or (matches and index in self.eager_if_enabled and matches(step)):
+            is_ready_delivery = matches and index in self.eager_if_enabled and index not in self.eager and matches(step)
+            if index in self.eager or is_ready_delivery:
                 return (entry,)
         return enabled
 

@@ -113,7 +113,8 @@ class Steps:
         """Yield the rule index and the undecoded edge of each transition that `of` would return."""
         process, known = (None, {}) if actor is None else (actor[0], {0: frozenset((actor[1],))})
         for index, rule in enumerate(self.system.rules):
-            if rule.process == process and (rules is None or index in rules):
+            is_selected = rules is None or index in rules
+            if rule.process == process and is_selected:
                 for edge in self._edges(index, state, known):
                     yield index, edge
 

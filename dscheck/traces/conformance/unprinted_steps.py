@@ -37,13 +37,14 @@ class UnprintedSteps:
         votes = {rules[at].about for at in self._moves.steps.queued_quorums - self._recorded}
         for at, rule in enumerate(rules):
             is_step = rule.kind in ("action", "timeout", "arrival", "quorum") and not rule.torn
-            if is_step and at not in self._recorded and (not rule.only_counts or rule.about in votes):
+            has_effect = not rule.only_counts or rule.about in votes
+            if is_step and has_effect and at not in self._recorded:
                 yield at
 
     def _recorded_by(self, step: RecordedStep) -> Iterator[int]:
         pattern = step.first.message
-        if pattern and pattern.kinds and not pattern.is_send:
-            yield from (at for at in step.rules if self._system.rules[at].about in pattern.kinds)
+        if pattern and pattern.delivered_kinds:
+            yield from (at for at in step.rules if self._system.rules[at].about in pattern.delivered_kinds)
         elif pattern or step.first.event.action:
             yield from step.rules
 

@@ -165,7 +165,8 @@ class Validation:
     def _by_searches(self) -> TraceFinding:
         trace = self._trace
         nodes = {step.first.event.node for step in self._grouped.steps.values()}
-        if len(nodes) == 1 or (is_declared_total(trace) and not self._moves.silent_crashes):
+        has_fixed_order = is_declared_total(trace) and not self._moves.silent_crashes
+        if len(nodes) == 1 or has_fixed_order:
             finding = _with_basis(self._search(one_interleaving(self._grouped, None)), by_timestamps=False)
             if finding.outcome is TraceOutcome.REJECTED:
                 return finding
@@ -173,7 +174,8 @@ class Validation:
         order = known_order(trace)
         finding = self._in_order(order)
         # Without the assumption there are only more interleavings, so an acceptance stands.
-        if finding.outcome is not TraceOutcome.REJECTED or isinstance(order, NoOrder) or not order.assumes_clocks_agree:
+        assumes_clocks_agree = isinstance(order, KnownOrder) and order.assumes_clocks_agree
+        if finding.outcome is not TraceOutcome.REJECTED or not assumes_clocks_agree:
             return finding
         if UNPRINTED in finding.data:  # The caller hides those steps and starts again.
             return finding
@@ -245,17 +247,20 @@ class Validation:
         return replace(lanes, eager_if_enabled=self._independence.eager(watched, self._is_determined))
 
     def _is_determined(self, index: int) -> bool:
-        """Return whether a step is a delivery that could consume no different message if it waited."""
+        """Return whether a step is a delivery whose event identifies its message, whatever else is sent later."""
         moves = self._moves
         step = self._grouped.steps[index]
         pattern = step.first.message
-        if pattern is None or pattern.is_send or pattern.peer is None or len(pattern.kinds or ()) != 1:
+        if pattern is None:
+            return False
+        names_sender_and_kind = pattern.peer is not None and len(pattern.delivered_kinds) == 1  # `got Ack from 2`
+        if not names_sender_and_kind:
             return False
         if moves.steps.quorums or any(moves.steps.system.rules[at].fault_variant for at in step.rules):
             return False
         if moves.tags.is_fifo:
             return True
-        (kind,) = pattern.kinds or frozenset()
+        (kind,) = pattern.delivered_kinds
         constant = {(CARRIED_CLOCK, Stamp())} if isinstance(moves.steps, FreeClockSteps) else set()
         return all(
             (name, domain) in constant or is_whole(pattern.fields.get(name), domain)
@@ -324,7 +329,9 @@ def _is_violation(finding: TraceFinding) -> bool:
 
 def _widened(first: TraceFinding | None, second: TraceFinding) -> TraceFinding:
     """Return the result of a wider search. If it is unknown, keep the explanation that a narrower one found."""
-    if second.kind != TOO_MANY or first is None or first.outcome is not TraceOutcome.REJECTED:
+    if second.kind != TOO_MANY:
+        return second
+    if first is None or first.outcome is not TraceOutcome.REJECTED:
         return second
     problem = "The trace is rejected in the interleavings that were checked, but there are too many to check all."
     return unconfirmed(first, TOO_MANY, Doubt(Cause.UNFINISHED, problem, second.remedy))

@@ -54,7 +54,7 @@ class EndCheck:
 
     @property
     def required(self) -> Settling | None:
-        """What decides the end, if the verdict depends on it."""
+        """The search for a valid end with `--finished`, and otherwise None."""
         return self._settling if self._is_finished else None
 
     @property
@@ -76,11 +76,12 @@ class EndCheck:
         self._states += 1
         self._states_after_end += bool(self._ends)
         is_over_budget = not self._is_finished and self._states > _MAX_NOTE_STATES
-        if is_over_budget or (self._states_after_end > _STATES_BEFORE_PROOF and self._is_stuck_in_any_order()):
+        is_proof_due = self._states_after_end > _STATES_BEFORE_PROOF
+        if is_over_budget or (is_proof_due and self._is_stuck_in_any_order()):
             raise SearchLimitExceeded(f"{self._states:,}")
 
     def _is_stuck_in_any_order(self) -> bool:
-        """Return whether the latest search has matched the trace, and the processes alone show that no end is valid."""
+        """Return whether the latest search has matched the trace, and it is proved that no interleaving ends well."""
         if not self._ends or self._presumed:
             return False
         if self._is_proved is None:
@@ -128,7 +129,7 @@ class EndCheck:
         return unconfirmed(self.rejection(), undecided.kind, Doubt(Cause.UNFINISHED, problem, undecided.remedy))
 
     def reviewed(self, accepted: TraceFinding, end: Explanation, repeat: Callable[[], TraceFinding]) -> TraceFinding:
-        """Add to an acceptance what is known of its end.
+        """Mark an acceptance as finished, or add a note if `--finished` would reject the run.
 
         Args:
             end: the explanation on which it rests.

@@ -214,11 +214,14 @@ class StuckRun:
             return
         scope = self._settling.scope(self._state).bind("self", process[1])
         for rule in self._system.rules:
-            if not _is_fair_action(rule) or rule.process != process[0] or len(rule.parameters) > 1:
+            is_own_fair_action = _is_fair_action(rule) and rule.process == process[0]
+            has_arguments = len(rule.parameters) > 1  # The first parameter is `self`.
+            if not is_own_fair_action or has_arguments:
                 continue
             written = [part for part in _conditions(rule.guard) if part.span]
             unmet = next((part for part in written if false_conjuncts(part, scope)), None)
-            if unmet is not None and unmet is not written[0] and unmet.span:
+            if unmet is not None and unmet is not written[0]:
+                assert unmet.span is not None
                 condition = self._system.source.words(unmet.span.calls[0] if unmet.span.calls else unmet.span)
                 values = listed(values_read(unmet, scope), _MAX_VALUES)
                 yield f"`{rule.name}` at {self._name(process)} waits for `{condition}`: {values}"
@@ -273,7 +276,10 @@ class StuckRun:
         """Return the latest event that may have sent a message."""
         for constraint, index in self._events_of(sender):
             pattern = constraint.message
-            if pattern and pattern.is_send and pattern.peer in (receiver, None) and kind in (pattern.kinds or (kind,)):
+            if pattern is None or not pattern.is_send:
+                continue
+            may_have_kind = not pattern.kinds or kind in pattern.kinds
+            if may_have_kind and pattern.peer in (receiver, None):
                 return self._events[index]
         return None
 

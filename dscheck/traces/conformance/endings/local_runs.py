@@ -104,7 +104,8 @@ class LocalRuns:
         system = self._system
         moves = self._moves
         is_plain = all(one.role in _PLAIN_ROLES and not one.ghost for one in system.variables)
-        if moves.pending is None or not is_plain or moves.steps.quorums or persistent_kinds(system):
+        rereads_messages = moves.steps.quorums or persistent_kinds(system)  # `on 2 Vote`, `message Vote kept`
+        if moves.pending is None or not is_plain or rereads_messages:
             return False
         if any(rule.kind != "timeout" for rule in self._shared_rules):
             return False

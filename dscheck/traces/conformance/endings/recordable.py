@@ -125,7 +125,8 @@ class Recordable:
             self.declared[direction].update((process, name) for process in processes for name in kinds)
         if action := fields.get("action"):
             self._named_rules.update(at for at in self._rules(action) if self._system.rules[at].process in processes)
-        if "observes" in fields or not (action or directions):
+        names_a_step = action or directions  # unlike `vars.leader={id}` alone
+        if "observes" in fields or not names_a_step:
             self._observe({key.removeprefix("vars."): field for key, field in fields.items()}, processes)
 
     def _processes(self, node: DeclaredField | None) -> Collection[str]:
@@ -163,7 +164,9 @@ class Recordable:
         """Note the variables with these names. A plain field such as `role` counts too, and `vars` stands for all."""
         for slot, (variable, indices) in enumerate(self._matcher.layout.slots):
             process, _, name = variable.name.partition(".")
-            if variable.role == "variable" and process in processes and (name in names or "vars" in names):
+            is_own = variable.role == "variable" and process in processes
+            is_named = name in names or "vars" in names
+            if is_own and is_named:
                 self.observed[process, indices[0]].add(slot)
                 if "observes" not in names:  # The line is that of the step which assigns the value.
                     self._announced[process, indices[0]].append((slot, names.get(name) or names["vars"]))

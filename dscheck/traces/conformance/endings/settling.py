@@ -72,7 +72,9 @@ class Settling:
     def moves_from(self, source: Configuration, actors: Sequence[Actor] | None = None) -> Iterator[Move]:
         """Yield the unrecorded steps of some actors, or of all, that keep the properties."""
         steps = self._moves.steps
-        for actor in steps.actors if actors is None else actors:
+        if actors is None:
+            actors = steps.actors
+        for actor in actors:
             for step in filter(partial(self._is_unrecorded, source, actor), steps.of(actor, source.state, self.rules)):
                 for move in self._moves.hidden_moves(source, actor, step):
                     if self._properties.violation(source.state, move[0].state) is None:
@@ -181,7 +183,8 @@ class Settling:
             variable, indices = self._slots[slot]
             if variable.name not in self._written:
                 continue
-            if variable.role != "variable" or variable.ghost or not indices:
+            has_owner = variable.role == "variable" and not variable.ghost and bool(indices)
+            if not has_owner:
                 return self._moves.steps.actors
             owner = (variable.indices[0].process, indices[0])
             if slot not in self.recordable.observed.get(owner, ()):

@@ -24,7 +24,7 @@ def validate_finished(
     if trace.header.gaps:
         problem = "Events of this trace may be missing, so it does not show how the run ends."
         doubt = Doubt(Cause.INCOMPLETE, problem, "Record every event, or omit --finished.")
-        return _unless_accepted(as_prefix(), "gaps", doubt)
+        return _doubt_acceptance(as_prefix(), "gaps", doubt)
     finding = as_finished()
     if finding.kind == STUCK or finding.data.get(FINAL):
         return finding
@@ -46,7 +46,7 @@ def _advised(finding: TraceFinding, advice: str) -> TraceFinding:
     return replace(finding, reason=f"{head}\n  {advice}{newline}{rest}")
 
 
-def _unless_accepted(finding: TraceFinding, kind: str, doubt: Doubt) -> TraceFinding:
+def _doubt_acceptance(finding: TraceFinding, kind: str, doubt: Doubt) -> TraceFinding:
     return doubted(finding, kind, doubt) if finding.outcome is TraceOutcome.ACCEPTED else finding
 
 
@@ -59,7 +59,8 @@ def _example(system: System) -> str:
     """Return a condition in the names of a spec, if one of its processes has a Boolean or an enum."""
     for variable in system.variables:
         process, _, name = variable.name.partition(".")
-        if variable.role == "variable" and name and isinstance(variable.domain, Bool | Enum):
+        is_of_process = variable.role == "variable" and bool(name)
+        if is_of_process and isinstance(variable.domain, Bool | Enum):
             test = f"{name} == {variable.domain.literals[0]}" if isinstance(variable.domain, Enum) else name
             return f"{process}.{test}" if process in system.singletons else f"forall p in {process}: p.{test}"
     return "forall p in Node: p.mode == idle"
