@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import lru_cache
 from math import inf
+from pathlib import PurePath
 from typing import Any
 
 from dscheck.traces.durations import NANOSECONDS
@@ -44,6 +45,7 @@ NODE_LOGS = "node_logs"  # the header field that keeps them in a converted trace
 CONTAINER_NAME = (rb"\n", rb"[A-Za-z][\w.@-]*+ (?= *+\|)|\[pod/[^/\]\s]++/")
 _NODE_NAME = (rb'node(?:_?[iI]d|_name)?(?:=|\\?": ?+)\\?+"?+', rb"[\w.:/-]++[^\w]")
 _QUOTED_VALUE = lazy_pattern(r'="[^"]*"')
+_WORD_OR_NUMBER = r"[^\W\d_]+|\d+"
 _MAX_SEARCHED_NAMES = 200  # Each name makes the search for further ones slower.
 _MAX_UNDATED_LINES = 100  # of one writer, as in a banner
 _MAX_WRITERS = 10_000  # `host` or `name` may differ in every line.
@@ -193,7 +195,7 @@ class NodeLogs:
                 base = trace.time_bases.get(node, TimeBase())
                 lines = self._lines_of(writers, trace, base, first.start)
                 log = replace(min((first, *lines), key=_age), wordings=tuple(self._wordings[node].values()))
-                own = self._lines_of(self._unshared(writers, node, keys), trace, base, first.start)
+                own = self._lines_of(self._unshared(writers, node, keys, trace.name), trace, base, first.start)
                 log = replace(log, end=_latest((one.start, one.first_line) for one in own if one.start is not None))
                 parts[node].append(replace(log, restarts=self._restarts(node, writers), service=first.service))
         logs = {node: _joined(several) for node, several in parts.items()}
@@ -251,12 +253,17 @@ class NodeLogs:
                 quiet[name] = min(lines, key=_age)
         return quiet
 
-    def _unshared(self, writers: Sequence[_Writer], node: str, keys: Sequence[str]) -> Sequence[_Writer]:
+    def _unshared(self, writers: Sequence[_Writer], node: str, keys: Sequence[str], file: str) -> Sequence[_Writer]:
         """Return the writers whose lines are all those of one node. A file with `node=b` is not that of `a`."""
         named = [(key, node) for key in keys]
         has_others = any(key in keys and name != node for key, name in self._first_lines)
         shares_container = any(len(self.containers.get(name, ())) > 1 for key, name in writers if key == CONTAINER)
-        return named if has_others or shares_container else writers
+        # In `run.log`, a harness prints `test finished`, whereas the node prints `node=a cache is warm`.
+        signs_its_lines = any(writer in self._first_lines for writer in named)
+        has_own_source = self._file_writer not in writers or _is_named_after(file, node)
+        may_have_harness = signs_its_lines and not has_own_source
+        is_shared = has_others or shares_container or may_have_harness
+        return named if is_shared else writers
 
     def _restarts(self, node: str, writers: Iterable[_Writer]) -> tuple[Place, ...]:
         start_ups = (place for writer in writers for place in self._start_ups.get(writer, ()))
@@ -272,6 +279,13 @@ class NodeLogs:
                     yield NodeLog(place)
                 elif (time := time_of_line(written, base, trace.header.unit, self._times, near)) is not None:
                     yield NodeLog(place, time)
+
+
+def _is_named_after(file: str, node: str) -> bool:
+    """Return True for `a.log` or `a/out.log` and `a`, and for `server-1.log` and `n1`."""
+    path = PurePath(file.lower())
+    parts = re.findall(_WORD_OR_NUMBER, f"{path.parent.name} {path.name}")
+    return any(part in parts for part in re.findall(_WORD_OR_NUMBER, node.lower()))
 
 
 def time_of_line(written: Any, base: TimeBase, unit: str, defaults: TimeDefaults, near: int) -> int | None:

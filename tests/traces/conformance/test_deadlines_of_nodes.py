@@ -161,6 +161,7 @@ def test_service_log_without_declarations(node, time, expected, tmp_path):
         ("run.log", '9000 node=A msg="starting up"', "unknown"),
         ("run.log", '9000 node=A msg="starting up", 9010 node=A action=arm', "unknown"),
         ("run.log", '5000 node=A action=work, 9000 node=A msg="starting up"', "A.t long"),
+        ("run.log", '15 node=A msg="cache is warm", 9000 msg="test finished"', "accepted"),
         ("run.log", '5000 node=A msg="cache is warm", 9000 msg="test finished"', "A.t long"),
         ("run.log", '9000 msg="cache is warm"', "A.t long"),
         ("a.log", '15 node=A msg="cache is warm", 9000 msg="pool is idle"', "A.t long"),
