@@ -100,14 +100,16 @@ def _against_timestamps(trace: Trace, finding: TraceFinding) -> TraceFinding:
     """Reject an effect that is timestamped before a cause at another node. Without a declared error, it is unknown."""
     if (fault := _timestamp_fault(trace, assumed=False)) is not None:
         return rejected(CHECK, fault, finding.counts, {"by_timestamps": True})
-    if finding.outcome is TraceOutcome.ACCEPTED and (fault := _timestamp_fault(trace, assumed=True)) is not None:
+    if finding.outcome is not TraceOutcome.ACCEPTED:
+        return finding
+    if (fault := _timestamp_fault(trace, assumed=True)) is not None:
         return _undecided(_unless_clocks_differ(fault), finding.counts)
-    if finding.outcome is TraceOutcome.ACCEPTED and matching_of(trace).candidates and has_partial_vectors(trace):
+    if matching_of(trace).candidates and has_partial_vectors(trace):
         sends = possible_sends(trace)
         if not sends.allow_together(sends.earliest(matching_of(trace).edges(), assumed=False), assumed=True):
             doubt = Doubt(Cause.AMBIGUOUS, "The copies that vector clocks prove do not fit other clocks.", _OWN_IDS)
             return unknown(CHECK, _AMBIGUOUS, doubt, counts=finding.counts)
-    return assuming(finding, *skew_assumptions(trace)) if finding.outcome is TraceOutcome.ACCEPTED else finding
+    return assuming(finding, *skew_assumptions(trace))
 
 
 def _doubtful(fault: Fault, kind: str, cause: Cause, clause: str, remedy: str) -> Fault:
@@ -125,7 +127,9 @@ def _undecided(fault: Fault, counts: Mapping[str, int]) -> TraceFinding:
 
 def _timestamp_fault(trace: Trace, *, assumed: bool) -> Fault | None:
     columns, edges = columns_of(trace), matching_of(trace).edges()
-    for times in () if assumed and ordinary_skew(trace) else timestamp_orders(trace, assumed=assumed):
+    clocks_disagree = assumed and ordinary_skew(trace)
+    orders = () if clocks_disagree else timestamp_orders(trace, assumed=assumed)
+    for times in orders:
         causal = happens_before(trace)
         if isinstance(causal, NoOrder):  # It does not fit in memory.
             effects, causes = columns.row[edges.deliveries], columns.row[edges.sends]
@@ -178,24 +182,31 @@ def _check_clocks(trace: Trace) -> TraceFinding:
     except TableTooLarge as error:
         doubt = Doubt(Cause.UNFINISHED, f"{error}.", "Verify a shorter trace, or use a machine with more memory.")
         return unknown(CHECK, TOO_LARGE, doubt, counts=counts)
-    if fault is not None and fault.kind in _DOUBTS:
-        return _undecided(fault, counts)
-    if fault is not None and fault.kind == TOO_MUCH and not kinds_of(trace.events, ("recv",)).any():
-        clause, remedy = "but the trace records sends and no delivery", "Record them, or pass --sends-only."
-        return _undecided(_doubtful(fault, TOO_MUCH, Cause.INCOMPLETE, clause, remedy), counts)
-    may_begin_later = trace.is_guessed and not is_complete(trace)
-    if fault is not None and fault.kind == GAP and may_begin_later and len(fault.core) == 1:
-        clause = "unless the log begins later or `seq` counts something else"
-        remedy = f"Pass --gaps, or write `seq = null` in a mapping file. {IF_COMPLETE}"
-        return _undecided(_doubtful(fault, GAP, Cause.INCOMPLETE, clause, remedy), counts)
     if fault is not None:
-        return rejected(CHECK, fault, counts, data)
+        fault_in_doubt = _as_doubtful(trace, fault)
+        return _undecided(fault_in_doubt, counts) if fault_in_doubt else rejected(CHECK, fault, counts, data)
     if not (subjects := tuple(name for name in _SUBJECTS if name in counts)):
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, _NOTHING_RECORDED, counts=counts)
     evidence = Evidence(len(trace.events), subjects)
     tested = ", ".join(counted(counts[name], name.removesuffix("s")) for name in subjects)
     assumptions = (Assumption(AssumptionKind.SCOPE, f"{text[0].upper()}{text[1:]}.") for text in unchecked)
     return accepted(CHECK, tested, *assumptions, counts=counts, data=data, evidence=evidence)
+
+
+def _as_doubtful(trace: Trace, fault: Fault) -> Fault | None:
+    """Return a fault with the reason to doubt it, or None if it is certain."""
+    if fault.kind in _DOUBTS:
+        return fault
+    if fault.kind == TOO_MUCH and not kinds_of(trace.events, ("recv",)).any():
+        clause = "but the trace records sends and no delivery"
+        return _doubtful(fault, TOO_MUCH, Cause.INCOMPLETE, clause, "Record them, or pass --sends-only.")
+    is_gap_at_start = fault.kind == GAP and len(fault.core) == 1  # The first event of a node has `seq=7`.
+    may_begin_later = trace.is_guessed and not is_complete(trace)
+    if is_gap_at_start and may_begin_later:
+        clause = "unless the log begins later or `seq` counts something else"
+        remedy = f"Pass --gaps, or write `seq = null` in a mapping file. {IF_COMPLETE}"
+        return _doubtful(fault, GAP, Cause.INCOMPLETE, clause, remedy)
+    return None
 
 
 def _clock_fault(
@@ -234,21 +245,25 @@ def _clock_fault(
             counts[name] = count
         if fault is not None:
             return fault
-    if "versions" in counts and isinstance(order := happens_before(trace), NoOrder) and not order.cycle:
-        raise TableTooLarge(order.reason)
-    if "versions" in counts and (names := unknown_functions(trace.events, paired_operations(trace))):
-        unchecked.append(f"these operations are assumed to write no version: {listed_values(names)}")
-        data["taken_for_reads"] = names
-    if "versions" in counts and (keyless := _versions_without_key(trace)):
-        unchecked.append(f"{counted(keyless, 'version')} without `key` not compared with those that have one")
-        data["without_key"] = keyless
+    if "versions" in counts:
+        order = happens_before(trace)
+        if isinstance(order, NoOrder) and not order.cycle:
+            raise TableTooLarge(order.reason)
+        if names := unknown_functions(trace.events, paired_operations(trace)):
+            unchecked.append(f"these operations are assumed to write no version: {listed_values(names)}")
+            data["taken_for_reads"] = names
+        if keyless := _versions_without_key(trace):
+            unchecked.append(f"{counted(keyless, 'version')} without `key` not compared with those that have one")
+            data["without_key"] = keyless
     if places := {(event.place.file, event.place.line): event.place for event, *_ in versions.unconfirmed}:
         first = places[min(places)]
         unchecked.append(f"the versions of {counted(len(places), 'event')} are taken as recorded, the first at {first}")
         data["unconfirmed_versions"] = len(places)
         data |= counts_by_reason(versions.unconfirmed)
     unmatched = int(kinds_of(trace.events, ("recv",)).sum()) - len(matching.send_of) - len(matching.candidates)
-    if (not counts.keys().isdisjoint(_SUBJECTS) or matching.send_of) and unmatched and "unexplained" not in data:
+    has_checked_something = not counts.keys().isdisjoint(_SUBJECTS) or matching.send_of
+    needs_note = unmatched and "unexplained" not in data
+    if has_checked_something and needs_note:
         unchecked.append(f"{counted_with(unmatched, 'receive event', 'has', 'have')} no known send to compare with")
         data["unmatched"] = unmatched
     return None
@@ -283,7 +298,8 @@ def _versions_of_any_copy(trace: Trace) -> VersionResult:
         return result
     resent = (got for got, sent in matching_of(trace).ambiguous.items() if sent is not None)
     copies = SendOf.of({got: _copy_shown_by(trace, got) for got in resent})
-    if copies and possible_sends(trace).allow_together(copies, assumed=False) and not _versions(trace, copies).fault:
+    can_have_arrived = copies and possible_sends(trace).allow_together(copies, assumed=False)
+    if can_have_arrived and not _versions(trace, copies).fault:
         clause = "unless a later copy of a message has arrived"
         return result._replace(fault=_doubtful(fault, _AMBIGUOUS, Cause.AMBIGUOUS, clause, _OWN_IDS))
     return result
@@ -399,7 +415,8 @@ def _order_fault(trace: Trace, columns: Columns, matching: Matching, counts: dic
         counts["messages"] = len(edges)
     if not whole:
         cyclic: HappensBefore | NoOrder | None = message_cycle(columns, edges)
-        if cyclic is None and edges and "vector clocks" in counts:
+        mixes_clocks_and_messages = edges and "vector clocks" in counts
+        if cyclic is None and mixes_clocks_and_messages:
             cyclic = happens_before(trace)
         if isinstance(cyclic, NoOrder) and cyclic.cycle:
             return cyclic.fault(trace, CYCLE)

@@ -134,7 +134,12 @@ def check(trace: Trace, *guarantees: DeliveryWord) -> TraceFinding:
     def confirmed(given: Trace) -> TraceFinding:
         def run(chosen: Trace) -> TraceFinding:
             finding = _check(chosen, guarantees)
-            if chosen is given or _fits_bounds(chosen, {}, assumed=True) or not _fits_bounds(given, {}, assumed=True):
+            choice_breaks_bounds = (
+                chosen is not given
+                and not _fits_bounds(chosen, {}, assumed=True)
+                and _fits_bounds(given, {}, assumed=True)
+            )
+            if not choice_breaks_bounds:
                 return finding
             doubt = Doubt(Cause.ORDER, "The timestamps contradict their bounds.", DECLARE_SKEW)
             return doubted(finding, "clocks", doubt)
@@ -147,8 +152,12 @@ def check(trace: Trace, *guarantees: DeliveryWord) -> TraceFinding:
 
 
 def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
-    fifo, causal, lossless = "fifo" in guarantees, "causal" in guarantees, "lossless" in guarantees
-    once, single_consumer = "duplicates" not in guarantees, "single-consumer" in guarantees
+    fifo = "fifo" in guarantees
+    causal = "causal" in guarantees
+    in_order = fifo or causal
+    lossless = "lossless" in guarantees
+    once = "duplicates" not in guarantees
+    single_consumer = "single-consumer" in guarantees
     matching = matching_of(trace)
     identified = marks_of(trace.events, "msg")
     is_send = kinds_of(trace.events, ("send",))
@@ -194,19 +203,21 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
         if fault.kind in (UNSENT, LOST) and trace.node_logs:
             fault = replace(fault, reason=f"{fault.reason}\n{IF_LINES_ARE_MISSING}")
         return rejected(CHECK, fault, counts, kept | ({"by_timestamps": True} if fault is too_early else {}))
-    omissions = [*_unmatched(messages, unsent, lost, lossless=lossless), *(unordered if fifo or causal else ())]
+    omissions = [*_unmatched(messages, unsent, lost, lossless=lossless), *(unordered if in_order else ())]
     omissions += window.omissions(trace, UNSENT)
-    if lossless and once and matching.candidates and not omissions and not messages.without_sender:
-        omissions += _unexplained_copies(trace, matching, fifo=fifo or causal, causal=causal)
+    must_pair_copies = lossless and once and matching.candidates  # Several sends have one id.
+    if must_pair_copies and not omissions and not messages.without_sender:
+        omissions += _unexplained_copies(trace, matching, fifo=in_order, causal=causal)
     if not (is_send.any() or trace.header.gaps):
         reason = "The trace records deliveries but no send, so it cannot show that they were sent."
         remedy = "Include the logs of the senders, or pass --gaps to check the rest."
         omissions.insert(0, Omission("no sends", reason, remedy, place=trace.events[int(is_delivery.argmax())].place))
-    if single_consumer and (messages.without_sender or len(messages.anonymous_deliveries)):
+    may_hide_second_consumer = single_consumer and (messages.without_sender or len(messages.anonymous_deliveries))
+    if may_hide_second_consumer:
         omissions += unordered
     if not ordinary_skew(trace) and (early := _early_by_timestamps(trace, assumed=True)):
         omissions.append(_unless_clocks_differ(early))
-    if (fifo or causal) and matching.candidates:
+    if in_order and matching.candidates:
         assumed = _orders(trace, once=once, assumed=True)
         if overtaking := assumed.causal if causal else assumed.fifo:
             omissions.append(_unless_clocks_differ(overtaking))
@@ -216,7 +227,7 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
     if causal and (doubt := orders.undecided):
         omissions.append(Omission(NOT_ORDERED, doubt.problem, doubt.remedy, doubt.cause))
     assumptions = [*skew_assumptions(trace), *([_MULTICAST] if multicast else ())]
-    assumptions += limitations(*_unchecked(messages, in_order=fifo or causal))
+    assumptions += limitations(*_unchecked(messages, in_order=in_order))
     assumptions += window.assumptions(trace)
     tested = _tested(matching, kept if deliveries else {}, sends + len(matching.unsent))
     data = kept | ({"by_timestamps": True} if window.early else {})
@@ -304,7 +315,8 @@ def _fits_bounds(trace: Trace, copies: Mapping[int, int], *, assumed: bool, or_l
     if not has_relative_bounds(trace):
         return True
     model = clock_model(trace)
-    if assumed and model.skew is None and model.drift_ppm is None:
+    has_no_clock_bounds = model.skew is None and model.drift_ppm is None
+    if assumed and has_no_clock_bounds:
         model = replace(model, skew=0)
     return not isinstance(time_system(trace, model, copies=copies, or_later=or_later).solved(), NegativeCycle)
 
@@ -332,11 +344,12 @@ def _unexplained_copies(trace: Trace, matching: Matching, *, fifo: bool, causal:
     copies = distinct_copies(columns, choices, in_order=fifo)
     shared = set(chain.from_iterable(matching.candidates.values()))
     left = shared.difference(copies.sends.tolist())
-    if not left and (
+    pairing_breaks_rule = not left and (
         not _can_arrive(trace, copies, assumed=True)
         or (fifo and fifo_fault(columns, replace(matching, candidates={}), copies)[0] is not None)
         or (causal and not _are_in_causal_order(happens_before(trace), copies))
-    ):
+    )
+    if pairing_breaks_rule:
         left = shared.difference(earliest.sends.tolist()) or shared
     if left:
         reason = f"{placed(trace.events[min(left)])}, and no delivery was found that can belong to this send."
@@ -370,8 +383,10 @@ def _unmatched(
         reason = f"{placed(events[lost[0]])}, and no recorded event receives it."
         remedy = "The trace has gaps: verify a complete one." if messages.trace.header.gaps else COLLECT_OR_DECLARE
         yield Omission(LOST, reason, remedy, place=events[lost[0]].place)
+    if not lossless:
+        return
     nodes = columns_of(messages.trace).nodes
-    for at in incomplete_broadcasts(packed(events), messages.matching, nodes)[:1].tolist() if lossless else ():
+    for at in incomplete_broadcasts(packed(events), messages.matching, nodes)[:1].tolist():
         reason = f"{placed(events[at])}, but not every other node receives it."
         remedy = "If it was not meant for all, record one send for each receiver."
         yield Omission(LOST, reason, remedy, Cause.AMBIGUOUS, events[at].place)
@@ -454,8 +469,11 @@ def _second_consumer(trace: Trace, matching: Matching) -> Fault | None:
     edges = matching.edges()
     first: dict[tuple[str | None, str | None], Event] = {}  # by id and sender
     for at in shared:
-        got, sent = trace.events[at], trace.events[edges[at]] if at in edges else None
-        if (sent and sent.peer) or (sent is None and at in matching.candidates):
+        got = trace.events[at]
+        sent = trace.events[edges[at]] if at in edges else None
+        is_addressed = sent and sent.peer
+        has_several_senders = sent is None and at in matching.candidates
+        if is_addressed or has_several_senders:
             continue
         other = first.setdefault((got.msg, sent.node if sent else got.peer), got)
         if other.node != got.node:

@@ -191,9 +191,10 @@ def _reviewed(trace: Trace, finding: TraceFinding, *, is_required: bool) -> Trac
     is_rejected = finding.outcome is TraceOutcome.REJECTED
     for kind, doubt in _doubts_of_order(trace, finding):
         return (unconfirmed if is_rejected else doubted)(finding, kind, doubt)
-    for entry in trace.unparsed:
-        if is_rejected and isinstance(entry, IdentityDoubt) and entry.subjects & subjects_of(finding.check):
-            return unconfirmed(finding, "confused values", entry)
+    if is_rejected:
+        for entry in trace.unparsed:
+            if isinstance(entry, IdentityDoubt) and entry.subjects & subjects_of(finding.check):
+                return unconfirmed(finding, "confused values", entry)
     if is_rejected or finding.outcome is TraceOutcome.UNKNOWN:
         return finding
     evidence = finding.evidence or Evidence(0)
@@ -203,10 +204,12 @@ def _reviewed(trace: Trace, finding: TraceFinding, *, is_required: bool) -> Trac
         omissions += _misreadings(trace, finding)
     omissions = omissions or list(_unexamined(trace, finding, evidence))
     only_allows = set(header_value(trace.header, "delivery") or ()) == {"duplicates"}  # That demands nothing.
-    if is_required and not (omissions or only_allows) and (lack := _lack_of(trace, finding)):
+    needs_comparison = is_required and not only_allows
+    if needs_comparison and not omissions and (lack := _lack_of(trace, finding)):
         remedy = "Pass the logs of all nodes together, or those of a longer run."
         omissions.append(Omission(_NOTHING_CHECKED, f"There is nothing to compare: {lack}.", remedy, Cause.VACUOUS))
-    if is_required and not omissions and finding.outcome is TraceOutcome.NOT_ASKED:
+    is_required_but_skipped = is_required and finding.outcome is TraceOutcome.NOT_ASKED
+    if is_required_but_skipped and not omissions:
         remedy = "Log what it needs, name those fields with --mapping, or select other checks."
         return replace(finding, reason=f"{finding.reason}\n{remedy}", cause=Cause.VACUOUS, remedy=remedy)
     return with_omissions(finding, *omissions) if omissions else _noting_missing_order(trace, finding)
@@ -240,7 +243,8 @@ def unless_confused(
     """
     if finding.outcome is TraceOutcome.NOT_ASKED:
         return finding
-    initial, example = options.initial, None
+    initial = options.initial
+    example = None
     for marks in _confusion_marks(trace, initial):
         example = example or marks.get(LOSSY)
         if reason := marks.get(CONFUSED) or (has_own_model and marks.get(ALIKE)):
@@ -248,7 +252,8 @@ def unless_confused(
 
             problem = str(reason).removesuffix(f" {RECORD_PLAIN_VALUES}")  # A recording saves both as one string.
             return unknown(finding.check, "confused values", Doubt(Cause.AMBIGUOUS, problem, RECORD_PLAIN_VALUES))
-    if initial is not UNSET and not has_own_model and trace.format != "records":
+    compares_copies = not has_own_model and trace.format != "records"
+    if initial is not UNSET and compares_copies:
         for part, simpler in parts_of(initial):
             if simpler is part and equals_no_copy(part):
                 name = type(part).__name__
@@ -270,11 +275,12 @@ def _unmarked_example(trace: Trace, options: VerifyOptions) -> str | None:
 
 
 def _confusion_marks(trace: Trace, initial: object) -> Iterator[Mapping[str, object]]:
-    """Yield those of the recorder, and those for Python values that no recorder has seen."""
+    """Yield the marks of confused and lossy values: the recorder's, and new ones for values that it has not seen."""
     for index in np.flatnonzero(packed(trace.events).with_other_fields([CONFUSED, ALIKE, LOSSY])):
         yield trace.events[int(index)].other
     formats = trace.format.split(" and ")
-    if "records" in formats or ("recorded" in formats and initial is not UNSET):
+    has_unseen_values = "records" in formats or ("recorded" in formats and initial is not UNSET)
+    if has_unseen_values:
         from dscheck.traces.events.confused_values import ConfusedValues
 
         confused = ConfusedValues(trace.header.initial.get("value") if initial is UNSET else initial)
@@ -305,13 +311,10 @@ def skipped_field_notes(trace: Trace) -> Iterator[Assumption]:
 def tied_operation_notes(trace: Trace) -> tuple[str, ...]:
     """Return a note if only their lines order operations of different nodes, because their times are too coarse."""
     resolutions = [base.resolution for base in trace.time_bases.values() if base.scale]
-    resolutions += [1] if trace.header.unit == "s" else []
-    if (
-        not resolutions
-        or trace.header.order == "total"
-        or Fact.BY_LINES in trace.edges.facts
-        or rests_on_timestamps(trace)
-    ):
+    if trace.header.unit == "s":
+        resolutions.append(1)
+    is_ordered_by_lines = trace.header.order == "total" or Fact.BY_LINES in trace.edges.facts
+    if not resolutions or is_ordered_by_lines or rests_on_timestamps(trace):
         return ()
     chosen = _operation_events(trace.events) & marks_of(trace.events, "time")
     times = times_of(trace.events)[chosen] // max(resolutions)
@@ -330,7 +333,8 @@ def _noting_missing_order(trace: Trace, finding: TraceFinding) -> TraceFinding:
     has_times = finding.check != clock_bounds.CHECK and (
         Fact.BY_LINES in trace.edges.facts or marks_of(trace.events, "time").any()
     )
-    if (has_times or matching_of(trace).candidates) and isinstance(order := happens_before(trace), NoOrder):
+    needs_order = has_times or matching_of(trace).candidates
+    if needs_order and isinstance(order := happens_before(trace), NoOrder):
         text = f"Chains of messages fit the real-time order and the copies sent; {order.reason}."
         return finding if order.cycle else assuming(finding, Assumption(AssumptionKind.ORDER, text))
     return finding
@@ -345,15 +349,17 @@ def _doubts_of_order(trace: Trace, finding: TraceFinding) -> Iterator[tuple[str,
     # A bound on drift relates the timestamps of one node. So do one on skew, by their order, and sorting.
     uses_drift = finding.check == could_precede.CHECK and trace.header.drift_ppm is not None
     uses_own_times = uses_drift or finding.check == clock_bounds.CHECK or header_value(trace.header, "sort") == "time"
-    if (uses_own_times and any(MIXED_AT in scale for scale in scales)) or (
-        len(scales) > 1 and _compares_times(trace, finding)
-    ):
+    differ_within_node = uses_own_times and any(MIXED_AT in scale for scale in scales)
+    differ_between_nodes = len(scales) > 1 and _compares_times(trace, finding)  # n1 logs UTC, and n2 local time.
+    if differ_within_node or differ_between_nodes:
         yield "incomparable times", _why_incomparable(scales)
-    if trace.unit_doubt and (uses_drift or _compares_times(trace, finding)):
+    needs_doubted_unit = trace.unit_doubt and (uses_drift or _compares_times(trace, finding))
+    if needs_doubted_unit:
         yield "incomparable times", Doubt(Cause.ORDER, trace.unit_doubt, "")
     if (overlap := why_files_overlap(trace)) and _needs_order_of_nodes(trace, finding):
         yield "order", overlap
-    if finding.outcome is TraceOutcome.ACCEPTED and _compares_times(trace, finding) and (skew := ordinary_skew(trace)):
+    is_accepted_by_times = finding.outcome is TraceOutcome.ACCEPTED and _compares_times(trace, finding)
+    if is_accepted_by_times and (skew := ordinary_skew(trace)):
         problem = f"Messages show that the clocks differ by {format_duration(skew, trace.header.unit)}."
         yield "clocks", Doubt(Cause.ORDER, problem, DECLARE_SKEW)
 
@@ -408,7 +414,8 @@ def _text_of_two_types(trace: Trace, field: Literal["key", "value"]) -> str | No
 
 def _misreadings(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
     """Yield the signs that an acceptance rests on a wrong order of events, or on a wrong identity."""
-    if trace.unread_time and finding.check in _REAL_TIME_CHECKS and trace.header.order != "total":
+    assumes_line_order = finding.check in _REAL_TIME_CHECKS and trace.header.order != "total"
+    if trace.unread_time and assumes_line_order:
         reason = f"The lines may not be in real-time order: {trace.unread_time} looks like a time, and goes backwards."
         remedy = (
             "Read it with a mapping file that sets `ts`, or pass --order total if the lines are in real-time order."
@@ -463,10 +470,12 @@ def _uncontested(trace: Trace, check: str, evidence: Evidence) -> Iterator[Omiss
         rows = zip(*(column_of(trace.events, field) for field in ("role", "node")), strict=True)
         noun, uses = "role", {(None, node) for role, node in rows if role in evidence.values}
     users = {node for _, node in uses}
-    remedy, seen = "Pass the logs of all nodes together, with --merge if necessary.", listed_values(evidence.values)
+    remedy = "Pass the logs of all nodes together, with --merge if necessary."
+    seen = listed_values(evidence.values)
     # Other nodes that are recorded could have competed, unless a guessed reading has missed their events.
     others = {node for node in nodes_in(trace.events) if node.lstrip(":") != FAULT_INJECTOR} - users
-    if len(users) == 1 and (trace.is_guessed or not others):
+    may_lack_rivals = trace.is_guessed or not others
+    if len(users) == 1 and may_lack_rivals:
         reason = f"The {noun} events come from only one node, {users.pop()}, so they cannot show a conflict"
         yield Omission(_ONE_NODE, f"{reason} (seen: {seen}).", remedy, Cause.VACUOUS)
     elif len(users) > 1 and len({name for name, _ in uses}) == len(uses):
@@ -499,7 +508,8 @@ def _lack_of(trace: Trace, finding: TraceFinding) -> str:
     if finding.data.get("object") in (LOCK.name, OWNED_LOCK.name) and counts.get("operations") == 1:
         return "there is only one lock operation"
     has_only_counters = finding.check == causality.CHECK and counts.keys() <= {"events", "nodes", "Lamport clocks"}
-    if has_only_counters or (finding.check == clock_bounds.CHECK and trace.header.order != "total"):
+    has_only_timestamps = finding.check == clock_bounds.CHECK and trace.header.order != "total"
+    if has_only_counters or has_only_timestamps:
         is_linked = kinds_of(events, ("recv",)) | marks_of(events, "vector") | marks_of(events, "holds")
         if not is_linked.any() and len(events) == len(nodes_in(events)):
             return "no node has two events, and no message links two nodes"

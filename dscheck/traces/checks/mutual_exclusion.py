@@ -65,8 +65,10 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     locks = tuple(sorted({str(event.lock) for event in used}))
     examined = int((marks_of(trace.events, "lock") & marks_of(trace.events, "holds")).sum())
     evidence = Evidence(examined, locks, tuple(unrecorded_holders(trace, used, words)))
-    if lease is not None and (marks_of(trace.events, "time")[indices].any() or _outlasts_lease(trace)):
-        return _by_lease(trace, lease, evidence)
+    if lease is not None:
+        has_timed_use = marks_of(trace.events, "time")[indices].any()
+        if has_timed_use or _outlasts_lease(trace):
+            return _by_lease(trace, lease, evidence)
     return replace(_by_order(trace, lease), evidence=evidence)
 
 
@@ -129,7 +131,10 @@ def _acquires_without_hold(trace: Trace, locks: set[str | None], words: Mapping[
         lock = named or (None if key is None else by_key.get(key, key))
         if lock is None or lock in locks:
             is_acquire = operation.function.lower() in ACQUIRE
-            steps[returned if is_acquire else operation.call] = lock, operation.call if is_acquire else None
+            if is_acquire:
+                steps[returned] = lock, operation.call
+            else:
+                steps[operation.call] = lock, None
     if (at := _unmatched_return(trace, steps)) is not None:
         end = events[at]
         reason = f"{end.node} acquires {steps[at][0] or 'a lock'} in an operation ({end.place}), but without `hold`."

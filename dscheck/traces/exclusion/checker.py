@@ -212,7 +212,8 @@ class _Checker:
             end = overlap.first.end
             start = overlap.second.start
             # No message follows a crash, so only time can order it with the next section.
-            if end is None or start is None or end not in crashes or not self._order.before(end, start):
+            follows_crash = end is not None and start is not None and end in crashes and self._order.before(end, start)
+            if not follows_crash:
                 overlaps.append((overlap, _why_incomplete(trace, overlap)))
             elif not is_declared_total(trace):
                 acceptance = _excluded_by_time(trace)
@@ -222,7 +223,8 @@ class _Checker:
         certain = certain_order(trace) if doubt else None
         if doubt is _CRASH_IS_UNORDERED:
             certain = self._order
-        if isinstance(certain, KnownOrder) and certain.times and (seen := self._seen(sections, certain.times)):
+        times = certain.times if isinstance(certain, KnownOrder) else None
+        if times and (seen := self._seen(sections, times)):
             return _describe_overlap(trace, seen, "recorded times")
         return _describe_overlap(trace, overlap, basis, doubt)
 
@@ -307,7 +309,9 @@ class _Checker:
         ending: dict[float, dict[str, list[Period]]] = {}  # by time and node
         for second in sorted(periods, key=itemgetter(0, 1)):
             for node, touching in ending.get(second.begins, {}).items():
-                for first in touching if node != second.section.node else ():
+                if node == second.section.node:
+                    continue
+                for first in touching:
                     if first.begins == second.ends or lines_overlap(trace, first.section, second.section):
                         return first.section, second.section
             ending.setdefault(second.ends, {}).setdefault(second.section.node, []).append(second)
@@ -320,10 +324,12 @@ def hands_over(trace: Trace, first: Section, second: Section) -> bool:
     A contended lock passes on faster than that. Within a second, the lines may be those of concatenated logs.
     """
     header = trace.header
-    if first.end is None or second.start is None or header.skew or header.drift_ppm is not None:
+    clocks_may_differ = header.skew or header.drift_ppm is not None
+    if first.end is None or second.start is None or clocks_may_differ:
         return False
     release, acquire = trace.events[first.end], trace.events[second.start]
-    if (release.holds, acquire.holds) != (False, True) or release.time is None or release.time != acquire.time:
+    have_one_time = release.time is not None and release.time == acquire.time
+    if (release.holds, acquire.holds) != (False, True) or not have_one_time:
         return False
     step = max(trace.time_bases.get(one.node, TimeBase()).resolution for one in (first, second))
     is_fine = step * NANOSECONDS[header.unit] <= NANOSECONDS["ms"] and not (release.time_error or acquire.time_error)
@@ -341,7 +347,8 @@ def _lines_ascend(trace: Trace, first: Section, second: Section, ends: Sequence[
         (trace.events[one].place, trace.events[two].place) for one, two in ends if one is not None and two is not None
     ]
     files = {place.file for pair in pairs for place in pair}
-    if len(files) != 1 and not (files and trace.edges.is_one_log and files.issubset(trace.files)):
+    is_one_log = len(files) == 1 or (files and trace.edges.is_one_log and files.issubset(trace.files))  # rotations
+    if not is_one_log:
         return False
     direction = -1 if _is_reversed(trace, first) or _is_reversed(trace, second) else 1
     return all(

@@ -436,7 +436,7 @@ class _Ambiguities:
             fields += ("value", "result")
         wanted = {key: field for field in fields if field not in native for key in self._keys[field] if key in text}
         label = logged.label if isinstance(logged, LogRecord) else ""
-        labels_missing_field = label in wanted and wanted[label] not in _IN_PROSE  # `vc {"a": 1}`
+        labels_missing_field = label in wanted and wanted[label] not in _IN_PROSE  # `vc: {"a": 1}`
         if labels_missing_field or label.startswith(self._prefixes):
             return f"{label} {{...}}"
         if not wanted and not any(map(text.__contains__, self._prefixes)):

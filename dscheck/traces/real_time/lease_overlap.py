@@ -87,7 +87,8 @@ def events_beyond_lease(trace: Trace, sections: Sequence[Section]) -> list[int]:
     """
     model = clock_model(trace)
     is_unbounded = model.skew is None and model.drift_ppm is None
-    for clocks in (replace(model, skew=0), replace(model, drift_ppm=0), model) if is_unbounded else (model,):
+    assumed_models = (replace(model, skew=0), replace(model, drift_ppm=0)) if is_unbounded else ()
+    for clocks in (*assumed_models, model):
         system = time_system(trace, clocks, sections)
         if not isinstance(solved := system.solved(), NegativeCycle):
             break
@@ -268,6 +269,9 @@ class _Leases:
             if at is not None
         )
 
+    def _surely_overlap(self, first: Section, second: Section) -> bool:
+        return self._surely_begins_within(first, second) and self._surely_begins_within(second, first)
+
     def _surely_begins_within(self, later: Section, section: Section) -> bool:
         """Whether the timestamps alone show that `later` begins before `section` ends or expires."""
         row = self._system.columns.row
@@ -292,14 +296,14 @@ class _Leases:
             return NOT_ORDERED, Doubt(
                 Cause.INCOMPLETE, f"The lease may have expired, but {untimed.place} has no timestamp.", "Record `ts`."
             )
-        if model.skew is None and model.drift_ppm is None and any(event.time_error is None for event in events):
+        is_unbounded = model.skew is None and model.drift_ppm is None
+        if is_unbounded and any(event.time_error is None for event in events):
             return NOT_ORDERED, Doubt(Cause.ORDER, "The error of their timestamps is unknown.", DECLARE_SKEW)
-        if trace.header.gaps and (first.end is None or trace.events[first.end].holds):
+        lacks_release = first.end is None or trace.events[first.end].holds
+        if trace.header.gaps and lacks_release:
             return UNFINISHED, HAS_GAPS
         is_incomplete = any(at is not None and has_unrecorded_causes(trace)[at] for at in (first.start, second.start))
-        if is_incomplete and not (
-            self._surely_begins_within(first, second) and self._surely_begins_within(second, first)
-        ):
+        if is_incomplete and not self._surely_overlap(first, second):
             return "overlap possible", Doubt(
                 Cause.INCOMPLETE, "Some causes of the acquires are unknown.", RECORD_CAUSES
             )

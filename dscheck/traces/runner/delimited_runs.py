@@ -54,7 +54,8 @@ def _has_examined(finding: TraceFinding) -> bool:
 
 def _skipped_if_idle(finding: TraceFinding, examined: Collection[str]) -> TraceFinding:
     no_check_applies = (finding.check, finding.kind) == (INPUT, MISSING_FIELD)
-    if finding.cause is Cause.VACUOUS and (finding.check in examined or no_check_applies):
+    may_be_skipped = finding.check in examined or no_check_applies
+    if finding.cause is Cause.VACUOUS and may_be_skipped:
         return TraceFinding(finding.check, TraceOutcome.NOT_ASKED, IDLE)
     return finding
 

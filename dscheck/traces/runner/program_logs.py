@@ -1,5 +1,7 @@
 """Chooses the settings and the habits with which the log of a program is compared with a spec.
 
+Habits are the ways in which a program may deviate from the steps of its spec, such as logging a send late.
+
 A spec keeps its state space small, for example with one election per run. Its check `real_programs` lifts such limits,
 and applies to every log that names no spec or check of its own. A trace that matches the spec exactly needs none of
 this, and is accepted without the assumptions.
@@ -86,10 +88,13 @@ def validate_with_habits(
         return exact
     refuses_send = "event" in exact.data and trace.events[exact.data["event"]].kind == "send"
     refuses_send |= exact.kind == DURATIONS  # A late send may have been taken for another timeout.
-    if not (as_program or (refuses_send and is_sequential) or _records_timestamps(trace, system)):
+    may_have_interleaved_sends = refuses_send and is_sequential
+    habits_may_help = as_program or may_have_interleaved_sends or _records_timestamps(trace, system)
+    if not habits_may_help:
         return exact
     lenient = _with_any_clocks(trace, system, attempt, habits, as_program=as_program)
-    if as_program and exact.kind == TOO_MANY and lenient.outcome is not TraceOutcome.ACCEPTED:
+    was_too_brief = as_program and exact.kind == TOO_MANY
+    if was_too_brief and lenient.outcome is not TraceOutcome.ACCEPTED:
         exact = attempt(NO_HABITS, EFFORT, as_program=False)
     if as_program and exact.outcome is not TraceOutcome.ACCEPTED:
         return lenient
@@ -111,7 +116,8 @@ def _with_any_clocks(
 
 def _with_clock_advice(finding: TraceFinding, system: System) -> TraceFinding:
     names = timestamp_names(system) if lamport_clocks(system) else []
-    if finding.outcome is not TraceOutcome.REJECTED or finding.kind == STUCK or not names:
+    rejects_step = finding.outcome is TraceOutcome.REJECTED and finding.kind != STUCK
+    if not rejects_step or not names:
         return finding
     advice = f"This uses the spec's Lamport clocks. If the program's tick otherwise, record `args.{names[0]}`."
     return replace(finding, reason=f"{finding.reason}\n{advice}")

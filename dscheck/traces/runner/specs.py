@@ -175,7 +175,8 @@ class TraceSpecs:
         if check is None and any(named in (plan.name, plan.name.partition("[")[0]) for plan in plans_of(checked, {})):
             lost.append(f"--check {named}")
         for name, value in (header_value(trace.header, "set") or {}).items():
-            if name not in constants and "." in name and setting_text(value) != system.settings.get(name):
+            is_unapplied = name not in constants and setting_text(value) != system.settings.get(name)
+            if is_unapplied and "." in name:
                 lost.append(f"--set {name}={setting_text(value)}")
         return lost
 
@@ -191,13 +192,16 @@ class TraceSpecs:
         for name, value in (header_value(header, "set") or {}).items():
             if name not in constants and setting_text(value) != system.settings.get(name):
                 yield f"`{name}` of the header's `set`, which is for {owner} (pass --set)"
-        for name in ("processes", "words", "hidden") if self._overrides_header(trace, file) else ():
-            if header_value(header, name):
-                yield f"the header's `{name}`, which is for {header.spec}"
+        if self._overrides_header(trace, file):
+            for name in ("processes", "words", "hidden"):
+                if header_value(header, name):
+                    yield f"the header's `{name}`, which is for {header.spec}"
         if check is not None:
             yield from overridden_settings(checked, check, constants)
         recorded = header.other.get("settings") if self._options.spec_check is None else None  # --check replaces them.
-        for name, value in recorded.items() if isinstance(recorded, Mapping) else ():
+        if not isinstance(recorded, Mapping):
+            return
+        for name, value in recorded.items():
             if name not in constants and setting_text(value) != system.settings.get(name):
                 yield f"`{name}` of the header's `settings`, which has no effect (use `set`)"
 
@@ -302,7 +306,8 @@ class TraceSpecs:
         checked = self._read(path)
         another = _is_another(path, _configured_spec(trace, as_model=as_model), file)
         check = header_value(trace.header, "check")
-        if another and not (as_model and _shares_check(path, trace, file)):
+        is_check_of_other_spec = another and not (as_model and _shares_check(path, trace, file))
+        if is_check_of_other_spec:
             check = None
         settings = header_value(trace.header, "set") or {}
         constants = {
@@ -370,7 +375,10 @@ def _is_another(path: str | None, named: str | None, file: str) -> bool:
 
     A copy is the same spec. So is a file of the same name, if the header's is not found.
     """
-    if path is None or named is None or (own := Path(resolve_spec_path(file, named))) == Path(path):
+    if path is None or named is None:
+        return False
+    own = Path(resolve_spec_path(file, named))
+    if own == Path(path):
         return False
     return own.read_bytes() != Path(path).read_bytes() if own.is_file() else own.name != Path(path).name
 

@@ -83,13 +83,16 @@ def require_valid_header(trace: Trace, file: str, options: VerifyOptions) -> Non
     place = _header_place(trace, file)
     attributes = {name: getattr(header, name) for name in OF_TRACE if name not in ("nodes", "init")}
     for name, value in (attributes | {name: header.other.get(name) for name in HEADER_FIELDS}).items():
-        if name == "model" and (options.model is not None or options.object is not None):
+        has_model_option = options.model is not None or options.object is not None
+        if name == "model" and has_model_option:
             continue  # The option replaces it.
         wanted = expected(name, value)
-        for word in _words(name, value) if wanted is None or isinstance(value, str) else ():
-            if word not in _CHOICES[name] and not (name == "model" and _is_model(word)):
-                message = f"`{name}` of the header holds the unknown value {shortened(word)}"
-                raise TraceError(place, message, _suggestion(word, _CHOICES[name]))
+        if wanted is None or isinstance(value, str):
+            for word in _words(name, value):
+                is_known = word in _CHOICES[name] or (name == "model" and _is_model(word))
+                if not is_known:
+                    message = f"`{name}` of the header holds the unknown value {shortened(word)}"
+                    raise TraceError(place, message, _suggestion(word, _CHOICES[name]))
         if wanted is not None:
             raise TraceError(place, f"`{name}` of the header holds {shortened(str(value))}, not {wanted}")
 
@@ -163,7 +166,8 @@ def _is_spelling_of(name: str, setting: str) -> bool:
     """Whether a similar name is a form of a setting or has one typo. `release` and `workflow` are other words."""
     from difflib import SequenceMatcher
 
-    if name.removeprefix(setting) in _ENDINGS or setting.startswith(name) or f"_{setting}_" in f"_{name}_":
+    is_extended = name.removeprefix(setting) in _ENDINGS or f"_{setting}_" in f"_{name}_"  # `leases`, `max_skew`
+    if is_extended or setting.startswith(name):
         return True
     typed = name.replace("_", "")
     meant = setting.replace("_", "")

@@ -138,7 +138,8 @@ def unreadable(error: TraceError) -> Unreadable:
     place = error.place
     help_text = error.help
     with suppress(OSError):
-        if not (help_text or place.line or place.file == STANDARD_INPUT or Path(place.file).exists()):
+        is_about_file = not place.line and place.file != STANDARD_INPUT
+        if is_about_file and not help_text and not Path(place.file).exists():
             help_text = f"did you mean {near}?" if (near := similar_path(Path(place.file))) else ""
     return Unreadable(place.file, place.line, error.message, help_text, error.chosen)
 
@@ -189,7 +190,8 @@ class _Verification:
         except KeyboardInterrupt:
             self._interrupted = True
         results = tuple(map(with_sorted_notes, without_idle_checks(self._results, self._parts)))
-        if self._parts and len(sources) > 1 and reading.merge is None:
+        may_span_files = len(sources) > 1 and reading.merge is None
+        if self._parts and may_span_files:
             results = tuple(map(among_several_files, results))
         return TraceReport(version(), results, tuple(self._errors), interrupted=self._interrupted, apart=runs.apart)
 
@@ -311,7 +313,8 @@ class _Verification:
         """Check inputs that are presumed to be one run together too, if they were separated and all accepted."""
         logs = list(self._separate_logs.values())
         is_split = reading.presumes_one_run and len(logs) > 1
-        if is_split and all(map(is_accepted, self._results)) and not (self._errors or self._interrupted):
+        would_pass = all(map(is_accepted, self._results)) and not (self._errors or self._interrupted)
+        if is_split and would_pass:
             self._results = confirmed_results(self._results, self._verify_together(reading, logs))
 
     def _verify_together(self, reading: ReadOptions, logs: Sequence[Log]) -> TraceResult | str:
@@ -517,7 +520,9 @@ class _Verification:
             )
             for path in used:
                 notes += self._loaded_specs().setting_notes(path, trace, file, as_model=path == model)
-        if has_spec and not used and (options.constants or options.spec_check):
+        ignores_spec = has_spec and not used
+        configures_spec = options.constants or options.spec_check
+        if ignores_spec and configures_spec:
             notes += ("--set and --check have no effect, because the selected checks use no spec.",)
         if options.spec_check is not None and not has_spec:
             message = "--check selects a check of a spec, but neither --spec nor the trace header names a spec"
@@ -555,7 +560,8 @@ class _Verification:
     def _findings(
         self, trace: Trace, lines: Trace, file: str, spec: str | None, model: str | None, last_lines: LastLines | None
     ) -> Iterator[TraceFinding]:
-        options, is_own = self._options, model is not None or self._options.object is not None
+        options = self._options
+        is_own = model is not None or options.object is not None
         for check in checks_for(trace, options, has_spec=model is not None or spec is not None):
             checked = trace if check.of_history else lines
             if Fact.DECLARED in checked.edges.facts:

@@ -56,7 +56,8 @@ def read_stack(source: Source, options: ReadOptions, read: _Read, *, is_export: 
         except TraceError:
             if len(systems) > 1:
                 raise
-        if application is None or (len(systems) == 1 and not _has_checked_events(application, options)):
+        is_only_system = application is not None and len(systems) == 1 and not _has_checked_events(application, options)
+        if application is None or is_only_system:
             # Any container may be a further member. The mapping doubts each line with an event that it does not know.
             return read(stack.whole(), replace(options, system=next(iter(systems))))
         # The header that a mapping file gives is that of the application.

@@ -375,7 +375,7 @@ def _split_head(line: str) -> tuple[Mapping[str, Any], str]:
     preamble, text = _split_syslog(line)
     time = preamble.get(TIME)
     may_have_late_time = time is None and not _FIRST_KEY.match(line) and _CLOCK_DIGITS.search(text)
-    if may_have_late_time and not _TIME_PAIR.search(text):  # `10.0.0.1 - - [14/Mar/2025:10:00:01 +0000] "GET /"`
+    if may_have_late_time and not _TIME_PAIR.search(text):  # `10.0.0.1 - bob [14/Mar/2025:10:00:01 +0000]`
         date = _LATE_DATE.search(line[:_MAX_PREAMBLE].partition('{"')[0])
         time = date[1] if date else None
     if time and TIME_OF_DAY.match(time):

@@ -218,7 +218,8 @@ def identifier(of: Mapping[str, Any], place: Place, *names: str, optional: bool 
     value = _field(of, place, names)
     if isinstance(value, str) and _IN_BASE64.fullmatch(value):
         value = b64decode(value).hex()
-    if optional and (value is None or (isinstance(value, str) and not value.strip("0"))):
+    is_absent = value is None or (isinstance(value, str) and not value.strip("0"))
+    if optional and is_absent:
         return ""
     if not isinstance(value, str) or not _ID.fullmatch(value):
         raise TraceError(place, f"`{names[0]}` is {str(value)[:60]!r}", "expected a string of hexadecimal digits")
@@ -229,7 +230,8 @@ def identifier(of: Mapping[str, Any], place: Place, *names: str, optional: bool 
 def _time(of: Mapping[str, Any], place: Place, *names: str) -> int:
     """Parse a timestamp. Protobuf's JSON mapping omits zeros, and writes 64-bit integers as strings."""
     value = _field(of, place, names) or 0
-    if isinstance(value, str) and value.isascii() and value.isdecimal() and len(value) < 20:
+    is_quoted_integer = isinstance(value, str) and value.isascii() and value.isdecimal() and len(value) < 20
+    if is_quoted_integer:
         value = int(value)
     if type(value) is not int or not 0 <= value < 1 << 63:
         raise TraceError(
@@ -257,7 +259,8 @@ def _plain(value: Any) -> Any:
     if not isinstance(value, dict) or len(value) != 1:
         return value
     ((kind, inner),) = value.items()
-    if kind.startswith("int") and isinstance(inner, str) and len(inner) < 20 and inner.removeprefix("-").isdecimal():
+    is_quoted_integer = isinstance(inner, str) and len(inner) < 20 and inner.removeprefix("-").isdecimal()
+    if kind.startswith("int") and is_quoted_integer:  # {"intValue": "7"}
         return int(inner)
     return inner if kind in _SCALARS else value
 
@@ -343,11 +346,8 @@ def _with_mapped_attributes(span: Span, mapping: FieldMapping, paths: frozenset[
         fields = by.record(logged, span.place, {}, span.node)
         for field in ("lock", "group"):  # A constant is only a default, which must not hide the value of the span.
             rules = (rule for rule in by.rules if rule.name == field and rule.paths)
-            if (
-                field in shared
-                and field in fields
-                and all(rule.value(logged, span.node) in (ABSENT, None) for rule in rules)
-            ):
+            hides_value_of_span = field in shared and field in fields
+            if hides_value_of_span and all(rule.value(logged, span.node) in (ABSENT, None) for rule in rules):
                 fields[field] = shared[field]
         return {**attributes, **fields}
 
@@ -384,9 +384,10 @@ def deduplicate(spans: list[Span]) -> list[Span]:
         if same in unique and _content(unique[same]) != _content(span):
             same = (number,)  # the copies differ, and either may have the lock or the role
         copy = span
+        is_child_of_shared = span.parent and span.kind != "server" and (span.causes[0], span.node) in shared
         if span.kind == "server" and (span.key, span.node) in shared:
             copy = replace(span, key=f"{span.key}/{span.node}", causes=(span.key, *span.causes[bool(span.parent) :]))
-        elif span.parent and span.kind != "server" and (span.causes[0], span.node) in shared:
+        elif is_child_of_shared:
             copy = replace(span, causes=(f"{span.causes[0]}/{span.node}", *span.causes[1:]))
         if not span.span_id:
             copy = replace(copy, key=f"{span.key}#{number}")
@@ -465,7 +466,8 @@ def _alternate_tied_steps(moments: Iterable[dict[str, Any]]) -> None:
         misplaced = [step for at, step in enumerate(steps) if step["hold"] != (at % 2 == 0)]
         acquires, releases = ([step["ts"] for step in misplaced if step["hold"] == hold] for hold in (True, False))
         # An acquire must not move to the end, where it would hold the lock for good. It may have renewed a lease.
-        if acquires == releases and len(steps) % 2 == 0 and all(step["phase"] != "event" for step in misplaced):
+        can_alternate = acquires == releases and len(steps) % 2 == 0
+        if can_alternate and all(step["phase"] != "event" for step in misplaced):
             for step in misplaced:
                 step["hold"] = not step["hold"]
 
@@ -494,7 +496,8 @@ def _messages(spans: list[Span]) -> _Messages:
         endpoints[key, "start"] = [("send", message, next(iter(nodes)) if len(nodes) == 1 else None)]
         for span in nodes.values():
             endpoints.setdefault((span.key, _arrival(span)), []).append(("recv", message, sender.node))
-        if sender.kind == "client" and len(nodes) == 1 and sender.end is not None and span.end is not None:
+        is_request_to_one = sender.kind == "client" and len(nodes) == 1
+        if is_request_to_one and sender.end is not None and span.end is not None:
             if span.end - span.start > sender.end - sender.start:
                 continue
             endpoints.setdefault((span.key, "end"), []).append(("send", f"{name}/response", sender.node))

@@ -59,7 +59,7 @@ Term = Callable[[Mapping[str, Any], str], Any]
 
 
 class Dropped(str):
-    """The text of a logged value of which a rule can make nothing."""
+    """The text of a logged value for which a rule has no result, as when none of its translations matches."""
 
     __slots__ = ()
 
@@ -140,7 +140,8 @@ class MappingLine:
 
 def as_text(value: Any) -> str:
     """Return a string unchanged, and any other value as JSON with sorted keys. A whole number has no exponent."""
-    if value.__class__ is float and value.is_integer() and abs(value) <= _LARGEST_ID:
+    is_whole_float = value.__class__ is float and value.is_integer()
+    if is_whole_float and abs(value) <= _LARGEST_ID:
         return f"{int(value)}.0"
     if value.__class__ is bool:  # The encoder takes ten times as long.
         return "true" if value else "false"
@@ -160,10 +161,11 @@ def expression(text: str, place: Place, line: MappingLine, name: str = "") -> Te
         TraceError: a path is invalid.
     """
     function = _FUNCTION.fullmatch(text)
-    if name in TIME_FIELDS and function and function[1] != "own" and " + " not in text:
-        return _applied(
-            partial(_timestamp, line) if function[1] == "date" else _seconds, _path(function[2], place, line)
-        )
+    if function and name in TIME_FIELDS:
+        is_one_time = function[1] != "own" and " + " not in text  # `ts = date(when)`
+        if is_one_time:
+            convert = partial(_timestamp, line) if function[1] == "date" else _seconds
+            return _applied(convert, _path(function[2], place, line))
     return _joined([_term(word, place, line) for word in _terms_in(text)], is_id=name in _ID_FIELDS)
 
 
@@ -300,11 +302,14 @@ def _decoded(text: str) -> Any:
     if value is not text:
         return _decoded(value) if isinstance(value, str) else value
     members = nested_object(f"{{'': {text}\n}}") if _OBJECT.match(text) or _LIST.match(text) else None
-    return members[""] if isinstance(members, LogRecord) and len(members) == 1 and not members.conflicts else text
+    if not isinstance(members, LogRecord):
+        return text
+    is_one_value = len(members) == 1 and not members.conflicts
+    return members[""] if is_one_value else text
 
 
 def entered(value: Any) -> Any:
-    """Return a value as the object or list in which a path continues, if it is or holds one."""
+    """Return the object or list that a path can descend into: the value itself, or what its JSON text spells."""
     if value.__class__ is dict and len(value) != 1:  # A tag is the only key of its object.
         return value
     value = _decoded(value) if isinstance(value, str) else value
@@ -332,8 +337,11 @@ def _member(of: Mapping[str, Any], key: str) -> Any:
     """Return the value of a key of a record. Only here does the format matter: it says which strings have no type."""
     found = of.get(key, ABSENT)
     if found.__class__ is not str:
-        return NULL if found is None else ABSENT if found.__class__ is Mapped else found
-    if key != FILE and isinstance(of, LogRecord) and of.is_untyped(key):
+        if found is None:
+            return NULL
+        return ABSENT if found.__class__ is Mapped else found
+    is_untyped = key != FILE and isinstance(of, LogRecord) and of.is_untyped(key)
+    if is_untyped:
         return NullText(found) if found.strip() == "null" else Text(found)
     return found
 
@@ -353,6 +361,10 @@ def _path(text: str, place: Place, line: MappingLine) -> Term:
 def index_of(digits: str) -> int:
     """Return an index of a list. One that is too long to convert lies beyond every list."""
     return int(digits.lstrip("0")[:18] or 0)
+
+
+def _is_index(name: str, elements: Sequence[Any]) -> bool:
+    return name.isdecimal() and name.isascii() and index_of(name) < len(elements)
 
 
 def _path_term(names: Sequence[str], line: MappingLine) -> Term:
@@ -375,7 +387,7 @@ def _path_term(names: Sequence[str], line: MappingLine) -> Term:
                 line.invalid_json = line.invalid_json or found
             if isinstance(found, dict) and name in found:
                 found = found[name]
-            elif isinstance(found, list) and name.isdecimal() and name.isascii() and index_of(name) < len(found):
+            elif isinstance(found, list) and _is_index(name, found):
                 found = found[index_of(name)]
             else:
                 # logfmt has flat keys with dots in them, and ECS mixes them with objects
@@ -396,7 +408,9 @@ def _at_dotted_keys(of: Any, names: Sequence[str]) -> Any:
         return of
     of = entered(of)
     of = {str(at): element for at, element in enumerate(of)} if isinstance(of, list) else of
-    for at in range(1, len(names) + 1) if isinstance(of, Mapping) else ():
+    if not isinstance(of, Mapping):
+        return ABSENT
+    for at in range(1, len(names) + 1):
         if (key := ".".join(names[:at])) in of and (found := _at_dotted_keys(of[key], names[at:])) is not ABSENT:
             return found
     return ABSENT
@@ -417,7 +431,8 @@ def _format_string(written: str) -> str:
 def _written_value(text: str, name: str) -> Any:
     """Read the value of a translation as JSON if possible. A name such as `1.10` keeps its text."""
     value = constant(text)
-    if name in TIME_FIELDS and isinstance(value, float) and "e" not in text.lower():
+    is_decimal = isinstance(value, float) and "e" not in text.lower()  # `1.500`
+    if name in TIME_FIELDS and is_decimal:
         # Trailing zeros give the resolution. Leading ones show that the point does not separate thousands.
         return text.strip().zfill(len("0000.000"))
     if name in _NAMES_OR_NUMBERS:
@@ -428,7 +443,8 @@ def _written_value(text: str, name: str) -> Any:
 def _substituted(found: re.Match[str], written: str, name: str) -> Any:
     """Compute the value of a translation from the groups of a match. `hex(…)` reads a hexadecimal number."""
     text = expanded(found, written)
-    if name in TIME_FIELDS and ":" in text and text[0].isdecimal():  # A date is no JSON, and never worth caching.
+    is_date = name in TIME_FIELDS and ":" in text and text[0].isdecimal()
+    if is_date:  # It is not JSON, and never worth caching.
         return text
     number = _HEXADECIMAL.fullmatch(text) if written.startswith("hex(") else None
     return _written_value(text if number is None else str(int(number[1], 16)), name)
@@ -476,6 +492,8 @@ def translation(text: str, place: Place, name: str = "") -> Callable[[str, Any],
         found = match(of)
         if found is None:
             return ABSENT
-        return original if written == "=" else _substituted(found, written, name) if has_groups else value
+        if written == "=":
+            return original
+        return _substituted(found, written, name) if has_groups else value
 
     return translated

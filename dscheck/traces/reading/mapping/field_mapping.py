@@ -1,5 +1,8 @@
 """Applies the rules of a mapping file, which translate logged records to native fields.
 
+A *whole operation* is one record for both ends of an operation, such as a table row with `call` and `return` times. The
+parameter `of` is always the logged record.
+
 A rule such as `node = event.nid` gives a field the value of an expression. Indented lines such as `Send* -> send`
 translate that value. docs/mapping-files.md describes the syntax, and `header_fields` handles the `header.` rules.
 
@@ -102,7 +105,7 @@ class FieldMapping:
         return None
 
     def with_groups(self, groups: Iterable[str]) -> "FieldMapping":
-        """Return the mapping with a rule such as `lock = lock` for each such group of a pattern that it never uses."""
+        """Add a rule such as `lock = lock` for each group of a pattern that names a field and that no rule uses."""
         used = {rule.name for rule in self.rules} | {path.partition(".")[0] for path in self.source_paths}
         names = [name for name in groups if name in _FIELDS_OF_GROUPS and name not in used and not self.is_partial]
         lines = [MappingLine(0, f"{name} = {name}", name, fits=True) for name in names]  # so that none is reported
@@ -151,7 +154,8 @@ class FieldMapping:
 
     def kind_of(self, of: Mapping[str, Any]) -> str:
         """Return the kind that the rules give a record, or else its default kind."""
-        logged = kind if self.is_partial and (kind := str(of.get("kind")).lower()) in KINDS else "internal"
+        kind = str(of.get("kind")).lower()
+        logged = kind if self.is_partial and kind in KINDS else "internal"
         return self.text_of("kind", of, logged).lower() or logged
 
     def text_of(self, name: str, of: Mapping[str, Any], kind: str = "") -> str:
@@ -283,9 +287,10 @@ class FieldMapping:
         native = {name: value for name, value in defaults.items() if name not in self.replaced} if defaults else {}
         if ENTRY in self.names and ENTRY in native.get("other", ()):  # The log's own key means something else.
             native["other"] = {name: value for name, value in native["other"].items() if name != ENTRY}
-        for name in ("call", "f") if "call" in defaults else ():
-            if type(of.get(name)) is Mapped:  # Its rule gives it again, with its type.
-                native.pop(name, None)
+        if "call" in defaults:
+            for name in ("call", "f"):
+                if type(of.get(name)) is Mapped:  # Its rule gives it again, with its type.
+                    native.pop(name, None)
         node = self._node_in(of, str(native.get("node", node)))
         objects = _Objects(native, defaults, of, self.rules[0].lines[0].nodes)
         is_whole = self._depends_on_layout and self._holds_operation(of, node, native)
@@ -298,10 +303,12 @@ class FieldMapping:
             if rule.kind is not None:
                 own_kinds = ("invoke", native.get("kind", "ok")) if is_whole else (native.get("kind", "internal"),)
                 is_for_others = rule.kind not in own_kinds
-                if is_whole and rule.kind in ("ok", "info") and rule.name in _NEEDED and self._is_open(of, native):
+                gives_needed_field = is_whole and rule.kind in ("ok", "info") and rule.name in _NEEDED
+                if gives_needed_field and self._is_open(of, native):  # `ok.f = op`, for a row without `return`
                     is_given = rule.name != "value" and rule.name in native and kinds.get(rule.name) != "ok"
                     is_for_others = rule.kind == "ok" and is_given
-                if is_for_others and not (rule.name in of_ends and rule.kind == outcome_of(native)):
+                is_for_completion = is_for_others and rule.name in of_ends and rule.kind == outcome_of(native)
+                if is_for_others and not is_for_completion:
                     continue
             value = self._outcome(rule, of, node, place)
             is_whole_result = is_whole and rule.name == "value" and rule.gives_result
@@ -309,7 +316,8 @@ class FieldMapping:
             if value is ABSENT or value.__class__ is Dropped:
                 drops.append(("" if rule.name in of_ends else name, rule, value))  # A later one may serve one end.
                 continue
-            if value is None or (name in given and _has_null(rule, value)):
+            would_erase_value = name in given and _has_null(rule, value)
+            if value is None or would_erase_value:
                 continue
             given[name] = rule.line
             value = rule.typed(value)
@@ -321,9 +329,11 @@ class FieldMapping:
                 native["result"] = value
                 is_missing = "value" not in native or kinds.get("value") in ("ok", rule.kind)
                 if is_missing and not self._maps_argument:  # The completion of a write may repeat it.
-                    native["value"], kinds["value"] = value, rule.kind
+                    native["value"] = value
+                    kinds["value"] = rule.kind
             else:
-                native[rule.name], kinds[rule.name] = value, rule.kind
+                native[rule.name] = value
+                kinds[rule.name] = rule.kind
                 if rule.name == "node":
                     node = str(value)
         if of_ends:
@@ -361,11 +371,15 @@ class FieldMapping:
         found: dict[str, Any] = {}
         for rule in self.header_rules:
             value = self._outcome(rule, of or {}, "", None)
-            if value.__class__ is Dropped and rule.table and not rule.lines[0].dropped:
-                rule.lines[0].drop(value, Place(self.file, rule.line))
-            if value is ABSENT or value.__class__ is Dropped or (rule.name in found and _has_null(rule, value)):
+            if value.__class__ is Dropped:
+                if rule.table and not rule.lines[0].dropped:
+                    rule.lines[0].drop(value, Place(self.file, rule.line))
                 continue
-            if value is None and rule.table and (rule.name in found or rule.drops_on_purpose):
+            would_erase_value = rule.name in found and _has_null(rule, value)
+            if value is ABSENT or would_erase_value:
+                continue
+            is_translated_to_null = value is None and rule.table  # `* -> null`
+            if is_translated_to_null and (rule.name in found or rule.drops_on_purpose):
                 continue
             if isinstance(value, Text):
                 read = typed("value", text := str(value))
@@ -454,9 +468,10 @@ class _Objects:
                 put(self._native, f"{name}.{key}", entry)
 
     def _store(self, name: str, value: Any) -> None:
-        if name in ("vc", "vv") and name in self._entries:
-            value = entries_of(value, self._nodes)
-        elif name == "args" and name in self._entries and isinstance(value, list):
-            value = {str(at): element for at, element in enumerate(value)}
+        if name in self._entries:  # A rule such as `vc.n1 = …` needs an object, not a list.
+            if name in ("vc", "vv"):
+                value = entries_of(value, self._nodes)
+            elif name == "args" and isinstance(value, list):
+                value = {str(at): element for at, element in enumerate(value)}
         # The object may be a constant of the mapping, or a part of the logged record.
         self._native[name] = dict(value) if isinstance(value, dict) else value
