@@ -88,8 +88,14 @@ def _task_starts(lines: Sequence[Line], first_start_ups: Sequence[Line]) -> Iter
     also has `Starting server`, a restart needs that line too.
     """
     positions = [at for at, line in enumerate(lines) if line.start_up]
-    tasks = [lines[at].task for at in positions]
-    first_tasks = [line.task for line in first_start_ups]
+    wordings_of_tasks = {line.start_up for line in lines if line.task}
+
+    def task_of(line: Line) -> str:
+        """Beside `Starting worker 1`, `Starting worker 2` starts a task even at the node `2`."""
+        return (line.task or line.start_up) if line.start_up in wordings_of_tasks else ""
+
+    tasks = [task_of(lines[at]) for at in positions]
+    first_tasks = list(map(task_of, first_start_ups))
     for rank, at in enumerate(positions):
         if tasks[rank] and not _repeats_start(tasks[rank : rank + len(first_tasks)], first_tasks):
             yield at

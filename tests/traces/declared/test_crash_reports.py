@@ -75,6 +75,10 @@ FOLDERS = {
     "restart in other words": (f"{LATE_TAKEOVER} | {SLOW_START}, @17 server restarted, @18 yields", "accepted"),
     "restart of a worker": (f"{LATE_TAKEOVER} | {SLOW_START}, @17 restarting worker 2, @18 commits", "unknown"),
     "node is a worker": (f"{LATE_TAKEOVER} | n1.log: @0 worker started, @1 wins, @17 worker restarted", "accepted"),
+    "worker with the number of its node": (
+        "1.log: @14 2 is down, @15 wins | 2.log: @0 Starting worker 1, @5 wins, @17 Starting worker 2",
+        "unknown",
+    ),
     "subject by its folder": (IN_FOLDERS.format(""), "accepted"),
     "folder of two nodes": (IN_FOLDERS.format("") + " | n1/ab.log: @1 yields | n2/ab.log: @1 yields", "unknown"),
     "later line in its folder": (IN_FOLDERS.format(", @3 a, @3 b, @8 commits"), "unknown"),
