@@ -266,7 +266,8 @@ def _may_be_cut(trace: Trace, log: _Log, violation: _Violation) -> bool:
         for one, other in permutations((violation.offending, violation.other))
         if any(applied.entry == one.entry for applied in log.replicas[other.node])
     ]
-    if len(later) != 1 or later[0].recoveries or later[0].node not in cut_logs(trace):
+    begins_cut_log = len(later) == 1 and not later[0].recoveries and later[0].node in cut_logs(trace)
+    if not begins_cut_log:
         return False
     return not starts_before(trace.node_logs[later[0].node], trace.events[later[0].event].place)
 
@@ -297,7 +298,8 @@ def _logs_of(trace: Trace, options: VerifyOptions) -> list[_Log]:
         entry = others[at].get(ENTRY)
         recorded = others[at].get(INDEX)
         # A writer with a fixed set of keys gives null to every other event, but a recorder's None is a value.
-        if entry is None and (recovers[at] or not has_mark(trace.header, RECORDER)):
+        has_no_entry = entry is None and (recovers[at] or not has_mark(trace.header, RECORDER))
+        if has_no_entry:
             continue
         index = _index_in(recorded)
         if group not in logs:

@@ -55,7 +55,7 @@ _Line = tuple[Place, Any]  # a location and the timestamp as it is written
 
 
 class NameSearch:
-    """Finds the lines of the writers that are still of interest, without a step in Python for any other line."""
+    """Finds the lines of all writers except the finished ones. One regular expression skips the rest, for speed."""
 
     def __init__(self, before: bytes, name: bytes) -> None:
         self._before = before
@@ -170,8 +170,10 @@ class NodeLogs:
         place, logged, native = entry
         node = str(native["node"])
         self.containers[logged.get(CONTAINER) or ""].add(node)
-        if "role" in native and not self._is_one_program and str(native["role"]) not in self._wordings[node]:
-            self._wordings[node][str(native["role"])] = _wording_of(logged)
+        if "role" in native and not self._is_one_program:
+            role = str(native["role"])
+            if role not in self._wordings[node]:
+                self._wordings[node][role] = _wording_of(logged)
         if "f" in native:
             self._processes.add(node, place, process_id(logged))
 
@@ -221,10 +223,10 @@ class NodeLogs:
         return self._windows(self.of(trace, node_key, file_service), trace, lines_name_nodes=False)
 
     def _windows(self, logs: dict[str, NodeLog], trace: Trace, *, lines_name_nodes: bool) -> dict[str, NodeLog]:
-        """Return those of the logs that may have been cut.
+        """Return the logs that may have been cut at their start.
 
-        Output without timestamps or containers is that of a program, from its start. A node that only its events name
-        may have written any line of its container or file.
+        Output without timestamps or containers is taken to be the complete output of a program. If nodes share a file
+        and only their events name them, each node's log begins at the first line of that file.
         """
         if any(self.containers):
             return logs
@@ -248,7 +250,8 @@ class NodeLogs:
         near = next((log.start for log in logs.values()), None)
         quiet = {}
         for key, name in self._first_lines:
-            is_replica = name and key in (CONTAINER, *keys) and name not in active and service_of(name) in services
+            is_quiet_node = name and key in (CONTAINER, *keys) and name not in active
+            is_replica = is_quiet_node and service_of(name) in services  # `db-3` beside `db-1`
             if is_replica and (lines := list(self._lines_of([(key, name)], trace, base, near))):
                 quiet[name] = min(lines, key=_age)
         return quiet
@@ -355,6 +358,7 @@ def _first_events(trace: Trace) -> dict[str, NodeLog]:
 
 
 def _age(log: NodeLog) -> tuple[float, int]:
+    """Return a sort key that puts the log which begins first before the others, and those without a time last."""
     return inf if log.start is None else log.start, log.first_line.line
 
 
