@@ -14,6 +14,7 @@ CUT_OFF = "the file ends in the middle of a value; remove the incomplete record 
 _ARRAY_START = re.compile(r"\s*\[\s*[{\]]")
 _SPACE = re.compile(r"[ \t\n\r]*")
 _FAST_FROM = 2_000  # texts. For fewer, importing msgspec takes longer than it saves.
+_LONG = 100_000  # characters of a text that is worth it by itself, such as a batch of an export
 _parsed = count()
 
 
@@ -63,8 +64,9 @@ def parse_object(text: str, file: str, line: int) -> dict[str, Any]:
 
 def object_or_none(text: str) -> dict[str, Any] | None:
     """Parse a JSON object; return None if the text is anything else."""
+    is_worth_import = next(_parsed) >= _FAST_FROM or len(text) > _LONG
     try:
-        value = fast_decode()(text) if next(_parsed) >= _FAST_FROM else RECORD_DECODER.decode(text)
+        value = fast_decode()(text) if is_worth_import else RECORD_DECODER.decode(text)
     except (ValueError, RecursionError):
         try:
             value = RECORD_DECODER.decode(text.strip("\0"))
@@ -78,6 +80,8 @@ def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any
 
     The keys of nested objects, and positions in arrays, are joined by dots.
     """
+    if len(text) > _LONG and _has_all_members(text, parsed):
+        return {}
     surplus = text.count('":') + text.count(" :") + text.count("\t:") - len(parsed)
     if "\r" in text or "\n" in text:
         surplus += text.count("\r:") + text.count("\n:")
@@ -85,12 +89,24 @@ def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any
     while surplus > 0 and objects:
         objects = [value for outer in objects for value in outer.values() if value.__class__ is dict]
         surplus -= sum(map(len, objects))
-    if surplus <= 0:
+    if surplus <= 0 or (next(_parsed) >= _FAST_FROM and _has_all_members(text, parsed)):
         return {}
     try:
         return dict(_repetitions(_MEMBERS_DECODER.decode(text.strip("\0")), ""))
     except (ValueError, RecursionError):  # Only msgspec can parse it, so any key may be repeated.
         return {key: ("…", value) for key, value in parsed.items()}
+
+
+def _has_all_members(text: str, parsed: dict[str, Any]) -> bool:
+    """Return whether parsing has certainly dropped no member. Written out again, the object would lack its colon."""
+    import msgspec
+
+    if "\\u003a" in text or "\\u003A" in text:  # It would be written as a colon.
+        return False
+    try:
+        return msgspec.json.encode(parsed).count(b":") == text.count(":")
+    except (ValueError, TypeError, RecursionError):  # such as a lone surrogate
+        return False
 
 
 def _repetitions(members: Iterable[tuple[Any, Any]], prefix: str) -> Iterator[tuple[str, tuple[Any, Any]]]:

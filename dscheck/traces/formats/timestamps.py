@@ -43,6 +43,10 @@ ZONE_STEP = 15 * 60 * SECOND  # All offsets of zones are multiples of this.
 MAX_LEAD = 60 * SECOND  # by which the clock of a service may be ahead of its collector's
 UNIX_SECONDS = range(1_400_000_000, 2_200_000_000)  # 2014 to 2039
 
+_UNIX_RANGES = [
+    (unit, UNIX_SECONDS.start * SECOND // NANOSECONDS[unit], UNIX_SECONDS.stop * SECOND // NANOSECONDS[unit])
+    for unit in TIME_UNITS
+]
 _MINUTE_AND_REST = lazy_pattern(r"([^:]++:\d\d):([0-5]\d)(?:[.,](\d{1,9}))?((?:[ Z+-].*)?)", re.ASCII)
 _LEAP_YEAR = 1972
 _EPOCH = datetime(1970, 1, 1)
@@ -215,7 +219,10 @@ def may_include_leap_day(first: int, last: int) -> bool:
 
 def unix_unit(number: int) -> TimeUnit | None:
     """Return the unit in which a number is a Unix time between 2014 and 2039, if there is one."""
-    return next((unit for unit in TIME_UNITS if number * NANOSECONDS[unit] // SECOND in UNIX_SECONDS), None)
+    for unit, least, limit in _UNIX_RANGES:
+        if least <= number < limit:
+            return unit
+    return None
 
 
 def parse_unix_time(text: str) -> Timestamp | None:

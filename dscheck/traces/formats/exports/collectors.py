@@ -69,7 +69,8 @@ def looks_like(head: str, _: str) -> str | None:
     """Return the evidence that a file is one of these exports, or None."""
     if FLUENT_FILE.match(head):
         return "its lines are those of Fluent Bit's file output"
-    if not _START.match(head) or '"resourceSpans"' in head or '"resource_spans"' in head:
+    has_spans = '"resourceSpans"' in head or '"resource_spans"' in head  # The collector may write both to one file.
+    if not _START.match(head) or has_spans:
         return None
     name = next((name for name, keys in _SIGNATURES if all(f'"{key}"' in head for key in keys)), None)
     if name is None:
@@ -77,7 +78,8 @@ def looks_like(head: str, _: str) -> str | None:
     try:
         first = json.JSONDecoder().raw_decode(head, head.index("{"))[0]
     except (ValueError, RecursionError):  # A batch may be longer than the head.
-        is_export = name != "Fluent Bit" and (bool(PRETTY_PRINTED.match(head)) or "\n" not in head)
+        may_be_cut = bool(PRETTY_PRINTED.match(head)) or "\n" not in head
+        is_export = may_be_cut and name != "Fluent Bit"  # It writes no batches.
     else:
         is_export = RecordParser("").is_export(first)
     return f"it is an export of {name}" if is_export else None
@@ -128,6 +130,7 @@ class Export(Source):
         self._parser = RecordParser(source.name)
         self._spool = spool
         self._batch_count = 0
+        self._has_parts = False
         self._used_streams: set[int] = set()
         with gc_paused():
             stored = self._parse(source, keeps_labels=keeps_labels)
@@ -154,6 +157,7 @@ class Export(Source):
         for located in documents(source):
             for record in self._parser.records(*located):
                 self._used_streams.add(record.stream)
+                self._has_parts |= record.is_part
                 kept = record if keeps_labels else record._replace(labels=no_labels)
                 (stored if record.is_stored else batch).append(kept)
             if len(batch) >= _BATCH_SIZE:
@@ -192,7 +196,7 @@ class Export(Source):
 
     def records(self) -> Iterator[Record]:
         """Yield the records, oldest first, with split lines joined."""
-        return self._rejoined(self._parts())
+        return self._rejoined(self._parts()) if self._has_parts else self._parts()
 
     def _parts(self) -> Iterator[Record]:
         self._spool.seek(0)

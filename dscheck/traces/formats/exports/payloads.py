@@ -59,12 +59,15 @@ def may_name_writer(key: str) -> bool:
 def is_whole_line(text: str) -> bool:
     """Return whether a text begins like the output of a logger, as opposed to a mere message."""
     level = LEVEL.match(text)
-    return bool(_RECORD_START.match(text) or (level and level[0].isupper()) or ":" in (leading_time(text) or ""))
+    has_level = level is not None and level[0].isupper()  # `ERROR disk full`, unlike `error in the config`
+    if has_level or _RECORD_START.match(text):
+        return True
+    return ":" in (leading_time(text) or "")  # A bare number may be an id.
 
 
 def holds_event(members: Mapping[str, Any], text: str) -> bool:
     """Return whether the members beside a text may be fields of an event. `role: web` and `kind: Job` are labels."""
-    if isinstance(members.get("event"), str):
+    if isinstance(members.get("event"), str):  # structlog; that of the Elastic Common Schema is an object
         return True
     if any(map(field_of_key, members)):
         record = LogRecord(members)
@@ -100,7 +103,8 @@ def _writer_keys(keys: tuple[str, ...]) -> list[str]:
 def shipped_payload(document: Mapping[str, Any]) -> Any:
     """Return the line or the object that a record of Fluent Bit or Filebeat wraps, or else that record."""
     others = {key: document[key] for key in _further_keys(tuple(document))}
-    if isinstance(others.get("log_processed"), dict) and not any(map(field_of_key, others)):
+    is_merged = isinstance(others.get("log_processed"), dict)  # by the `Merge_Log_Key` of Fluent Bit
+    if is_merged and not any(map(field_of_key, others)):
         return others["log_processed"]
     is_from_file = "message" not in others or "agent" in document or "input" in document
     text = others.pop("message", document.get("log", document))
@@ -119,10 +123,18 @@ def _further_keys(keys: tuple[str, ...]) -> list[str]:
 
 def added_scope(document: Mapping[str, Any]) -> dict[str, Any]:
     """Return the `cluster` or `namespace` that a shipper has added to a line of JSON, rather than parsed from it."""
-    line = str(document.get("log", "")) if "kubernetes" in document else ""
-    if not line.startswith('{"') and "log_processed" not in document:
+    if not _scope_keys(tuple(document)):
         return {}
-    return {key: value for key, value in document.items() if label_of(key) in AROUND_WRITER and f'"{key}"' not in line}
+    line = str(document.get("log", "")) if "kubernetes" in document else ""
+    wraps_json = line.startswith('{"') or "log_processed" in document
+    if not wraps_json:
+        return {}
+    return {key: document[key] for key in _scope_keys(tuple(document)) if f'"{key}"' not in line}
+
+
+@lru_cache(maxsize=1024)
+def _scope_keys(keys: tuple[str, ...]) -> list[str]:
+    return [key for key in keys if label_of(key) in AROUND_WRITER]
 
 
 def without_pairs_of_line(labels: dict[str, Any], line: str) -> dict[str, Any]:

@@ -23,7 +23,8 @@ def oldest_first(records: Sequence[Record], writers: Sequence[object]) -> tuple[
     is_descending = sum((later < time) - (time < later) for time, later in pairwise(times)) > 0
     are_hits = any(record.is_hit for record in records)
     listed = range(len(records))
-    order = sorted(reversed(listed) if is_descending and not are_hits else listed, key=times.__getitem__)
+    has_reversed_ties = is_descending and not are_hits  # Loki with `direction=backward`
+    order = sorted(reversed(listed) if has_reversed_ties else listed, key=times.__getitem__)
     ordered = [records[at] for at in order]
     unordered = []
     if are_hits:
@@ -39,7 +40,8 @@ def oldest_first(records: Sequence[Record], writers: Sequence[object]) -> tuple[
 
 def _ties(times: Sequence[int], writers: Sequence[object]) -> Iterator[list[int]]:
     """Yield the positions that share one of some sorted times, and a writer."""
-    for _, positions in groupby(range(len(times)), times.__getitem__):
+    tied = {time for time, later in pairwise(times) if time == later}
+    for _, positions in groupby((at for at, time in enumerate(times) if time in tied), times.__getitem__):
         by_writer = defaultdict(list)
         for at in positions:
             by_writer[writers[at]].append(at)

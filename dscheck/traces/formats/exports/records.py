@@ -1,7 +1,9 @@
 """Takes the records of an export out of their batches and wrappers. Each has a line of text, a time and labels."""
 
 import json
-from collections.abc import Iterator, Mapping
+import marshal
+from collections.abc import Hashable, Iterator, Mapping
+from functools import lru_cache
 from typing import Any, NamedTuple
 
 from dscheck.traces.events.event import Place
@@ -81,14 +83,14 @@ class RecordParser:
     def __init__(self, file: str) -> None:
         self.streams: list[Stream] = []
         self.counts_records = False
-        self._stream_numbers: dict[str, int] = {}  # by the text of the labels
+        self._stream_numbers: dict[Hashable, int] = {}  # by the fingerprint of the labels
         self._place = Place(file, 0)
         self._lines: Lines = {}
         self._last_line = 0
         self._total = 0
         self._has_next = False
         self._has_failed = False
-        self._ids: set[str] = set()
+        self._ids: set[Hashable] = set()
 
     def is_export(self, document: Any) -> bool:
         """Return whether a value is a batch or a wrapper."""
@@ -142,30 +144,23 @@ class RecordParser:
     def _line_of(self, written: Any) -> int:
         """Return the location of the next record, which no other one has."""
         line = self._lines.get(id(written), self._place.line)
-        self.counts_records |= line <= self._last_line
-        self._last_line = max(line, self._last_line + 1)
-        return self._last_line
+        if line <= self._last_line:  # A compact response has all its records in one line.
+            self.counts_records = True
+            line = self._last_line + 1
+        self._last_line = line
+        return line
 
     def _stream(self, labels: Mapping[str, Any], *, is_shipped: bool = False) -> int:
         """Return the number of the stream with some labels. Of a shipper's, not all decide its origin."""
-        number = self._stream_numbers.setdefault(repr(labels), len(self.streams))
+        number = self._stream_numbers.setdefault(_fingerprint(labels), len(self.streams))
         if number == len(self.streams):
-            flat = {key: str(value) for key, value in flattened(labels) if isinstance(value, str | int)}
-            naming = (key for key in filter(label_of, flat) if not (is_shipped and may_be_parsed(key, flat)))
-            origin = origin_of(tuple((key, flat[key]) for key in naming))
-            of_writer = (
-                (key, value)
-                for key, value in flat.items()
-                if may_name_writer(key) and value not in ("stdout", "stderr")
-                if not (origin.process and label_of(key) is Label.PROCESS)  # The times show which are restarts.
-            )
-            self.streams.append(Stream(origin, tuple(of_writer)))
+            self.streams.append(_stream_of(labels, is_shipped=is_shipped))
         return number
 
     def _is_new(self, *identity: Any) -> bool:
         """Return whether a record has not occurred before. Pages may overlap."""
         count = len(self._ids)
-        self._ids.add(str(identity) if identity[0] else str(count))
+        self._ids.add(_fingerprint(identity) if identity[0] else count)
         return len(self._ids) > count
 
     def _hit(self, hit: dict[str, Any]) -> list[Record]:
@@ -175,7 +170,8 @@ class RecordParser:
             return []
         written = _object(inner, "log").get("offset", inner.get("log.offset"))
         offset = written if isinstance(written, int) else None
-        return [self._shipped(line, inner)._replace(labels=hit | inner, is_stored=True, is_hit=True, offset=offset)]
+        _, payload, time, stream, _, fields, _, channel, is_part, _, _ = self._shipped(line, inner)
+        return [Record(line, payload, time, stream, hit | inner, fields, True, channel, is_part, True, offset)]
 
     def _cloud_entry(self, entry: dict[str, Any], payload: Any) -> list[Record]:
         labels = _object(entry, "labels") | _object(_object(entry, "resource"), "labels")
@@ -187,23 +183,29 @@ class RecordParser:
         match value:
             case [time, str(text), dict(metadata)]:
                 metadata = metadata | _object(metadata, "structuredMetadata")
-                stream = self._stream(labels | {key: metadata[key] for key in filter(label_of, metadata)})
+                if naming := _label_keys(tuple(metadata)):  # such as `pod`, unlike `trace_id`
+                    stream = self._stream(labels | {key: metadata[key] for key in naming})
                 labels = labels | metadata
             case [time, str(text)]:
                 pass
             case _:
                 return self._shipped(line, value)
         # Loki stores the attributes of a record that came by OTLP beside its line.
-        has_fields = "=" not in text and "{" not in text and not labels.keys().isdisjoint(("hold", "term", "kind"))
-        if has_fields and holds_event(labels, text):
+        is_bare_message = "=" not in text and "{" not in text  # `won`, with `role` and `term` as metadata
+        may_have_event = "hold" in labels or "term" in labels or "kind" in labels
+        if is_bare_message and may_have_event and holds_event(labels, text):
             return Record(line, {"message": text, **labels}, time, stream, labels)
         return self._of_loki(Record(line, text, time, stream, labels))
 
     def _of_loki(self, stored: Record) -> Record:
         """Unwrap the line of a record. By default, Fluent Bit stores its whole record as the line, without labels."""
         text = stored.payload
-        inner = object_or_none(text) if '"kubernetes"' in text or '"container_name"' in text else None
-        if inner is None or not ("log" in inner or _object(inner, "kubernetes")) or repeated_keys(text, inner):
+        names_container = '"kubernetes"' in text or '"container_name"' in text
+        inner = object_or_none(text) if names_container else None
+        if inner is None:
+            return stored
+        is_wrapper = "log" in inner or _object(inner, "kubernetes")  # A service may log a `container_name` too.
+        if not is_wrapper or repeated_keys(text, inner):
             return stored
         record = self._shipped(stored.line, inner, self.streams[stored.stream].labels)
         return record._replace(time=record.time or stored.time, labels={**stored.labels, **inner}, is_stored=True)
@@ -214,8 +216,12 @@ class RecordParser:
             return Record(line, document, None, self._stream({}), {}, is_stored=False)
         payload = shipped_payload(document)
         is_line = isinstance(payload, str)
-        keys = source_keys(tuple(document), wraps_text=is_line and not payload.startswith("{"))
-        labels = dict(outer_labels) | {key: document[key] for key in keys} | added_scope(document)
+        keys = tuple(document)
+        wraps_text = is_line and not payload.startswith("{")  # so no member was parsed from a line of JSON
+        labels: dict[str, Any] = dict(outer_labels)
+        for key in source_keys(keys, wraps_text=wraps_text):
+            labels[key] = document[key]
+        labels |= added_scope(document)
         if is_line:
             labels = without_pairs_of_line(labels, payload)
         if path := _object(_object(document, "log"), "file").get("path"):
@@ -223,7 +229,7 @@ class RecordParser:
         return Record(
             line,
             payload,
-            next((document[key] for key in _TIME_KEYS if key in document), None),
+            document.get(_time_key(keys)),
             self._stream(labels, is_shipped=True),
             document,
             writer_fields(document) if is_line else None,
@@ -238,25 +244,64 @@ class RecordParser:
 
         place = self._place
 
+        def plain(value: Any) -> Any:
+            is_single = value.__class__ is dict and len(value) == 1
+            text = value.get("stringValue") if is_single else None
+            return text if text.__class__ is str else plain_value(value)
+
         def attributes(owner: Mapping[str, Any]) -> dict[str, Any]:
-            pairs = objects_in(owner, place, "attributes")
-            return {str(one.get("key")): plain_value(one.get("value")) for one in pairs}
+            pairs = owner.get("attributes", [])
+            is_well_formed = pairs.__class__ is list and {dict}.issuperset(map(type, pairs))
+            if not is_well_formed:
+                pairs = objects_in(owner, place, "attributes")
+            return {str(one.get("key")): plain(one.get("value")) for one in pairs}
 
         for of_resource in objects_in(document, place, "resourceLogs", "resource_logs"):
             resource = attributes(_object(of_resource, "resource"))
             without_file = self._stream(resource)
             for scope in objects_in(of_resource, place, "scopeLogs", "scope_logs", "instrumentationLibraryLogs"):
                 for written in objects_in(scope, place, "logRecords", "log_records", "logs"):
-                    record = {key.replace("_", "").lower(): value for key, value in written.items()}
-                    times = (record.get("timeunixnano"), record.get("observedtimeunixnano"))
-                    time = next((time for time in times if time not in (None, 0, "0")), None)
+                    record = dict(zip(_otlp_names(tuple(written)), written.values(), strict=True))
                     own = attributes(record)
-                    payload = _otlp_payload(plain_value(record.get("body")) or record.get("eventname") or "", own)
-                    files = {key: value for key, value in own.items() if key.startswith("log.file.") and label_of(key)}
+                    payload = _otlp_payload(plain(record.get("body")) or record.get("eventname") or "", own)
+                    files = {key: own[key] for key in _label_keys(tuple(own)) if key.startswith("log.file.")}
                     stream = self._stream(files | resource) if files else without_file
-                    labels = resource | own | {"level": _otlp_level(record), "trace": record.get("traceid")}
+                    labels = {**resource, **own, "level": _otlp_level(record), "trace": record.get("traceid")}
                     fields = writer_fields(own) if isinstance(payload, str) else None
-                    yield Record(self._line_of(written), payload, time, stream, labels, fields)
+                    yield Record(self._line_of(written), payload, _otlp_time(record), stream, labels, fields)
+
+
+def _fingerprint(value: Any) -> Hashable:
+    """Return a key that only equal JSON values share. Version 2 of `marshal` ignores the identity of objects."""
+    try:
+        return marshal.dumps(value, 2)
+    except ValueError:  # It has a subclass of a built-in type.
+        return repr(value)
+
+
+def _stream_of(labels: Mapping[str, Any], *, is_shipped: bool) -> Stream:
+    flat = {key: str(value) for key, value in flattened(labels) if isinstance(value, str | int)}
+    naming = _label_keys(tuple(flat))
+    if is_shipped:
+        naming = [key for key in naming if not may_be_parsed(key, flat)]
+    origin = origin_of(tuple((key, flat[key]) for key in naming))
+    of_writer = []
+    for key, value in flat.items():
+        is_output = value in ("stdout", "stderr")  # under any key, such as Docker's `source`
+        is_process_id = origin.process and label_of(key) is Label.PROCESS  # The times show which are restarts.
+        if may_name_writer(key) and not is_output and not is_process_id:
+            of_writer.append((key, value))
+    return Stream(origin, tuple(of_writer))
+
+
+@lru_cache(maxsize=1024)
+def _label_keys(keys: tuple[str, ...]) -> list[str]:
+    return list(filter(label_of, keys))
+
+
+@lru_cache(maxsize=1024)
+def _time_key(keys: tuple[str, ...]) -> str | None:
+    return next((key for key in _TIME_KEYS if key in keys), None)
 
 
 def _is_of_fluent_bit(document: Any) -> bool:
@@ -274,6 +319,20 @@ def _object(members: Mapping[str, Any], key: str) -> dict[str, Any]:
     return value if isinstance(value := members.get(key), dict) else {}
 
 
+@lru_cache(maxsize=1024)
+def _otlp_names(keys: tuple[str, ...]) -> list[str]:
+    """Return names under which `timeUnixNano` and `time_unix_nano` are equal."""
+    return [key.replace("_", "").lower() for key in keys]
+
+
+def _otlp_time(record: Mapping[str, Any]) -> Any:
+    """Return the time of the event, or else that of its collection. Zero means that it is unknown."""
+    for key in ("timeunixnano", "observedtimeunixnano"):
+        if record.get(key) not in (None, 0, "0"):
+            return record[key]
+    return None
+
+
 def _otlp_payload(body: Any, attributes: dict[str, Any]) -> Any:
     """Return a body that is a line of a log, or else the record that a message forms with its attributes."""
     if isinstance(body, dict):
@@ -281,8 +340,9 @@ def _otlp_payload(body: Any, attributes: dict[str, Any]) -> Any:
     if all(key.startswith("log") for key in attributes):  # The collector adds `log.file.name` to a line.
         return body
     names_writer = any(label_of(key) not in (None, Label.NODE, Label.FILE) for key in attributes)
-    is_line = isinstance(body, str) and is_whole_line(body) and not names_writer and not holds_event(attributes, body)
-    return body if is_line else {"message": body, **attributes}
+    is_line = isinstance(body, str) and is_whole_line(body)  # `10:00:01 INFO ready`, unlike `ready`
+    are_labels = is_line and not names_writer and not holds_event(attributes, body)
+    return body if are_labels else {"message": body, **attributes}
 
 
 def _otlp_level(record: Mapping[str, Any]) -> Any:
