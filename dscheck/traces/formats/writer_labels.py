@@ -98,7 +98,8 @@ def labels_in(flat: Mapping[str, Any]) -> dict[Label, str]:
     labels: dict[Label, str] = {}
     for key, label in _ranked(tuple(flat)):
         value = flat[key]
-        if label not in labels and isinstance(value, str | int) and value != "":
+        is_name = isinstance(value, str | int) and value != ""  # unlike the list in `"ip": ["10.0.0.7"]`
+        if is_name and label not in labels:
             labels[label] = str(value).lstrip("/")  # Docker writes `/db-1`.
     return labels
 

@@ -59,11 +59,15 @@ def inner_line(record: Mapping[str, Any]) -> tuple[str, LogRecord] | None:
     if TEXT in record:
         return None
     for key in PAYLOAD_KEYS:
-        if isinstance(payload := record.get(key), dict) and "node" in payload and "node" not in record:
-            return key, LogRecord(payload)
+        payload = record.get(key)
+        wraps_event = isinstance(payload, dict) and "node" in payload and "node" not in record  # {"data": {"node": …}}
+        if wraps_event:
+            return key, LogRecord(record[key])
     for key in MESSAGE_KEYS:
         if key in record and isinstance(text := record[key], str):
-            if ("=" not in text and "{" not in text) or "\n" in text.strip():
+            may_have_fields = "=" in text or "{" in text
+            has_several_lines = may_have_fields and "\n" in text.strip()  # a stack trace, which quotes source code
+            if not may_have_fields or has_several_lines:
                 return None
             try:
                 inner = parse_line(plain_text(text))
@@ -81,9 +85,11 @@ def is_event_within(inner: LogRecord, outer: Mapping[str, Any], *, has_spec: boo
     if not has_spec:
         fields -= {"action", "vars", "vars_before"}
     names_node = any(normalized(key) in NODE_KEYS for key in (*inner, *outer))
-    if "term" not in native and not (names_node and is_role(native.get("role"))):
+    is_of_election = "term" in native or (names_node and is_role(native.get("role")))  # unlike `login role=admin`
+    if not is_of_election:
         fields -= {"role"}
-    return bool(fields or "call" in native) and EVENT_FIELDS.intersection(native_record(outer)) <= {"lock"}
+    has_inner_event = bool(fields or "call" in native)
+    return has_inner_event and EVENT_FIELDS.intersection(native_record(outer)) <= {"lock"}
 
 
 def merged(outer: LogRecord, key: str, inner: LogRecord) -> LogRecord:
@@ -96,12 +102,14 @@ def merged(outer: LogRecord, key: str, inner: LogRecord) -> LogRecord:
     record.repeated = inner.repeated
     outer_times = list(filter(is_time_key, outer))
     is_whole_line = any(map(is_time_key, inner)) and not inner.keys().isdisjoint(LEVEL_KEYS) and TIME not in inner
-    if is_whole_line and outer.keys().isdisjoint(LEVEL_KEYS):
+    is_of_collector = outer.keys().isdisjoint(LEVEL_KEYS)  # {"time": …, "message": "ts=… level=info …"}
+    if is_whole_line and is_of_collector:
         while outer_times:
             del record[outer_times.pop()]
     for name, value in inner.items():
         is_first_word = name == LOGGER and isinstance(inner, TextRecord) and TIME not in inner
-        if not is_first_word and not (outer_times and is_time_key(name)):
+        is_second_time = bool(outer_times) and is_time_key(name)  # `done time=3ms` in a dated record
+        if not is_first_word and not is_second_time:
             record.add_member(name, value, is_text=inner.is_untyped(name))
     record.following = {name: inner.following.get(name, "") for name in record.following}
     return record

@@ -28,15 +28,17 @@ def state_text(record: LogRecord, mapping: FieldMapping) -> dict[str, Any]:
 
 def state_time(record: LogRecord, line: str, layout: str | None) -> None:
     """Date a record by the first timestamp in its text, unless it has a key for its time or an earlier timestamp."""
-    if any(key != TIME and is_time_key(key) and resembles_time(record[key]) for key in record):
+    has_time_key = any(key != TIME and is_time_key(key) and resembles_time(record[key]) for key in record)
+    if has_time_key:
         return
     text = line if TEXT in record else record.get(STATED_TEXT, "")
     known = record.get(TIME) or leading_time(text) or ""
     found = time_pattern(layout).search(text) if layout else None
-    # A date in the message may have that layout too, and so may a part of a longer timestamp.
-    if found and not (known and (known in text[: found.start()] or found[0] in known)):
+    is_in_message = found and known and known in text[: found.start()]  # `10:00:01 INFO due on 06.05.2025`
+    is_part_of_known = found and known and found[0] in known  # `%H:%M` in `2025-05-06 10:00:01`
+    if found and not is_in_message and not is_part_of_known:
         record[TIME] = found[0]
-    elif ":" in known:
+    elif ":" in known:  # A bare number may be an id.
         record[TIME] = known
 
 

@@ -81,14 +81,16 @@ def _row_entries(
             entry = LogEntry(line, text, row)
             entry.texts = [*(row[name] for name in columns if name in row), text]
             entry.has_message = message in row
-            if times and all(name in row for name in times):
+            has_whole_time = times and all(name in row for name in times)  # such as `Date` and `Time`
+            if has_whole_time:
                 row[TIME] = " ".join(row[name] for name in times)
             if labels and (origin := _origin(row, labels)).name:
                 row[CONTAINER] = namesakes.distinct(ScopedName(origin.name, origin.scope))
             reader.complete(entry)
             if entry.time_key == TIME:
                 entry.time_key = "` and `".join(times)
-            if node and node in row and not any(map(names_writer, row)):
+            is_only_name = node in row and not any(map(names_writer, row))  # a column such as `process`
+            if node and is_only_name:
                 entry.writer = (*entry.writer, ("node", row[node]))
             yield entry
     finally:
@@ -112,7 +114,8 @@ def _rows(source: Source, table: Table, skipped: SkippedLines) -> Iterator[tuple
     """Yield the first line, the cells and the text of each row. A line of a title is a row without cells."""
     lines = (text + "\n" for _, text in source.lines("backslashreplace"))
     for number, text in enumerate(islice(lines, table.above), 1):
-        if number < table.line and text.strip():
+        is_title = number < table.line and text.strip()  # `Exported on 6 May`, above the header
+        if is_title:
             yield number, TextRecord(), text.strip()
     parsed, written = tee(lines)
     reader = csv.reader(parsed, delimiter=table.separator, skipinitialspace=True, strict=True)
@@ -125,9 +128,13 @@ def _rows(source: Source, table: Table, skipped: SkippedLines) -> Iterator[tuple
         except csv.Error:
             cells = None
         text = "".join(islice(written, table.above + reader.line_num + 1 - number)).strip()
-        if cells is None or any(cells[len(table.names) :]):
+        has_surplus_cells = cells is not None and any(cells[len(table.names) :])  # after an unquoted comma
+        if cells is None or has_surplus_cells:
             skipped.add_damaged(number, text)
-        elif any(map(str.isalnum, text)) and tuple(cells) != table.names:
+            continue
+        is_ruler = not any(map(str.isalnum, text))  # `---+---`, or a blank line
+        repeats_header = tuple(cells) == table.names  # in concatenated files
+        if not is_ruler and not repeats_header:
             yield number, TextRecord(pair for pair in zip(table.names, cells, strict=False) if all(pair)), text
 
 

@@ -48,9 +48,9 @@ KEYS = lazy_pattern(r"@?(?:timestamp|message|logStream|logStreamName|ingestionTi
 
 _JSON_START = lazy_pattern(r'\s*(?:\[\s*)*\{(?!\s*"format")')  # excludes the header of a native trace
 _JSON = lazy_pattern(
-    r'(?<!\\)"(?:ingestionTime"\s*:\s*\d|logEvents"\s*:\s*\[|(?:logStreamName|@logStream|@ptr)"\s*:|field"\s*:\s*"@message")'
-    r'|\A\s*\[\s*\{\s*"@timestamp"\s*:\s*"[\d :.-]+"\s*,\s*"@message"'
+    r'"(?<!\\")(?:ingestionTime"\s*:\s*\d|logEvents"\s*:\s*\[|(?:logStreamName|@logStream|@ptr)"\s*:|field"\s*:\s*"@message")'
 )
+_OF_CONSOLE = lazy_pattern(r'\s*\[\s*\{\s*"@timestamp"\s*:\s*"[\d :.-]+"\s*,\s*"@message"')
 _COLUMNS = ({"timestamp", "message", "logStreamName"}, {"@timestamp", "@message"})
 _GENERIC = {"timestamp", "message"}
 _NUMBER = lazy_pattern(r"(\d{1,19})(?:\.\d+)?")
@@ -100,7 +100,8 @@ class _Listing(NamedTuple):
 
 def looks_like(head: str, _: str) -> str | None:
     """Return the evidence that a file was exported from CloudWatch Logs, or None."""
-    is_json = _JSON_START.match(head) and _JSON.search(head) and all(key.search(head) for key in _REQUIRED)
+    has_signature = _JSON_START.match(head) and (_JSON.search(head) or _OF_CONSOLE.match(head))
+    is_json = has_signature and all(key.search(head) for key in _REQUIRED)
     columns = {name.strip('"') for name in _SEPARATOR.split(head.partition("\n")[0])}
     is_csv = columns == _GENERIC or any(required <= columns for required in _COLUMNS)
     return "its records have the fields of CloudWatch log events" if is_json or is_csv else None
@@ -120,7 +121,8 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     is_in_utc = all(map(_IN_UTC.fullmatch, dates))
     times = dates if is_in_utc else _comparable(dates, defaults, source.name, skipped)
     falls = len(set(times)) > 1 and times == sorted(times, reverse=True)
-    if falls and (is_query or len(set(times)) > 2):  # elsewhere, a single fall is rather the start of another batch
+    is_newest_first = falls and (is_query or len(set(times)) > 2)  # A single fall is rather the start of another batch.
+    if is_newest_first:
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
         listings = [_Listing({batch: -at for batch, at in ranks.items()}, when) for ranks, when in listings[::-1]]
         times.reverse()
@@ -218,12 +220,11 @@ def _doubt_tie(tie: list[tuple[LoggedLine, _Listing, int]], skipped: SkippedLine
             continue
         nodes = {named_node(message), *(str(event.get("node", "")) for event in events)} - {""}
         previous, its_stretch, seen = last.get(stream, (message, stretch, _Listing({}, 0)))
-        if (
-            any(streams.setdefault(node, stream) != stream for node in sorted(nodes))
-            or (its_stretch != stretch and previous[1:] != message[1:])
-            or any(rank < seen.ranks.get(batch, rank) for batch, rank in ranks.items())
-            or 0 < ingested < seen.ingested
-        ):
+        has_two_streams = any(streams.setdefault(node, stream) != stream for node in sorted(nodes))  # a restarted task
+        is_listed_apart = its_stretch != stretch and previous[1:] != message[1:]  # in two concatenated exports
+        is_swapped_in_batch = any(rank < seen.ranks.get(batch, rank) for batch, rank in ranks.items())
+        was_ingested_earlier = 0 < ingested < seen.ingested
+        if has_two_streams or is_listed_apart or is_swapped_in_batch or was_ingested_earlier:
             skipped.doubt(line, _UNORDERED, Cause.ORDER)
         seen.ranks.update(ranks)
         last[stream] = message, stretch, _Listing(seen.ranks, ingested or seen.ingested)
@@ -255,9 +256,13 @@ def _message(event: dict[str, Any], place: Place, skipped: SkippedLines) -> Logg
             skipped.doubt(line, _IS_TRUNCATED)
         else:
             skipped.doubt_if_read(line, envelope, _IS_TRUNCATED)
-    elif len(text.encode(errors="replace")) in _DOCKER_PARTS and not text.endswith("\n"):
+    elif _is_cut_by_docker(text):
         envelope.setdefault(IS_PART, True)
     return line, envelope, text
+
+
+def _is_cut_by_docker(text: str) -> bool:
+    return len(text.encode(errors="replace")) in _DOCKER_PARTS and not text.endswith("\n")
 
 
 @lru_cache(maxsize=256)
@@ -276,8 +281,9 @@ def _unread_names(names: tuple[str, ...]) -> tuple[str, ...]:
 
 def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: SkippedLines) -> LoggedLine:
     """Remove the object in which Fluent Bit forwards the line of a container, and account for its other members."""
-    wrapper = object_or_none(text) if '"log"' in text else None
-    if wrapper is None or not isinstance(wrapper.get("log"), str) or wrapper.keys().isdisjoint(_WRAPPER_MARKS):
+    wrapper = (object_or_none(text) if '"log"' in text else None) or {}
+    has_mark = not wrapper.keys().isdisjoint(_WRAPPER_MARKS)  # {"log": "ready", "stream": "stdout"}
+    if not has_mark or not isinstance(wrapper.get("log"), str):
         return line, envelope, text
     added, read = additions_to(wrapper), fields_beside_line(wrapper)
     unread = {key: value for key, value in added.items() if key not in read}
@@ -312,9 +318,11 @@ def _time(time: Any, place: Place, *, is_generic: bool, is_query: bool) -> str:
     """
     whole = _NUMBER.fullmatch(text := str(time))
     unit = unix_unit(int(whole[1])) if whole else None
-    if unit != "ms" and text and (unit or is_generic):
+    has_other_unit = unit != "ms" and (unit or is_generic)  # 1746522000, in seconds
+    if text and has_other_unit:
         return text
-    if isinstance(time, str) and time and not time.isdecimal():
+    is_date = isinstance(time, str) and time and not time.isdecimal()  # 2025-05-06 09:00:00.000
+    if is_date:
         return re.sub(r"\A(\d{4}\S+) ([\d:.]+)\Z", r"\1T\2+00:00", time) if is_query else time
     return date_of_unix_time(time, "milliseconds", place)
 
@@ -336,7 +344,9 @@ def _json_batches(source: Source, skipped: SkippedLines) -> Iterator[_Events]:
             else:
                 response[name] = cursor.value()
         has_time = not events or response.keys() & {"timestamp", "@timestamp"}
-        if is_event := events is None or (has_time and response.keys() & {"message", "@message"}):
+        has_message = response.keys() & {"message", "@message"}
+        is_event = events is None or (has_time and has_message)  # A query may extract a field `results`.
+        if is_event:
             yield [(line, response)]
         if events is None or (is_event and not events):
             continue
@@ -375,11 +385,12 @@ class _Pages:
             self.end()
         self._latest = max(times, default=self._latest)
         size = sum(len(str(event.get("message")).encode(errors="replace")) + _EVENT_OVERHEAD for event in events)
+        is_full = len(events) >= _FULL_PAGE_EVENTS or size >= _FULL_PAGE_BYTES
         if response.get("nextToken") or response.get("NextToken"):
             self._unfinished = line, "has a `nextToken`"
         elif "'searchedCompletely': False" in str(response.get("searchedLogStreams")):
             self._unfinished = line, "has a stream that was not searched completely"
-        elif "nextForwardToken" in response and (len(events) >= _FULL_PAGE_EVENTS or size >= _FULL_PAGE_BYTES):
+        elif "nextForwardToken" in response and is_full:
             self._unfinished = line, "is a full page of get-log-events"
         else:
             self._unfinished = None

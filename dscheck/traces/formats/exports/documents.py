@@ -24,7 +24,8 @@ _MAX_DEPTH = 6  # of the records of OTLP
 
 def documents(source: Source) -> Iterator[tuple[int, Any, Lines]]:
     """Yield each JSON value of a file with its line, and those of its records. A line that is no object is text."""
-    if starts_array_of_objects(source.head) or PRETTY_PRINTED.match(source.head):
+    may_span_lines = starts_array_of_objects(source.head) or PRETTY_PRINTED.match(source.head)  # as after `jq .`
+    if may_span_lines:
         cursor = source.json_cursor()
         depth = _MAX_DEPTH if BATCH.search(source.head) else 0
         while not cursor.at_end():

@@ -60,7 +60,8 @@ _Messages = Iterator[tuple[LoggedLine, Mapping[str, str]]]  # each with the fiel
 
 def looks_like(head: str, _: str) -> str | None:
     """Return the evidence that a file holds journal entries, or None."""
-    return "its entries have the address fields of the journal" if _JSON.match(head) or _EXPORT.match(head) else None
+    is_json = '"__' in head and _JSON.match(head)  # The pattern is slow on the long line of another export.
+    return "its entries have the address fields of the journal" if is_json or _EXPORT.match(head) else None
 
 
 def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
@@ -111,7 +112,8 @@ class _Direction:
     @property
     def is_reversed(self) -> bool:
         """Whether the newest entry is first. One writer whose times fall may rather have had its clock set back."""
-        return not self.rises and (bool(self.misplaced) or self._steps == {True} or len(self._falling) > 1)
+        has_falling_times = self._steps == {True} or len(self._falling) > 1  # `journalctl --reverse`
+        return not self.rises and (bool(self.misplaced) or has_falling_times)
 
     def add(self, message: LoggedLine, entry: Mapping[str, str]) -> None:
         """Take note of the next entry."""
@@ -172,7 +174,8 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
                 members["SYSLOG_RAW"] = members["SYSLOG_RAW"].replace(text, "", 1)
             pass_over(members, None, (line, envelope, text), skipped)
         identifiers = fields.get("MESSAGE_ID", [])
-        if any(identifiers) and not all(_TYPE_ID.fullmatch(value or "") for value in identifiers):
+        are_type_ids = all(_TYPE_ID.fullmatch(value or "") for value in identifiers)  # unlike `MESSAGE_ID=m7`
+        if any(identifiers) and not are_type_ids:
             custom_names = [*custom_names, "MESSAGE_ID"]
         for name in custom_names:
             custom.setdefault(name.lower(), []).extend(fields[name])
@@ -185,7 +188,8 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
         origin = _origin(first, source.name, line)
         last = {name: values[-1] for name, values in fields.items() if len(values) > 1 and values[-1]}
         is_joined = any(name.startswith("__") and first.get(name) != value for name, value in last.items())
-        if is_joined or (last and _origin(first | last, source.name, line) != origin):
+        has_second_origin = last and _origin(first | last, source.name, line) != origin  # two values of `_PID`
+        if is_joined or has_second_origin:
             skipped.doubt(line, "has several writers or times, as if two entries were joined")
         envelope |= {name: values[0] for name, values in custom.items() if values} | origin
         if omitted:
@@ -213,7 +217,9 @@ def omitted_fields(record: dict[str, Any]) -> tuple[str, ...]:
     if isinstance(record.get(OMITTED), tuple):  # A logged value is never a tuple.
         return tuple(record.pop(OMITTED))
     for name, value in record.items():
-        if isinstance(value, list) and KEYS.fullmatch(name) and len(texts := _values(value)) == 1 and texts[0]:
+        may_be_bytes = isinstance(value, list) and KEYS.fullmatch(name)  # "MESSAGE": [27, 91, 51]
+        texts = _values(value) if may_be_bytes else []
+        if len(texts) == 1 and texts[0]:
             record[name] = plain_text(texts[0])
     return tuple(name for name, value in record.items() if value is None and KEYS.fullmatch(name))
 
@@ -278,7 +284,8 @@ def _exported_entries(source: Source, skipped: SkippedLines) -> _Entries:
     while position < len(data):
         end = data.find(b"\n", position)
         name, equals, value = data[position:end].partition(b"=")
-        if name and not equals and end >= 0:
+        is_binary = name and not equals and end >= 0  # `MESSAGE` alone in its line
+        if is_binary:
             start = end + 1 + _SIZE_BYTES
             end = start + int.from_bytes(data[end + 1 : start], "little")
             value = data[start:end]
