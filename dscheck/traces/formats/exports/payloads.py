@@ -32,6 +32,7 @@ _METADATA = _OF_SOURCE | _OF_LINE
 _LABEL_OBJECTS = ("service", "resource", "orchestrator", "systemd", "k8s", "labels")
 _WITHOUT_EVENT = frozenset({"other", "node", "group", "timestamp", "src", "role"})
 _DIGITS_AS_ONES = str.maketrans("23456789", "1" * 8)  # so that the cache of signals serves many records
+_REST_OF_ID = lazy_pattern(r"(?<=[\da-f])[\da-f-]{15,}+\b")  # likewise
 _RECORD_START = lazy_pattern(r'\{\s*"|(?:time|ts|level)=')
 _WORD = lazy_pattern(r"[A-Z]?[a-z\d]++|[A-Z]+(?![a-z])")
 # The labels that vary among the lines of one writer, as words with a space after each. `runtime` is no `time`.
@@ -77,7 +78,8 @@ def holds_event(members: Mapping[str, Any], text: str) -> bool:
             return True
     # Logstash repeats the line as `event.original`.
     copies = [key for key, value in members.items() if isinstance(value, dict) and text in value.values()]
-    return _has_signal(uninterpreted_text(members, (*copies, "role", "kind")).translate(_DIGITS_AS_ONES))
+    unread = uninterpreted_text(members, (*copies, "role", "kind"))
+    return _has_signal(_REST_OF_ID.sub("", unread).translate(_DIGITS_AS_ONES))
 
 
 @lru_cache(maxsize=1024)

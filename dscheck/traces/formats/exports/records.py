@@ -1,9 +1,8 @@
 """Takes the records of an export out of their batches and wrappers. Each has a line of text, a time and labels."""
 
 import json
-import marshal
-from collections.abc import Hashable, Iterator, Mapping
-from functools import lru_cache
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
+from functools import cache, lru_cache
 from typing import Any, NamedTuple
 
 from dscheck.traces.events.event import Place
@@ -100,23 +99,23 @@ class RecordParser:
         """Return whether the responses of a store announce more than this number of records."""
         return self._has_next or self._has_failed or self._total > count
 
-    def records(self, line: int, document: Any, lines: Lines) -> list[Record]:
+    def records(self, line: int, document: Any, lines: Lines) -> Iterable[Record]:
         """Return the records in the next value of the file."""
         self._place = Place(self._place.file, line)
         self._lines = lines
         return self._records(document)
 
-    def _records(self, document: Any) -> list[Record]:
+    def _records(self, document: Any) -> Iterable[Record]:
         records = self._unwrapped(document)
         return [self._shipped(self._line_of(document), document)] if records is None else records
 
-    def _unwrapped(self, document: Any) -> list[Record] | None:
-        """Return the records in a batch or a wrapper, or None if a value is neither."""
+    def _unwrapped(self, document: Any) -> Iterable[Record] | None:
+        """Return the records in a batch or a wrapper, or None if a value is neither. A batch is read lazily."""
         match document:
             case {"_source": dict()}:
                 return self._hit(document)
             case {"resourceLogs": list()} | {"resource_logs": list()}:
-                return list(self._otlp_records(document))
+                return self._otlp_records(document)
             case {"data": {"resultType": "streams", "result": list(batch)}} | {"streams": list(batch)}:
                 pass
             case {"entries": list(batch)}:
@@ -139,7 +138,7 @@ class RecordParser:
                 return self._cloud_entry(document, document.get("httpRequest", ""))
             case _:
                 return [self._shipped(self._line_of(document), document)] if _is_of_fluent_bit(document) else None
-        return [record for element in batch for record in self._records(element)]
+        return (record for element in batch for record in self._records(element))
 
     def _line_of(self, written: Any) -> int:
         """Return the location of the next record, which no other one has."""
@@ -221,6 +220,9 @@ class RecordParser:
         labels: dict[str, Any] = dict(outer_labels)
         for key in source_keys(keys, wraps_text=wraps_text):
             labels[key] = document[key]
+        for key in ("trace", "span"):  # With `"trace": {"id": …}`, each record would be a stream.
+            if key in labels and _object(labels, key).keys() == {"id"}:
+                del labels[key]
         labels |= added_scope(document)
         if is_line:
             labels = without_pairs_of_line(labels, payload)
@@ -271,11 +273,18 @@ class RecordParser:
                     yield Record(self._line_of(written), payload, _otlp_time(record), stream, labels, fields)
 
 
+@cache
+def _encoder() -> Callable[[Any], bytes]:
+    import msgspec
+
+    return msgspec.json.Encoder().encode
+
+
 def _fingerprint(value: Any) -> Hashable:
-    """Return a key that only equal JSON values share. Version 2 of `marshal` ignores the identity of objects."""
+    """Return a key that only equal JSON values share."""
     try:
-        return marshal.dumps(value, 2)
-    except ValueError:  # It has a subclass of a built-in type.
+        return _encoder()(value)
+    except (ValueError, TypeError):  # such as a lone surrogate
         return repr(value)
 
 
