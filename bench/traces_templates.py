@@ -1,11 +1,14 @@
 """CPU time and peak memory of two rules and of `dscheck events` on a Celery log, beside DuckDB's answers.
 
     python bench/traces_templates.py [--megabytes 100] [--layout text] [--baseline OTHER/bin/dscheck] [--keep FOLDER]
+    python bench/traces_templates.py --export loki --export elasticsearch --export otlp [--lines 100000] [--layout text]
 
 Half of the lines are events: a task is received, or it succeeds. Each figure is that of a whole command. DuckDB, if it
-is installed, reads the same file with regular expressions and must also find no violation.
+is installed, reads the same file with regular expressions and must also find no violation. With `--export`, the lines
+are those of six pods in the export of a collector, and are also read with `as` and as `lines`.
 """
 
+import argparse
 import json
 import random
 import sys
@@ -13,9 +16,11 @@ import tempfile
 from collections.abc import Iterator
 from datetime import datetime, timedelta
 from importlib.util import find_spec
+from itertools import islice
 from pathlib import Path
 from uuid import UUID
 
+from exported_logs import EXPORTS, exported
 from processes import ProgramFailed, measured
 from trace_commands import ROOT, compare, comparison_parser, formatted
 
@@ -44,6 +49,12 @@ QUESTIONS = {
         ),
     ),
 }
+ONCE = f"rule r: {QUESTIONS['at most once'][0]}\n"
+RULES_ON_EXPORTS = {
+    **{name: f"{EVENTS}rule r: {formula}\n" for name, (formula, _) in QUESTIONS.items()},
+    "as": EVENTS.replace("\n", ' as "action=step args.task={id}"\n') + ONCE,
+    "lines": 'rule r: forall e in lines: e.level != "ERROR"\n',
+}
 DUCKDB = "import duckdb, sys; sys.exit(bool(duckdb.execute(sys.argv[1], {'file': sys.argv[2]}).fetchall()))"
 TASKS = ("shop.tasks.charge", "shop.tasks.send_receipt", "reports.rebuild", "images.resize")
 
@@ -62,20 +73,39 @@ def messages(chance: random.Random) -> Iterator[tuple[str, str, str]]:
             yield "INFO", worker, f"Task {task} succeeded in {chance.random()}s: None"
 
 
-def write_log(path: Path, size: float, layout: str) -> None:
+def log_lines(layout: str) -> Iterator[tuple[datetime, str, str]]:
+    """Yield the time, the level and the text of each line."""
     chance = random.Random(1)
     time = datetime(2025, 4, 2, 8)
+    for level, process, message in messages(chance):
+        time += timedelta(milliseconds=chance.randint(1, 20))
+        date = time.isoformat(" ", "milliseconds").replace(".", ",")
+        if layout == "json":
+            line = json.dumps({"asctime": date, "levelname": level, "processName": process, "message": message})
+        else:
+            line = f"[{date}: {level}/{process}] {message}"
+        yield time, level, line
+
+
+def write_log(path: Path, size: float, layout: str) -> None:
     with path.open("w", encoding="utf-8") as log:
-        for level, process, message in messages(chance):
-            time += timedelta(milliseconds=chance.randint(1, 20))
-            date = time.isoformat(" ", "milliseconds").replace(".", ",")
-            if layout == "json":
-                line = json.dumps({"asctime": date, "levelname": level, "processName": process, "message": message})
-            else:
-                line = f"[{date}: {level}/{process}] {message}"
+        for _, _, line in log_lines(layout):
             size -= log.write(f"{line}\n")
             if size <= 0:
                 return
+
+
+def compare_on_export(export: str, folder: Path, options: argparse.Namespace) -> None:
+    log = folder / f"{export}-{options.layout}.json"
+    with log.open("w", encoding="utf-8") as file:
+        file.writelines(exported(export, islice(log_lines(options.layout), options.lines)))
+    for name in options.only or (*RULES_ON_EXPORTS, "events"):
+        if name == "events":
+            compare(f"{export}: dscheck events", [log], options, command="events")
+            continue
+        rules = folder / f"{name.split()[-1]}.dsc"
+        rules.write_text(RULES_ON_EXPORTS[name], "utf-8")
+        compare(f"{export}: {name}", [log, "--rules", rules], options)
 
 
 def main() -> None:
@@ -83,10 +113,16 @@ def main() -> None:
     parser.add_argument("--megabytes", type=float, default=100)
     parser.add_argument("--layout", choices=("text", "json"), default="text")
     parser.add_argument("--keep", type=Path, help="write the log and the rules to this folder")
-    parser.add_argument("--only", choices=(*QUESTIONS, "events"), action="append")
+    parser.add_argument("--only", choices=(*RULES_ON_EXPORTS, "events"), action="append")
+    parser.add_argument("--export", choices=EXPORTS, action="append")
+    parser.add_argument("--lines", type=int, default=100_000, help="of an export")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as temporary:
         folder = Path(options.keep or temporary).resolve()
+        if options.export:
+            for export in options.export:
+                compare_on_export(export, folder, options)
+            return
         log = folder / f"celery-{options.layout}.log"
         write_log(log, options.megabytes * 1e6, options.layout)
         for name, (formula, query) in QUESTIONS.items():
