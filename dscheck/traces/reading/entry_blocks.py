@@ -78,6 +78,18 @@ class EntryBlock(ABC):
         """
         self.irregular.update(indices)
 
+    def streams(self, indices: Sequence[int]) -> list[tuple[tuple[str, str], ...]]:  # noqa: ARG002 - for exports
+        """Return the labels of the stream of each line, or nothing if the lines are not those of an export."""
+        return []
+
+    def fields(self, indices: Sequence[int]) -> Sequence[Mapping[str, Any]]:
+        """Return the records, with the labels of an export."""
+        return self.records(indices)
+
+    def messages(self, indices: Sequence[int]) -> list[str]:
+        """Return the messages, even if an export has a label of that name."""
+        return self.values(indices, "message", dict.get)
+
     @abstractmethod
     def records(self, indices: Sequence[int]) -> Sequence[Mapping[str, Any]]:
         """Return the records, without the parts of a preamble."""

@@ -180,9 +180,14 @@ def _parts_of_writer(of_head: Writer, keys: tuple[str, ...]) -> tuple[Writer, li
 
 
 class Heads:
-    """The heads of one log, by the *shape* of their lines, which has zeros for digits."""
+    """The heads of one log, by the *shape* of their lines, which has zeros for digits.
 
-    def __init__(self) -> None:
+    Args:
+        needs_dates: false if a collector dates the lines. One without a timestamp then has an empty one.
+    """
+
+    def __init__(self, *, needs_dates: bool = True) -> None:
+        self._needs_dates = needs_dates
         self._by_length: dict[int, dict[bytes, Head]] = {}  # by the start of a shape on which each depends
         self._width = 0  # the greatest length that many lines have needed
         self._cache: dict[bytes, Head] = {}  # by that many bytes of a shape, so that one look-up suffices
@@ -224,25 +229,26 @@ class Heads:
         return None
 
     def _learned(self, line: str, shape: bytes) -> tuple[Head, int] | None:
-        if found := _head_of(line):
+        if found := _head_of(line, needs_date=self._needs_dates):
             head, length = found
             self._by_length.setdefault(length, {})[shape[:length]] = head
             self._has_prefixes |= head.start > 0
         return found
 
 
-def _head_of(line: str) -> tuple[Head, int] | None:
-    """Return the head of a dated line of text, and the number of bytes that it depends on."""
+def _head_of(line: str, *, needs_date: bool) -> tuple[Head, int] | None:
+    """Return the head of a line of text, and the number of bytes that it depends on."""
     envelope, text = split_prefix(line)
     if TIME in envelope or "\0" in line or text[:1].isspace() or RECORD_START.match(text):
         return None
     record = parse_prose(text)
-    time = record.get(TIME)
-    if time is None or time not in text or StackTraces().continues(text):
+    time = record.get(TIME, "")
+    lacks_date = needs_date and not time
+    if not text or lacks_date or time not in text or StackTraces().continues(text):
         return None
     start = len(line) - len(text)
     time_start = line.index(time, start)
-    if line.count(time) > 1:
+    if time and line.count(time) > 1:
         return None
     untimed = line.replace(time, " " * len(time))
     names = {}

@@ -25,7 +25,7 @@ def declared_matches(block: EntryBlock, found: Matches) -> list[Match]:
     template = found.template
     values = found.captures()
     if template.logged_holes:
-        values = list(map(with_logged_values, repeat(template), values, block.records(found.indices)))
+        values = list(map(with_logged_values, repeat(template), values, block.fields(found.indices)))
     processes = found.values("pid") if "pid" in template.exact.groupindex else block.processes(found.indices)
     return list(map(Match, repeat(template), values, processes))
 

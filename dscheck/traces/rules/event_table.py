@@ -100,11 +100,19 @@ class EventTable:
         self._writer.fromlist(list(writers))
         self._unparsed += times
 
-    def flush(self) -> None:
-        """Parse the new timestamps. They must be in order, since a date may omit its day or its year."""
+    def flush(self, listed: Sequence[int] = ()) -> None:
+        """Parse the new timestamps. They must be in order, since a date may omit its day or its year.
+
+        Args:
+            listed: the numbers of the new lines in the order of the log, if it is an export.
+        """
         start = len(self._time)
         lines = np.array(self._line[start:], np.int64)
-        order = np.arange(len(lines)) if self._is_in_order else np.argsort(lines, kind="stable")
+        positions = lines
+        if listed:
+            by_number = np.argsort(listed)
+            positions = by_number[np.searchsorted(listed, lines, sorter=by_number)]
+        order = np.arange(len(lines)) if self._is_in_order else np.argsort(positions, kind="stable")
         values = list(map(self._unparsed.__getitem__, order.tolist()))
         writers = np.array(self._writer[start:], np.int64)[order]
 

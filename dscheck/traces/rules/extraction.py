@@ -6,8 +6,8 @@ Templates, or else the `action` or `event` of a record, say which entries are ev
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
-from itertools import filterfalse, repeat
-from typing import Any
+from itertools import filterfalse, islice, repeat
+from typing import TYPE_CHECKING, Any
 
 from dscheck.language.rules.matches import MATCH, declared_captures
 from dscheck.language.rules.templates import Template, template_of
@@ -51,11 +51,17 @@ from dscheck.traces.rules.printed_lines import PrintedLines
 from dscheck.traces.rules.reports import SUBJECT, mark_report, reported_actions
 from dscheck.traces.rules.values import at_path
 
+if TYPE_CHECKING:
+    from dscheck.traces.formats.exports.collectors import Export
+    from dscheck.traces.formats.exports.records import Record
+    from dscheck.traces.reading.export_blocks import ExportBlock
+
 VARYING = str.maketrans("", "", "0123456789abcdefABCDEF")  # Without these, the lines of one shape are equal.
 MAX_EXAMPLES = 2000
 _MESSAGE_KINDS = ("send", "recv")
 _KEYS_OF_NAMES = ("action", "event")
 _MAX_WHOLE_RECORDS = 2000  # events that keep all their fields for diagrams, beside one for each set of keys
+_RECORDS_IN_BLOCK = 5000  # of an export
 _MAX_REPEATS = 1_000_000  # entries that syslog's summaries may add to a file
 
 
@@ -89,7 +95,7 @@ class Extraction:
     ) -> None:
         self.skipped = SkippedLines(source.name, permitted=options.unmatched == "skip")
         self.skipped.is_event = lambda text: any(one.loose.match(text) for one in matcher.candidates(text))
-        self.reader = entry_reader(source, form, options, self.skipped)
+        self.reader = entry_reader(source, form, options, self.skipped, self._selected_records)
         self.table = EventTable(source.name, options.times)
         self.needs = Needs(rules)
         self.examples: dict[str, str] = {}
@@ -121,8 +127,9 @@ class Extraction:
         self._no_captures = (
             declared_captures(template_of(OTHER_LINE, OTHER_LINE, 0), {}, {}) if rules.has_fields else {}
         )
-        self._heads = Heads()
+        self._heads = Heads(needs_dates=not self.reader.is_export)
         self._layouts: dict[tuple[str, ...], Layout | None] = {}
+        self._label_sets: dict[Template | None, set[tuple[str, ...]]] = {}
         self._last_line = 0
         self._repeats_left = _MAX_REPEATS
 
@@ -314,8 +321,50 @@ class Extraction:
                 yield from select([block])
             self.table.flush()
 
+    def _selected_records(self, export: "Export") -> Iterator["Record"]:
+        """Like `_selected`, for the records of an export."""
+        from dscheck.traces.reading.export_blocks import ExportBlock, payloads_of
+
+        records = export.records()
+        if self._needs_entries() or self._needs_native_events:  # Its labels make every record a native event.
+            yield from records
+        for record in islice(records, THRESHOLDS.get().lines):
+            self.printed.listed.append(record.line)
+            yield record
+        while batch := list(islice(records, _RECORDS_IN_BLOCK)):
+            numbers = [record.line for record in batch]
+            self.printed.listed.extend(numbers)
+            self.table.flush()
+            payloads = self._as_columns(payloads_of(batch))
+            if payloads is None:
+                yield from batch
+                continue
+            block = ExportBlock(export, batch, payloads, self.skipped)
+            self._watch_labels(block)
+            printed = range(len(batch)) if self._has_fields else ()  # An export is not read a second time.
+            yield from (batch[at] for at, _ in self._read_block(block, printed))
+            self.table.flush(numbers)
+
+    def _watch_labels(self, block: "ExportBlock") -> None:
+        """Make the records irregular that have new labels, or in whose labels an unmatched template may match."""
+        for template in (None, *self._templates):
+            word = max(template.words, key=len, default="") if template else ""
+            indices = [at for at, text in enumerate(block.texts) if word in text]
+            block.irregular.update(block.with_new_labels(indices, self._label_sets.setdefault(template, set())))
+            if template in self._matcher.unmatched:
+                block.irregular.update(block.with_label_containing(word))
+        if not self._templates:
+            block.irregular.update(block.with_text_labels(_KEYS_OF_NAMES))
+        if self._matcher.unmatched:  # The file has no lines that could be searched for examples later.
+            for line in block.lines:
+                if len(self.examples) < MAX_EXAMPLES:
+                    self.examples.setdefault(line.translate(VARYING), line)
+
+    def _needs_entries(self) -> bool:
+        return self._keeps_all or self.reader.has_mapping or self.reader.has_stated_layout
+
     def _as_columns(self, block: LineBlock) -> EntryBlock | None:
-        if self._keeps_all or self.reader.has_mapping or self.reader.has_stated_layout:
+        if self._needs_entries():
             return None
         if not self._needs_native_events and has_ordinary_records(block):
             return RecordBlock(block, self._layouts)
@@ -350,7 +399,7 @@ class Extraction:
         if needs.all_lines:
             self._add_columns(block, rest, None)
         elif rest:
-            self.skipped.add(block.numbers(rest[:1])[0], len(rest))
+            self.skipped.add(min(block.numbers(rest)), len(rest))
             if needs.ends:
                 self.table.add_times(block.numbers(rest), block.times(rest), is_in_order=False)
         if printed:
@@ -379,6 +428,12 @@ class Extraction:
         names: list[str | None] = [matches.template.event if matches else OTHER_LINE] * len(indices)
         writers = block.writers(indices)
         times: Sequence[Any] = matches.values("ts") if matches and "ts" in captured else ()
+        if self.needs.node and (streams := block.streams(indices)):
+            declared_keys = [field.key for field in matches.template.fields] if matches else []
+            is_given = "node" in captured or "node" in declared_keys
+            stated = {writer for writer in set(writers) if is_given or _states_node(writer, ())}
+            pairs = zip(writers, streams, strict=True)
+            columns[STREAM] = [None if writer in stated else stream or None for writer, stream in pairs]
         if self._has_fields:
             declared = [self._no_captures[MATCH]] * len(indices)
             if matches:

@@ -150,7 +150,7 @@ def _kinds(path: str, form: str | None, options: ReadOptions) -> Counter[_Kind]:
         return Counter()
     name = choose(source, form, options)[0].name
     skipped = SkippedLines(path, permitted=True)
-    reader = entry_reader(source, name, options, skipped)
+    reader = entry_reader(source, name, options, skipped, lambda export: export.undated_records())
     if name in LOG_FORMATS:
         return _kinds_of_lines(reader)
     if name == "csv" and is_table_of_entries(source):

@@ -92,6 +92,7 @@ class PrintedLines:
     def __init__(self, templates: Sequence[Template]) -> None:
         self.writers = Numbering()
         self.sources: Sequence[str] = ()
+        self.listed = array("q")  # the numbers of the lines of an export, oldest first
         self._single: list[_Unnamed] = []
         self._of_blocks: list[Callable[[], Iterator[_Unnamed]]] = []
         self._captured_nodes = {id(one): one.exact.groupindex.keys() & node_holes(one) for one in templates}
@@ -136,7 +137,7 @@ class PrintedLines:
         """Return a function that builds the lines. It holds only some columns of the block."""
         numbers = array("q", block.numbers(indices))
         codes = array("i", map(self.writers.__getitem__, writers))
-        messages = block.values(indices, "message", dict.get)
+        messages = block.messages(indices)
         return lambda: map(
             PrintedLine, numbers, codes, repeat(()), times, processes, map(LocatedMessage, messages), repeat("")
         )
@@ -146,7 +147,9 @@ class PrintedLines:
         """The lines, once all are added. Most runs never need them. A limit may interrupt this, so it drops nothing."""
         unnamed = self._single
         if self._of_blocks:
-            unnamed = sorted(chain(unnamed, *(build() for build in self._of_blocks)), key=lambda one: one[0].number)
+            ranks = {number: rank for rank, number in enumerate(self.listed)}
+            unnamed = list(chain(unnamed, *(build() for build in self._of_blocks)))
+            unnamed.sort(key=lambda one: ranks[one[0].number] if ranks else one[0].number)
         return list(starmap(self._named, unnamed))
 
     def _named(self, line: PrintedLine, text: str, events: Sequence[Match]) -> PrintedLine:

@@ -7,7 +7,7 @@ when all are known. A store returns its records by stream or by relevance, so th
 import json
 import pickle
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from io import StringIO
 from tempfile import SpooledTemporaryFile
 from typing import IO, Any
@@ -28,15 +28,17 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     STREAM,
     WRAPPER,
     LoggedLine,
-    date_text,
     message_lines,
+    time_of_writing,
 )
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID, TIME
 from dscheck.traces.formats.sources import Source, plain_text
-from dscheck.traces.formats.timestamps import parse_time, parse_unix_time
+from dscheck.traces.formats.timestamps import parse_time
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.reading.skipped_lines import SkippedLines
+
+RecordSelection = Callable[["Export"], Iterable[Record]]
 
 NAME = "export"
 KEYS = lazy_pattern(
@@ -91,11 +93,13 @@ def lines(
     *,
     keeps_wrappers: bool = False,
     options: ReadOptions = NO_OPTIONS,
+    select: RecordSelection | None = None,
 ) -> Iterator[LoggedLine]:
     """Yield the payloads, oldest first.
 
     Args:
         keeps_wrappers: each envelope has all labels under `WRAPPER`, beside those of a mapping under `MAPPED_LABELS`.
+        select: yields the records that are needed one by one.
     """
     mapping = mapping_of(options)
     maps_labels = mapping.detect is None and bool(mapping.read_keys)
@@ -104,7 +108,7 @@ def lines(
         export = source if isinstance(source, Export) else Export(source, spool, options, keeps_labels=keeps_labels)
         export.report_to(skipped)
         mapped = mapped_labels(mapping, export.records, skipped.translated) if maps_labels else []
-        for record in export.records():
+        for record in select(export) if select else export.records():
             if export.names[record.stream] in options.omitted_writers:
                 continue
             envelope = export.envelope_of(record)
@@ -122,19 +126,21 @@ class Export(Source):
         spool: an empty temporary file, for the records that need no sorting.
 
     Attributes:
+        streams: the sources of its records.
         names: the writer of each stream, or an empty string.
     """
 
     def __init__(self, source: Source, spool: IO[bytes], options: ReadOptions, *, keeps_labels: bool) -> None:
         super().__init__(source.name, ())
         self._parser = RecordParser(source.name)
+        self.streams = self._parser.streams
         self._spool = spool
         self._batch_count = 0
         self._has_parts = False
         self._used_streams: set[int] = set()
         with gc_paused():
             stored = self._parse(source, keeps_labels=keeps_labels)
-        origins = [stream.origin for stream in self._parser.streams]
+        origins = [stream.origin for stream in self.streams]
         if options.among_others:
             file_node = node_of_file(source.name, options.files)
             origins = [in_export(origin, file_node) for origin in origins]
@@ -198,6 +204,10 @@ class Export(Source):
         """Yield the records, oldest first, with split lines joined."""
         return self._rejoined(self._parts()) if self._has_parts else self._parts()
 
+    def undated_records(self) -> Iterator[Record]:
+        """Like `records`, for a caller that reads no times. Correcting them is most of the work on an envelope."""
+        return (record._replace(time=None) for record in self.records())
+
     def _parts(self) -> Iterator[Record]:
         self._spool.seek(0)
         for _ in range(self._batch_count):
@@ -233,14 +243,13 @@ class Export(Source):
     def envelope_of(self, record: Record) -> dict[str, Any]:
         """Return the writer and the time of a record."""
         envelope: dict[str, Any] = {IS_PART: record.is_part, CHANNEL: record.channel}
-        envelope[STREAM] = self._parser.streams[record.stream].labels
+        envelope[STREAM] = self.streams[record.stream].labels
         if record.fields:
             envelope |= record.fields
         if name := self.names[record.stream]:
             envelope[CONTAINER] = name
-        if process := self._parser.streams[record.stream].origin.process:
+        if process := self.streams[record.stream].origin.process:
             envelope[PID] = process
         if record.time is not None:
-            unix_time = parse_unix_time(str(record.time))
-            envelope[TIME] = date_text(unix_time) if unix_time else str(record.time)
+            envelope[TIME] = time_of_writing(str(record.time), None)
         return envelope

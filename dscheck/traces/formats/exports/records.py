@@ -68,7 +68,12 @@ class Record(NamedTuple):
     @property
     def text(self) -> str:
         """The payload as the service wrote it."""
-        return self.payload if isinstance(self.payload, str) else _ENCODER.encode(self.payload)
+        return text_of(self.payload)
+
+
+def text_of(payload: Any) -> str:
+    """Return a line as it is, and any other payload as JSON."""
+    return payload if isinstance(payload, str) else _ENCODER.encode(payload)
 
 
 class RecordParser:

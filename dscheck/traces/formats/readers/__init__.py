@@ -27,6 +27,7 @@ from dscheck.traces.reading.mapping.unused_settings import with_unused_settings
 from dscheck.traces.reading.skipped_lines import with_doubts_of_source
 
 if TYPE_CHECKING:
+    from dscheck.traces.formats.exports.collectors import RecordSelection
     from dscheck.traces.formats.service_logs.log_envelopes import LineReader
 
 
@@ -95,11 +96,13 @@ _MULTILINE_JSON = re.compile(r'\s*\{ *\n\s*"|\s*\[\s*[\[\]]')
 _BY_NAME = {reader.name: reader for reader in READERS}
 
 
-def exported_lines(name: str, options: ReadOptions, *, keeps_wrappers: bool = False) -> "LineReader":
+def exported_lines(
+    name: str, options: ReadOptions, *, keeps_wrappers: bool = False, select: "RecordSelection | None" = None
+) -> "LineReader":
     """Return the function that yields the messages of one of the `EXPORTS`."""
     arguments: dict[str, dict[str, Any]] = {
         "cloudwatch": {"defaults": options.times},
-        "export": {"keeps_wrappers": keeps_wrappers, "options": options},
+        "export": {"keeps_wrappers": keeps_wrappers, "options": options, "select": select},
     }
     return partial(_imported(f"{_BY_NAME[name].module}.lines"), **arguments.get(name, {}))
 

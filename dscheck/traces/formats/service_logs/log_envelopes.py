@@ -38,6 +38,7 @@ from dscheck.traces.formats.timestamps import (
     TimeDefaults,
     Timestamp,
     parse_time,
+    parse_unix_time,
 )
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.signals import may_hold_event
@@ -53,7 +54,7 @@ MAPPED_LABELS = "@labels"  # those of them that a mapping reads
 STREAM = "@stream"  # the labels of its stream, as pairs
 CHANNEL = "@channel"  # tells apart the outputs of one writer, whose parts may be interleaved
 
-_COLLECTED = Assumption(
+COLLECTED = Assumption(
     AssumptionKind.CLOCKS,
     "A line without a timestamp of its own is assumed to have been collected without delay.",
     [Subject.TIMES],
@@ -169,7 +170,7 @@ def _unwrapped(
     if envelope.get(TIME) is not None:
         envelope = without_delay(envelope, own := written_time(text))
         if own is None:
-            skipped.assume(_COLLECTED)
+            skipped.assume(COLLECTED)
     return number, envelope, text
 
 
@@ -242,6 +243,8 @@ def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: 
         if StackTraces().includes(lines[0]):
             lines.insert(0, NO_MESSAGE)
     yield _unwrapped(number, envelope, lines[0], skipped)
+    if len(lines) == 1:
+        return
     is_dated = False
     for line, time in zip(lines[1:], _further_times(envelope, lines), strict=True):
         custom = {key: value for key, value in envelope.items() if not key.startswith("@")}
@@ -310,19 +313,34 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
     collected = _correctable(envelope.get(TIME))
     if own is None or collected is None:
         return envelope
+    return envelope | {TIME: _corrected(collected, own) or envelope[TIME]}
+
+
+def time_of_writing(time: str, written: str | None) -> str:
+    """Like `without_delay`, for the time of an exported record. A Unix time becomes a date."""
+    unix_time = parse_unix_time(time)
+    if own := _parsed(written):
+        collected = unix_time or _correctable(time)
+        if collected and (corrected := _corrected(collected, own)):
+            return corrected
+    return date_text(unix_time) if unix_time else time
+
+
+def _corrected(collected: Timestamp, own: Timestamp) -> str | None:
+    """Return the date that replaces the one of a collector, if any."""
     delay = _delay(collected, own)
     scale = collected.scale.removesuffix(IN_LEAP_SECOND)
     is_finer = own.resolution < collected.resolution and -delay < collected.resolution  # Runtimes omit zeros.
-    time = envelope[TIME]
-    with suppress(OverflowError):
+    try:
         if own.scale.endswith(IN_LEAP_SECOND) and delay > -SECOND:  # It precedes the second that has its number.
-            time = date_text(Timestamp(collected.time - delay, own.resolution, scale), is_leap=True)
-        elif delay >= own.resolution or is_finer:
+            return date_text(Timestamp(collected.time - delay, own.resolution, scale), is_leap=True)
+        if delay >= own.resolution or is_finer:
             last = collected.time - delay + own.resolution - 1
-            time = date_text(Timestamp(last, min(own.resolution, collected.resolution), scale))
-        elif collected.resolution <= -delay < SECOND and collected.time % SECOND == 0:
-            time = date_text(collected._replace(time=collected.time - delay))
-    return envelope | {TIME: time}
+            return date_text(Timestamp(last, min(own.resolution, collected.resolution), scale))
+        lacks_fraction = collected.time % SECOND == 0 and collected.resolution <= -delay < SECOND  # 10:00:01.000
+        return date_text(collected._replace(time=collected.time - delay)) if lacks_fraction else None
+    except OverflowError:
+        return None
 
 
 def runtime_time(envelope: dict[str, Any], written: Any) -> str | None:
@@ -348,12 +366,19 @@ def _correctable(time: Any) -> Timestamp | None:
 def date_text(timestamp: Timestamp, *, is_leap: bool = False) -> str:
     """Write a timestamp with the digits of its resolution: in UTC, unless its zone is missing or ambiguous."""
     seconds, nanoseconds = divmod(timestamp.time, SECOND)
-    fraction = f".{nanoseconds:09}"[: len(str(SECOND // timestamp.resolution))].rstrip(".")
-    scale, _, name = timestamp.scale.removesuffix(IN_LEAP_SECOND).partition(" (")
+    date, length, zone = _parts_of_date(seconds, timestamp.resolution, timestamp.scale, is_leap)
+    return date + f".{nanoseconds:09}"[:length] + zone
+
+
+@lru_cache(maxsize=256)
+def _parts_of_date(seconds: int, resolution: int, full_scale: str, is_leap: bool) -> tuple[str, int, str]:
+    """Return the text before the fraction, the length of that with its point, and the zone."""
+    digits = len(str(SECOND // resolution)) - 1
+    scale, _, name = full_scale.removesuffix(IN_LEAP_SECOND).partition(" (")
     zone = name.partition(")")[0].lstrip("(") if scale == LOCAL else "Z"
     second = seconds % 60 + (60 if is_leap else 0)
     minute = _date_of_second(seconds - second).removesuffix(":00")
-    return f"{minute}:{second:02}{fraction}{zone}"
+    return f"{minute}:{second:02}", digits + 1 if digits else 0, zone
 
 
 @lru_cache(maxsize=256)

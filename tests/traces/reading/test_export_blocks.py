@@ -1,0 +1,178 @@
+"""Exports have the same events whether they are read in blocks or record by record."""
+
+import json
+import random
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from dscheck.base.source import SourceFile
+from dscheck.language.rules.lowering import read_rules
+from dscheck.language.rules.matches import MATCH
+from dscheck.traces.formats.json_text import repeated_keys
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.service_logs.log_envelopes import STREAM
+from dscheck.traces.reading.entries import EntryReader
+from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, fast_path
+from dscheck.traces.rules import extraction
+from dscheck.traces.rules.needs import Needs
+from dscheck.traces.rules.reading import RuleReader
+from dscheck.traces.rules.values import at_path
+from tests.traces.reading.test_writers_of_exports import attributes
+
+START = datetime(2025, 5, 6, 23, 59, 58, tzinfo=UTC)
+COUNT = 240
+EVENTS = 'event took = "took lock {id}"\nevent left = "left lock {id}"\n'
+RULES = {
+    "captures": EVENTS + "rule r: forall a in took, b in left: a.id == b.id implies a.node == b.node",
+    "labels": EVENTS + 'rule r: forall e in took: e.zone != "x" and e.message != "x" and remaining(e) > 1s',
+    "unmatched": EVENTS + 'optional event lost = "evicted"\nrule r: forall e in lines: e.level != "ERROR"',
+    "as": (
+        'event took = "took lock {id}" as "lock={zone} hold=true"\n'
+        'event left = "left lock {id}" as "lock={id} hold=false node={zone}"\n'
+    ),
+    "lines": 'rule r: forall e in lines: e.level != "ERROR" and e.zone != e.node',
+}
+LAYOUTS = {
+    "local": lambda at, level, text: f"{at + timedelta(hours=2):%F %T},{at.microsecond // 1000:03} {level} app: {text}",
+    "seconds": lambda at, _, text: f"{at:%FT%TZ} the worker {text}\n",
+    "late date": lambda at, _, text: f"10.0.0.1 - - [{at:%d/%b/%Y:%T} +0000] the worker {text}",
+    "undated": lambda _, level, text: f"{level} the worker {text}",
+    "attributes": lambda _, level, text: json.dumps({"message": text, "severity": level}),
+    "json": lambda at, level, text: json.dumps({"time": at.isoformat(), "level": level, "msg": text}),
+    "zap": lambda at, _, text: json.dumps({"ts": at.timestamp(), "msg": text, "zone": None, "node": "n1"}),
+}
+ODD_LINES = [
+    lambda line: f"\x1b[31m{line}\x1b[0m",
+    lambda line: f"{line}\n  took lock 0",
+    lambda line: f"db-1 | {line}",
+    lambda line: f"{line.rstrip()} zone=own node=n9 level=error",
+    lambda line: line[:-9],
+    lambda line: f"{line.rstrip()} zone=own node=n8 pid=3",
+    lambda line: f"{line.rstrip()} time=2025-05-07T01:00:00Z",
+    lambda _: "  left lock 0",
+    lambda _: "Traceback (most recent call last):",
+    lambda _: "",
+    lambda _: '{"time": null, "level": "INFO", "msg": "took lock 0"}',
+    lambda _: '{"time": 12, "level": "INFO", "msg": "took lock 0"}',
+]
+ODD_LABELS = [
+    {"node_id": "n7"},
+    {"reason": "evicted"},
+    {"reason": "moved"},
+    {"level": "error"},
+    {"action": "scale"},
+    {"event": "tick"},
+    {"process.pid": "7"},
+]
+
+
+def nanoseconds(at):
+    return f"{int(at.timestamp())}{at.microsecond:06}007"
+
+
+def loki(records):
+    streams = {}
+    for at, labels, text in reversed(records):
+        streams.setdefault(json.dumps(labels), []).append([nanoseconds(at), text, {"trace_id": f"{at:%f}"}])
+    return [{"streams": [{"stream": json.loads(labels), "values": values} for labels, values in streams.items()]}]
+
+
+def elasticsearch(records):
+    return [
+        {"_id": f"h{number}", "_source": {"@timestamp": at.isoformat(), "message": text, "input": {}, **labels}}
+        for number, (at, labels, text) in enumerate(records)
+    ]
+
+
+def otlp(records):
+    for at, labels, text in records:
+        record = {"timeUnixNano": nanoseconds(at), "body": {"stringValue": text}, "severityNumber": 13}
+        if text.startswith('{"message"') and text.endswith("}"):
+            own = json.loads(text)
+            record |= {"body": {"stringValue": own.pop("message")}, "attributes": attributes(own)}
+        resource = {"attributes": attributes(labels)}
+        yield {"resourceLogs": [{"resource": resource, "scopeLogs": [{"logRecords": [record]}]}]}
+
+
+def fluent_bit(records):
+    for number, (at, labels, text) in enumerate(records):
+        date = None if number == COUNT // 2 else at.timestamp()
+        yield {"date": date, "log": text, "logtag": "P" if number % 79 == 78 else "F", **labels}
+
+
+def generated(chance, layout):
+    at = START
+    key = chance.choice(["pod", "slot"])
+    for number in range(COUNT):
+        at += timedelta(microseconds=chance.choice([0, 700, 50_000]))
+        text = chance.choice(["took lock {}", "left lock {}", "polled café {} times", "took lock {} try=2"])
+        line = LAYOUTS[layout](at, chance.choice(["INFO", "ERROR"]), text.format(number))
+        labels = {key: chance.choice("ab"), "zone": chance.choice(["east", "west"])}
+        if chance.random() < 0.06:
+            line = chance.choice(ODD_LINES)(line)
+        if chance.random() < 0.04:
+            labels |= chance.choice(ODD_LABELS)
+        yield at + timedelta(microseconds=chance.choice([-300, 0, 300, 90_000])), labels, line
+
+
+def seen(path, rules):
+    """Return all that the checks can see of a file."""
+    reader = RuleReader(rules)
+    (trace,) = reader.read([str(path)], "export", ReadOptions())
+    names = sorted({*Needs(rules).fields, STREAM, MATCH})
+    events = [
+        (one.place.line, one.node, one.seq, one.action, one.time, *(at_path(one.other, name) for name in names))
+        for one in trace.events
+    ]
+    ends = reader.ends(trace, str(path)) or [0]
+    printed = reader.printed_lines(trace.name, str(path), None)
+    lines = [(one.number, printed.sources[one.writer], one.time, one.process, one.shape) for one in printed.lines]
+    doubts = (trace.unparsed, reader.doubts)
+    return events, lines, doubts, trace.time_bases, trace.node_logs, set(trace.notes), min(ends), max(ends)
+
+
+def compare(seed, form, layout, tmp_path, monkeypatch):
+    path = tmp_path / "all.json"
+    records = list(generated(random.Random(f"{seed} {form.__name__} {layout}"), layout))
+    path.write_text("".join(f"{json.dumps(document)}\n" for document in form(records)), "utf-8")
+    parsed = []
+    entry = EntryReader.entry
+    monkeypatch.setattr(EntryReader, "entry", lambda self, line: parsed.append(line) or entry(self, line))
+    monkeypatch.setattr(extraction, "_RECORDS_IN_BLOCK", COUNT // 2)
+    for name, text in RULES.items():
+        rules = read_rules(SourceFile("rules.dsc", text))
+        parsed.clear()
+        with fast_path(NEVER):
+            expected = seen(path, rules)
+        one_by_one = len(parsed)
+        parsed.clear()
+        with fast_path(AT_ONCE):
+            found = seen(path, rules)
+        for own, other in zip(found, expected, strict=True):
+            assert own == other, name
+        has_blocks = layout != "attributes" or form is otlp
+        assert len(parsed) < one_by_one - COUNT / 8 or not has_blocks, name
+
+
+FORMS = [otlp, loki, elasticsearch, fluent_bit]
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("form", "layout"), list(zip(FORMS * 2, LAYOUTS, strict=False)))
+def test_blocks_have_the_events_of_the_general_reader(form, layout, tmp_path, monkeypatch):
+    compare(0, form, layout, tmp_path, monkeypatch)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(1, 4))
+@pytest.mark.parametrize("form", FORMS)
+@pytest.mark.parametrize("layout", LAYOUTS)
+def test_every_layout_in_every_export(seed, form, layout, tmp_path, monkeypatch):
+    compare(seed, form, layout, tmp_path, monkeypatch)
+
+
+@pytest.mark.parametrize("other", [":", r"\u003a", r"\u003A", r"\ud800"])
+def test_repeated_key_is_found_in_a_long_batch(other):
+    text = f'{{"hits": [{{"a": 1, "a": 2, "b": "{other}", "c": "{"x" * 200_000}"}}]}}'
+    assert list(repeated_keys(text, json.loads(text))) == ["hits.0.a"]
