@@ -129,7 +129,7 @@ def _time_of(event: Event, trace: Trace) -> str:
 
 def _described(event: Event) -> str:
     if origin := event.other.get(ORIGIN):
-        shown = {**(origin.declared or origin.match.values), "node": event.node}
+        shown = {**(origin.declared_by_key or origin.match.values), "node": event.node}
         event = Event(event.node, event.seq, action=origin.match.template.event, time=event.time, other=shown)
     native = {name: getattr(event, FIELDS[name][0]) for name in FIELDS if name not in ("seq", "src", "ts", "action")}
     fields: Mapping[str, Any] = native | {"kind": None if event.kind == "internal" else event.kind} | dict(event.other)

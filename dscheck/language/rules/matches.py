@@ -13,14 +13,21 @@ class Match(NamedTuple):
     """The wording that a line matches, with its captures and the fields of its record that fill holes.
 
     Attributes:
+        texts: the value of each of `Template.value_names`, or None. A mapping for each line would be much larger.
         process: the id of the process that wrote the line, if it shows one.
         is_report: it says that a node has crashed or recovered, which need not be the one that wrote it.
     """
 
     template: Template
-    values: Mapping[str, str]
+    texts: tuple[str | None, ...]
     process: str = ""
     is_report: bool = False
+
+    @property
+    def values(self) -> dict[str, str]:
+        """The `texts` by their names."""
+        pairs = zip(self.template.value_names, self.texts, strict=True)
+        return {name: text for name, text in pairs if text is not None}
 
 
 def declared_captures(
@@ -34,7 +41,9 @@ def declared_captures(
         fields: those of the line's record.
         process: its process id, unless the template captures a `pid`.
     """
-    match = Match(template, with_logged_values(template, captures, fields), captures.get("pid", process))
+    logged = {hole: logged_text(fields, hole) for hole in template.logged_holes}
+    texts = tuple(map({**captures, **logged}.get, template.value_names))
+    match = Match(template, texts, captures.get("pid", process))
     result: dict[str, Any] = {**captures, MATCH: match}
     if "ts" in template.holes:
         result.pop("ts", None)
@@ -43,18 +52,12 @@ def declared_captures(
     return result
 
 
-def with_logged_values(template: Template, captures: Mapping[str, str], fields: Mapping[str, Any]) -> dict[str, str]:
-    """Return the captures of a line, and those fields of its record that fill other holes."""
-    values = dict(captures)
-    for hole in template.holes:
-        if hole in values or hole == "node":
-            continue
-        value = fields[hole] if hole in fields else _at_path(fields, hole)
-        if value.__class__ is int or isinstance(value, str):
-            values[hole] = str(value)
-        elif value is not None:
-            values[hole] = json.dumps(value, default=str, sort_keys=True)
-    return values
+def logged_text(fields: Mapping[str, Any], hole: str) -> str | None:
+    """Return the text with which the fields of a record fill a hole, or None."""
+    value = fields[hole] if hole in fields else _at_path(fields, hole)
+    if value.__class__ is int or isinstance(value, str):
+        return str(value)
+    return None if value is None else json.dumps(value, default=str, sort_keys=True)
 
 
 def declared_time(match: Match) -> str | None:

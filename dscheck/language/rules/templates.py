@@ -45,12 +45,23 @@ class Template:
     @property
     def logged_holes(self) -> list[str]:
         """The holes that the fields of a line's record must fill."""
-        return [hole for hole in self.holes if hole not in self.exact.groupindex and hole != "node"]
+        captured = self.exact.groupindex
+        return [hole for hole in self.holes if hole not in captured and hole != "node"]
 
     @property
     def may_cut_value(self) -> bool:
         """Whether it has holes and ends with a capture, so that the next words of a line are kept as `REST`."""
         return bool(self.holes) and self.text.endswith("}")
+
+    @property
+    def value_names(self) -> tuple[str, ...]:
+        """The names of all that a line may supply: the captures, the `logged_holes` and finally `REST`."""
+        return (*self.exact.groupindex, *self.logged_holes, REST)
+
+    def rest_after(self, match: re.Match[str]) -> str | None:
+        """Return the next words of the line if they may belong to the last value, as `x 1` after `SET` does."""
+        rest = self.may_cut_value and _REST_OF_PHRASE.match(match.string, match.end())
+        return rest[0].rstrip().strip("\"'") if rest else None
 
     def captures(self, match: re.Match[str]) -> dict[str, str]:
         """Return the values in a match of `exact`, without their quotes."""
@@ -60,8 +71,8 @@ class Template:
                 start = match.start(name)
                 before = match.string[match.string.rfind("\n", 0, start) + 1 : start]
                 values[name] = _up_to_delimiter(values[name], before)
-        if self.may_cut_value and (rest := _REST_OF_PHRASE.match(match.string, match.end())):
-            values[REST] = rest[0].rstrip()
+        if rest := self.rest_after(match):
+            values[REST] = rest
         return {name: value.strip("\"'") for name, value in values.items()}
 
     def is_repeated(self, message: str, first: re.Match[str] | None) -> bool:

@@ -26,7 +26,7 @@ from dscheck.traces.events.event import (
     Trace,
     names_group,
 )
-from dscheck.traces.events.packed_events import marks_of
+from dscheck.traces.events.packed_events import marks_of, packed
 from dscheck.traces.events.role_names import ARROW, is_idle_role, is_leader, is_member_role
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.reading.detection.log_fields import is_role
@@ -143,14 +143,22 @@ def statuses_in(trace: Trace) -> list[Status]:
     if not relevant.any():
         return []
     order = columns_of(trace).index
-    events = [(at, trace.events[at]) for at in order[relevant[order]].tolist()]
-    of_logger = {key for _, one in events if one.role and one.other for key in _OF_LOGGER if key in one.other}
+    positions = order[relevant[order]]
+    events = packed(trace.events)
+    nodes, roles, terms = (events.column_at(name, positions) for name in ("node", "role", "term"))
+    statuses = [
+        Status(*fields, None, "", None, False) for fields in zip(positions.tolist(), nodes, roles, terms, strict=True)
+    ]
+    # Only an event with a further field, such as `shard=2`, has to be built.
+    has_details = events.marks("other") | events.marks("group") | events.marks("peer")
+    ranks = has_details[positions].nonzero()[0]
+    detailed = list(events.events_at(positions[ranks].tolist()))
+    of_logger = {key for one in detailed if one.role and one.other for key in _OF_LOGGER if key in one.other}
     peer_keys = [key for key in PEER_SYNONYMS if key not in of_logger]
     nobody = _NOBODY.difference(trace.header.nodes, columns_of(trace).nodes)
-    return [
-        Status(at, one.node, one.role, one.term, *group_of(one), _reported(one, nobody), _is_heard(one, peer_keys))
-        for at, one in events
-    ]
+    for rank, one in zip(ranks.tolist(), detailed, strict=True):
+        statuses[rank] = Status(*statuses[rank][:4], *group_of(one), _reported(one, nobody), _is_heard(one, peer_keys))
+    return statuses
 
 
 def _is_heard(event: Event, peer_keys: Sequence[str]) -> bool:

@@ -55,24 +55,25 @@ def with_crash_effects(trace: Trace) -> Trace:
     chosen = np.flatnonzero(crashes | claims)
     with_role: set[str] = set()
     held: dict[str, dict[str | None, None]] = {}
-    changed: dict[int, Event] = {}
+    nodes, roles, names, holds = map(events.column, ("node", "role", "lock", "holds"))
     for at in chosen[np.argsort(events.numbers("seq")[chosen], kind="stable")].tolist():
-        event = events[at]
-        locks = held.setdefault(event.node, {})
+        locks = held.setdefault(nodes[at], {})
         if crashes[at]:
-            if event.role is None and event.node in with_role:
-                event = changed[at] = replace(event, role=RESIGNED)
-            if event.holds is None and locks:
-                event = changed[at] = replace(event, lock=next(reversed(locks)), holds=False)
-        if event.role is not None:
-            with_role.add(event.node)
-        if crashes[at]:
+            if roles[at] is None and nodes[at] in with_role:
+                roles[at] = RESIGNED
+            if holds[at] is None and locks:
+                names[at] = next(reversed(locks))
+                holds[at] = False
             locks.clear()
-        elif event.holds:
-            locks[event.lock] = None
-        elif event.holds is False:
-            locks.pop(event.lock, None)
-    return _with_changes(trace, changed)
+        elif holds[at]:
+            locks[names[at]] = None
+        elif holds[at] is False:
+            locks.pop(names[at], None)
+        if roles[at] is not None:
+            with_role.add(nodes[at])
+    if (roles, holds) == (events.column("role"), events.column("holds")):
+        return trace
+    return replace(trace, events=events.changed(role=roles, lock=names, holds=holds))
 
 
 def _with_action(trace: Trace, *actions: str) -> Marks:

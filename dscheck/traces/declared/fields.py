@@ -14,6 +14,7 @@ from dscheck.traces.events.event import ENTRY, INDEX, REPORTED_LEADER
 from dscheck.traces.formats.clock_parsing import clock_in_text
 from dscheck.traces.formats.fields import FIELDS, LIKELY_MEANT, expected_of, likely_word, typed
 
+_MAX_DIGITS = 18  # of a number that certainly fits into 64 bits
 _OBJECTS = ("args", "vars", "vars_before")
 _TEXTS = ("node", "peer", "msg", "message", "step", "step_of", "ts", ENTRY, REPORTED_LEADER)  # The reader parses `ts`.
 # The keys that have no attribute in `Event`, and the field whose type they have.
@@ -36,6 +37,9 @@ def value_of(key: str, text: str) -> Any:
             raise ValueError("a name")
         return text
     field = "value" if "." in key else _TYPED_LIKE.get(key, key)
+    is_small_number = text.isascii() and text.isdecimal() and len(text) <= _MAX_DIGITS
+    if is_small_number and field in ("term", "lc"):  # These differ in nearly every line.
+        return int(text)
     if field == "vc" and text[:1].isdecimal():  # The template has spelled out the brackets.
         text = f"[{text}]"
     value = typed(field, text)

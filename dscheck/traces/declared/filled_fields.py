@@ -42,9 +42,9 @@ class FilledFields:
         template = matches[0].template
         self._size = len(matches)
         self._holes: dict[str, Sequence[Any]] = {"node": writers}
-        for hole in {*template.holes, "node"}:
-            if hole != "node" or hole in template.exact.groupindex:
-                self._holes[hole] = [match.values.get(hole) for match in matches]
+        for at, name in enumerate(template.value_names):
+            if name in (*template.holes, "node"):
+                self._holes[name] = [match.texts[at] for match in matches]
         self.unfilled = {hole for hole, values in self._holes.items() if values.count(None) == self._size}
         self.problems: dict[int, str] = {}
         self._texts: dict[str, Sequence[str]] = {}
@@ -88,12 +88,12 @@ class FilledFields:
                     self.problems.setdefault(at, invalid[text])
         return values
 
-    def texts(self) -> Iterable[Mapping[str, str]]:
-        """Return the text of each field of each match. Equal ones share a mapping."""
+    def texts(self) -> Iterable[tuple[str, ...]]:
+        """Return the text of each field of each match. Equal ones share a tuple."""
         if not self._texts:
-            return repeat({}, self._size)
-        shared: dict[tuple[str, ...], dict[str, str]] = {}
-        return map(shared.setdefault, zip(*self._texts.values(), strict=True), as_records(self._texts))
+            return repeat((), self._size)
+        shared: dict[tuple[str, ...], tuple[str, ...]] = {}
+        return (shared.setdefault(texts, texts) for texts in zip(*self._texts.values(), strict=True))
 
     def counts(self) -> Iterable[list[int] | None]:
         """Return the vector clock of each match if that is a list, such as `[2 0 1]`."""
@@ -102,12 +102,8 @@ class FilledFields:
         clocks = map(self._values["vc"].__getitem__, self._texts["vc"])
         return (clock if isinstance(clock, list) else None for clock in clocks)
 
-    def attributes(self, other: Mapping[str, Iterable[Any]]) -> dict[str, Iterable[Any]]:
-        """Return a column for the node and for each declared attribute of `Event`, except the time and the `counts`.
-
-        Args:
-            other: further entries for `Event.other`.
-        """
+    def attributes(self) -> dict[str, Iterable[Any]]:
+        """Return a column for the node and each declared attribute of `Event`, except the time and the `counts`."""
         columns: dict[str, Iterable[Any]] = {"node": self._holes["node"]}
         members: defaultdict[str, dict[str, Iterable[Any]]] = defaultdict(dict)
         for key, texts in self._texts.items():
@@ -125,5 +121,4 @@ class FilledFields:
                 columns[attribute] = list(map(native.get, texts))
         if "group" in columns:  # As in `EventBuilder.event`, it is kept twice.
             members["other"] = {"group": columns["group"], **members["other"]}
-        members["other"].update(other)
         return columns | {attribute: as_records(own) for attribute, own in members.items()}

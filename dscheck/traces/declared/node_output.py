@@ -5,14 +5,20 @@ import sys
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from functools import cached_property
-from itertools import dropwhile
+from functools import cache, cached_property
+from itertools import dropwhile, repeat
+from typing import Any, NamedTuple
 
+from dscheck.host.interpreter import gc_paused
+from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.declared.node_names import nodes_by_number
 from dscheck.traces.declared.restarts import Line, is_within, split_at_restarts, successions
-from dscheck.traces.declared.translation import ORIGIN
+from dscheck.traces.declared.translation import ORIGIN, origins_of
 from dscheck.traces.durations import NANOSECONDS
+from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Fact, LastLines, Place, TimeBase, Trace
+from dscheck.traces.events.packed_events import packed
+from dscheck.traces.formats.time_columns import runs_of_minutes
 from dscheck.traces.formats.timestamps import SECOND, TimeDefaults
 from dscheck.traces.input_files import group_rotations, restart_number
 from dscheck.traces.reading.node_logs import time_of_line
@@ -23,7 +29,31 @@ from dscheck.traces.rules.reports import RECOVER
 _BANNER_TIME = 2 * SECOND  # A process may print `loading config` for this long before its start-up line.
 
 
-def is_later(trace: Trace, one: Line | Event, other: Line | Event) -> bool:
+class _Logged(NamedTuple):
+    """What the lines need of a translated event. It is much cheaper to build than an `Event`."""
+
+    node: str
+    action: str | None
+    time: int | None
+    place: Place
+    is_declared: bool
+    is_report: bool
+
+
+@once_per_trace
+def _events_by_place(trace: Trace) -> Mapping[tuple[str, int], Sequence[_Logged]]:
+    events = packed(trace.events)
+    columns = map(events.column, ("node", "action", "time"))
+    places = events.places_at(np.arange(len(events)))
+    by_place: dict[tuple[str, int], list[_Logged]] = {}
+    for node, action, time, place, origin in zip(*columns, places, origins_of(trace), strict=True):
+        if origin.match.template.event != OTHER_LINE:
+            logged = _Logged(node, action, time, place, bool(origin.declared), origin.match.is_report)
+            by_place.setdefault((place.file, place.line), []).append(logged)
+    return by_place
+
+
+def is_later(trace: Trace, one: Line | Event | _Logged, other: Line | Event) -> bool:
     """Return whether the timestamps, or else the lines of one file, show that `one` follows `other`."""
     if one.time is not None and other.time is not None and one.time != other.time:
         return one.time > other.time
@@ -75,7 +105,8 @@ class NodeOutput:
         """
         first = self.already_read
         wanted = {file: [one for event in events for one in first._wanted_after(event, file)] for file in self._files}
-        return NodeOutput(self._trace, self._files, self._read, self._times, wanted)
+        output = NodeOutput(self._trace, self._files, self._read, self._times, wanted)
+        return first if output._printed == first._printed else output
 
     def names(self) -> list[str]:
         """Return the nodes with lines, and the names in or of the lines that belong to no node with events."""
@@ -131,7 +162,7 @@ class NodeOutput:
         with_events = {log for log, line in zip(logs, lines, strict=True) if line.is_declared}
         for at in successions(logs):
             old = set(logs[:at])
-            in_old = (events[0] for place, events in self._events.items() if self._logs[place.file] in old)
+            in_old = (events[0] for (file, _), events in self._events.items() if self._logs[file] in old)
             if logs[at] in with_events or not any(is_later(self._trace, event, lines[at]) for event in in_old):
                 yield at
 
@@ -161,8 +192,7 @@ class NodeOutput:
 
     @cached_property
     def _templates_name_nodes(self) -> bool:
-        events = (event for events in self._events.values() for event in events)
-        templates = (event.other[ORIGIN].match.template for event in events)
+        templates = {id(origin.match.template): origin.match.template for origin in origins_of(self._trace)}.values()
         return any("node" in (*one.exact.groupindex, *(field.key for field in one.fields)) for one in templates)
 
     @cached_property
@@ -173,10 +203,13 @@ class NodeOutput:
     @cached_property
     def _nodes_of_sources(self) -> dict[str, set[str]]:
         """The nodes that write events to each file or container."""
-        nodes: dict[str, set[str]] = {}
+        nodes: defaultdict[str, set[str]] = defaultdict(set)
         for _, source, _, events in self._all_lines():
-            nodes.setdefault(source, set()).update(event.node for event in events if not is_report(event))
-        return nodes
+            of_source = nodes[source]
+            for event in events:
+                if not event.is_report:
+                    of_source.add(event.node)
+        return dict(nodes)
 
     @cached_property
     def _topic_logs(self) -> set[str]:
@@ -193,72 +226,103 @@ class NodeOutput:
         return {file: f"{logs[file]} {restart_number(file)}" for file in files}
 
     @cached_property
-    def _events(self) -> dict[Place, list[Event]]:
-        events = defaultdict(list)
-        for event in self._trace.events:
-            if event.other[ORIGIN].match.template.event != OTHER_LINE:
-                events[event.place].append(event)
-        return dict(events)
+    def _events(self) -> Mapping[tuple[str, int], Sequence[_Logged]]:
+        return _events_by_place(self._trace)
 
     @cached_property
-    def _crashes(self) -> list[Event]:
-        return [event for event in self._trace.events if event.action == "crash"]
+    def _crashes(self) -> list[_Logged]:
+        return [event for events in self._events.values() for event in events if event.action == "crash"]
 
     @cached_property
     def _reports(self) -> set[Place]:
-        return {place for place, events in self._events.items() if all(map(is_report, events))}
+        """The lines that are nothing but reports."""
+        candidates = (events for events in self._events.values() if events[0].is_report)
+        return {events[0].place for events in candidates if all(event.is_report for event in events)}
+
+    @cached_property
+    def _known_names(self) -> dict[str, str]:
+        """The node that each name stands for, such as `node2` for `2`."""
+        nodes = {event.node for events in self._events.values() for event in events}
+        writers = {event.node for events in self._events.values() for event in events if not event.is_report}
+        return nodes_by_number(writers) | {node: node for node in nodes}
 
     @cached_property
     def _by_node(self) -> dict[str, dict[str, list[PrintedLine]]]:
         """The lines of each node in each file."""
-        nodes = {event.node for events in self._events.values() for event in events}
-        writers = {event.node for events in self._events.values() for event in events if not is_report(event)}
-        known = nodes_by_number(writers) | {node: node for node in nodes}
         by_node: defaultdict[str, defaultdict[str, list[PrintedLine]]] = defaultdict(lambda: defaultdict(list))
-        for file, source, line, events in self._all_lines():
-            owners = {event.node for event in events if not is_report(event)}
-            if not owners:
-                named = [known[name] for name in line.names if name in known][:1]
-                if self._is_shared(source):
-                    owners = set(named or line.names[:1])
-                elif named and source not in known and source in self._topic_logs:
-                    owners = set(named)
+        writers_of = cache(self._writers_of)
+        with gc_paused():
+            for file, source, line, events in self._all_lines():
+                if not events:
+                    owners = writers_of(source, line.names)
+                elif len(events) == 1 and not events[0].is_report:
+                    owners = {events[0].node}
                 else:
-                    owners = set(self._nodes_of_sources[source] or [known.get(source, source)])
-                owners -= {event.node for event in events}  # `n1 is down` is no line of n1.
-            for node in owners | {event.node for event in events if event.action == RECOVER}:
-                by_node[node][file].append(line)
+                    owners = {event.node for event in events if not event.is_report}
+                    if not owners:  # `n1 is down` is no line of n1.
+                        owners = writers_of(source, line.names) - {event.node for event in events}
+                    owners |= {event.node for event in events if event.action == RECOVER}
+                for node in owners:
+                    by_node[node][file].append(line)
         return dict(by_node)
 
-    def _all_lines(self) -> Iterator[tuple[str, str, PrintedLine, Sequence[Event]]]:
+    def _writers_of(self, source: str, names: tuple[str, ...]) -> set[str]:
+        """Return the node of a line that is no event of its writer, or none."""
+        known = self._known_names
+        named = [known[name] for name in names if name in known][:1]
+        if self._is_shared(source):
+            return set(named or names[:1])
+        is_in_topic_log = (
+            bool(named) and source not in known and source in self._topic_logs
+        )  # `n1 commits` in orders.log
+        if is_in_topic_log:
+            return set(named)
+        return set(self._nodes_of_sources[source] or [known.get(source, source)])
+
+    def _all_lines(self) -> Iterator[tuple[str, str, PrintedLine, Sequence[_Logged]]]:
         """Yield the file, the source, the line and its events."""
         for file in self._files:
             printed = self._printed[file]
             for line in printed.lines[:: direction_of(self._trace)]:
-                yield file, printed.sources[line.writer], line, self._events.get(Place(file, line.number), ())
+                yield file, printed.sources[line.writer], line, self._events.get((file, line.number), ())
 
     def _dated(self, node: str, file: str, printed: Sequence[PrintedLine]) -> Iterator[Line]:
         trace = self._trace
         unit = trace.header.unit
         base = trace.time_bases.get(node) or next(iter(trace.time_bases.values()), TimeBase())
         near = self._first_time
+        size = NANOSECONDS[unit]
+        steps = self._steps_within_minutes([line.time for line in printed if line.time is not None])
+        nanoseconds = None
         for line in printed:
-            place = Place(file, line.number)
-            events = self._events.get(place, ())
+            events = self._events.get((file, line.number), ())
+            place = events[0].place if events else Place(file, line.number)
             time = events[0].time if events else None
-            if not events and near is not None and line.time is not None:
-                nanoseconds = time_of_line(line.time, base, unit, self._times, near * NANOSECONDS[unit])
-                time = None if nanoseconds is None else nanoseconds // NANOSECONDS[unit]
+            if near is not None and line.time is not None:
+                step = next(steps)
+                if step is None or nanoseconds is None:
+                    nanoseconds = time_of_line(line.time, base, unit, self._times, near * size)
+                else:
+                    nanoseconds += step
+                time = None if nanoseconds is None else nanoseconds // size
             near = near if time is None else time
-            declared = [event for event in events if event.node == node and event.other[ORIGIN].declared]
-            is_recovery = any(event.action == RECOVER for event in declared)
-            process = "" if place in self._reports else line.process
-            task = "" if line.task and _is_name_of(line.task, node) else line.task
-            yield Line(place, time, process, line.shape, line.start_up, task, bool(declared), is_recovery)
+            actions = [event.action for event in events if event.node == node and event.is_declared]
+            process = "" if events and place in self._reports else line.process
+            start_up = line.start_up
+            task = line.task if start_up and not _is_name_of(line.task, node) else ""
+            yield Line(place, time, process, line.shape, start_up, task, bool(actions), RECOVER in actions)
+
+    def _steps_within_minutes(self, times: Sequence[Any]) -> Iterator[int | None]:
+        """Yield the nanoseconds since the previous date if only its seconds differ, which spares parsing; or None."""
+        if self._times.layout:  # In `%Y:%m:%d`, what looks like seconds is none.
+            return repeat(None)
+        continues, seconds = runs_of_minutes(times)
+        pairs = zip(np.diff(seconds, prepend=0).tolist(), continues.tolist(), strict=True)
+        return (step if is_same_minute else None for step, is_same_minute in pairs)
 
     @cached_property
     def _first_time(self) -> int | None:
-        return next((event.time for event in self._trace.events if event.time is not None), None)
+        return next((time for time in packed(self._trace.events).column("time") if time is not None), None)
 
 
 def is_report(event: Event) -> bool:

@@ -16,7 +16,7 @@ from dscheck.traces.declared.node_output import NodeOutput, direction_of, is_lat
 from dscheck.traces.declared.restarts import Line
 from dscheck.traces.declared.subjects import with_inserted, writers_in
 from dscheck.traces.events.event import CRASH, Event, Trace
-from dscheck.traces.events.packed_events import packed
+from dscheck.traces.events.packed_events import at_nodes, packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted, unconfirmed
 
 
@@ -37,9 +37,9 @@ def unless_node_was_paused(
     if not crashes or check_without(crashes).outcome is TraceOutcome.ACCEPTED:
         return acceptance
     of_node: dict[str, list[Event]] = {crash.node: [] for crash in crashes}
-    for event in events.events_at(columns_of(trace).index.tolist()):
-        if event.node in of_node:
-            of_node[event.node].append(event)
+    order = columns_of(trace).index
+    for event in events.events_at(order[at_nodes(events, of_node)[order]].tolist()):
+        of_node[event.node].append(event)
     other_logs = {node: _other_logs(trace, own, output) for node, own in of_node.items()}
     first_crashes = [next(event for event in own if event.action == CRASH) for own in of_node.values()]
     output = output.after(
@@ -146,7 +146,10 @@ def unless_leader_was_killed(
 ) -> TraceFinding:
     """Doubt an overlap of leaders that disappears if each was killed where it falls silent."""
     is_timed = bool(packed(trace.events).marks("time").all())
-    events = [*trace.events, *_silent_crashes(trace, output, overlap)]
+    events = list(trace.events)
+    places = [witness.place for witness in overlap.core[:1]]
+    successor = next((event for event in events if event.place in places), None)
+    events += _silent_crashes(trace, output, successor)
     killed = with_inserted(trace, events, range(len(trace.events), len(events)))
     is_ordered_by_lines = not is_timed or trace.header.order != "per-node"
     if len(trace.files) <= 1 and is_ordered_by_lines:
@@ -162,15 +165,13 @@ def unless_leader_was_killed(
     return unconfirmed(overlap, "silent leader", Doubt(Cause.INCOMPLETE, problem, remedy))
 
 
-def _silent_crashes(trace: Trace, output: NodeOutput, overlap: TraceFinding) -> Iterator[Event]:
+def _silent_crashes(trace: Trace, output: NodeOutput, successor: Event | None) -> Iterator[Event]:
     """Yield a crash wherever a node with a role may have been killed without a report.
 
     That is after its last line before each restart and, if the run reports no crash at all, after its final line.
     Detecting a failure takes time, so a successor that follows within `max_lag` still overlaps.
     """
     rows = packed(trace.events).rows()
-    places = [witness.place for witness in overlap.core[:1]]
-    successor = next((event for event in trace.events if event.place in places), None)
     declares_crashes = any(row.action == CRASH for row in rows)
     for node in dict.fromkeys(row.node for row in rows if row.role is not None):
         lives = output.lives_of(node)

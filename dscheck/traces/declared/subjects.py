@@ -5,18 +5,20 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.declared.node_names import nodes_by_folder, nodes_by_number, possible_nodes
 from dscheck.traces.declared.node_output import is_later, is_report
-from dscheck.traces.declared.translation import ORIGIN
+from dscheck.traces.declared.translation import origins_of
 from dscheck.traces.events.event import CRASH, Event, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
 
 
+@once_per_trace
 def writers_in(trace: Trace) -> set[str]:
     """Return the nodes of the translated events that have an `as` and are no reports."""
     events = packed(trace.events)
-    pairs = zip(events.column("node"), (other[ORIGIN] for other in events.column("other")), strict=True)
+    pairs = zip(events.column("node"), origins_of(trace), strict=True)
     return {node for node, origin in pairs if origin.declared and not origin.match.is_report}
 
 
@@ -105,7 +107,8 @@ def with_inserted(trace: Trace, events: Sequence[Event], new: Collection[int]) -
         while waiting[event.node] and is_later(trace, event, events[waiting[event.node][-1]]):
             insert_next(event.node)
         last[event.node] = event.seq
-        numbered[at] = replace(event, seq=event.seq + inserted[event.node])
+        if inserted[event.node]:
+            numbered[at] = replace(event, seq=event.seq + inserted[event.node])
     for node, rest in waiting.items():
         while rest:
             insert_next(node)

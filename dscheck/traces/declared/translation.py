@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, TypeVar
 
 from dscheck.base.wording import hint
 from dscheck.host.interpreter import gc_paused
-from dscheck.language.rules.event_fields import INVALID_FIELD, REST
+from dscheck.language.rules.event_fields import INVALID_FIELD
 from dscheck.language.rules.matches import MATCH, Match
 from dscheck.language.rules.templates import Template
 from dscheck.language.rules.terms import RuleFile
@@ -47,24 +47,35 @@ class Origin(NamedTuple):
     """
 
     match: Match
-    declared: Mapping[str, str]
+    declared: tuple[str, ...]
     logged: Mapping[str, Any]
     counts: Sequence[int] | None
 
     @property
+    def declared_by_key(self) -> dict[str, str]:
+        """The `declared` texts with their keys."""
+        return {field.key: text for field, text in zip(self.match.template.fields, self.declared, strict=False)}
+
+    @property
     def names_node(self) -> bool:
         """Whether the template captures the node, or the declaration gives it."""
-        return "node" in self.declared or "node" in self.match.values
+        return "node" in self.match.template.exact.groupindex or "node" in self.declared_by_key
 
     @property
     def after_entry(self) -> str:
         """The next words of the line, if the template ends with a capture that is part of `entry`."""
-        template = self.match.template
-        values = self.match.values
-        if REST not in values or ENTRY not in self.declared:
+        rest = self.match.texts[-1]
+        if not (rest and self.declared):
             return ""
+        template = self.match.template
         holes = (hole for field in template.fields if field.key == ENTRY for hole in field.holes)
-        return values[REST] if any(template.text.endswith(f"{{{hole}}}") for hole in holes) else ""
+        return rest if any(template.text.endswith(f"{{{hole}}}") for hole in holes) else ""
+
+
+def origins_of(trace: Trace) -> list[Origin]:
+    """Return the origin of each translated event."""
+    origins: list[Origin] = packed(trace.events).field_values(ORIGIN).tolist()
+    return origins
 
 
 class Translator:
@@ -108,7 +119,9 @@ class Translator:
         if not keeps_times:
             del columns["time"]
         numbered = _number(columns, partial(matched.places_at, positions))
-        events = PackedEvents.of_attributes(matched, positions, columns)
+        origins = columns.pop(ORIGIN)
+        events = matched.at_same_places(positions, columns)
+        events.set_field(ORIGIN, np.arange(len(events)), origins)
         bases: dict[str, TimeBase] = {}
         writers: dict[str, str] = {}  # by the declared node
         are_reports = map(attrgetter("is_report"), matches)
@@ -140,6 +153,7 @@ class Translator:
         """Return the columns of the events. If a field cannot be filled, its event has none, and a doubt remains."""
         columns = {name: matched.column_at(name, positions) for name in ("time", "time_error")}
         columns["node"] = list(writers)
+        columns[ORIGIN] = [None] * len(matches)
         logged = matched.column_at("other", positions)
 
         def assign(attribute: str, rows: Sequence[int], values: Iterable[Any]) -> None:
@@ -161,13 +175,14 @@ class Translator:
                 first = min(problems)
                 self._doubt(template, matched[positions.item(rows[first])].place, problems[first])
                 failed = _at(rows, problems)
-                assign("other", failed, ({ORIGIN: Origin(matches[row], {}, logged[row], None)} for row in failed))
+                assign(ORIGIN, failed, (Origin(matches[row], (), logged[row], None) for row in failed))
                 readable = [row for at, row in enumerate(rows) if at not in problems]
                 if not readable:
                     continue
                 filled = filled_at(readable)
             origins = map(Origin, _at(matches, readable), filled.texts(), _at(logged, readable), filled.counts())
-            for attribute, values in filled.attributes({ORIGIN: origins}).items():
+            assign(ORIGIN, readable, origins)
+            for attribute, values in filled.attributes().items():
                 assign(attribute, readable, values)
         return columns
 

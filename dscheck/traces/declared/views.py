@@ -2,18 +2,18 @@
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from dscheck.base.wording import counted, listed
-from dscheck.language.rules.event_fields import REST
-from dscheck.language.rules.matches import MATCH
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.declared.crashes import repeated_crashes, with_dated_faults
 from dscheck.traces.declared.node_names import nodes_by_number
+from dscheck.traces.declared.rule_fields import set_rule_fields
 from dscheck.traces.declared.subjects import with_resolved_subjects, writers_in
-from dscheck.traces.declared.translation import ORIGIN, Origin
+from dscheck.traces.declared.translation import ORIGIN, origins_of
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import ENTRY, NOTHING, REPORTED_LEADER, Event, Fact, Trace
 from dscheck.traces.events.packed_events import PackedEvents, nodes_in, packed
@@ -54,12 +54,12 @@ class DeclaredRun:
         self.writers = writers_in(trace)
         self._trace = with_facts(trace, Fact.DECLARED)
         self._events = packed(trace.events)
-        self._origins: list[Origin] = [other[ORIGIN] for other in self._events.column("other")]
-        repeated = repeated_crashes(trace)
-        self._declared = [at for at, origin in enumerate(self._origins) if origin.declared and at not in repeated]
-        self.counts = Counter(origin.match.template.event for origin in self._origins)
-        nodes = self._events.column("node")
-        self._owners = vector_order or natural_order({nodes[at] for at in self._declared})
+        self._origins = origins_of(trace)
+        is_declared = np.array([bool(origin.declared) for origin in self._origins], bool)
+        is_declared[list(repeated_crashes(trace))] = False
+        self._declared = np.flatnonzero(is_declared)
+        self.counts = Counter([origin.match.template.event for origin in self._origins])
+        self._owners = vector_order or natural_order(set(self._events.column_at("node", self._declared)))
         self._by_number = nodes_by_number(self._owners) or nodes_by_number(self.writers)
         self._knows_owners = bool(vector_order) or len(self._by_number) == len(self._owners)
         self._listed_clocks = {at: one.counts for at, one in enumerate(self._origins) if one.counts is not None}
@@ -103,9 +103,11 @@ class DeclaredRun:
         if set(file_nodes).isdisjoint(nodes_in(self._events)):
             return None
         nodes = self._events.column("node")
-        own = [at for at in self._declared if not self._origins[at].match.is_report]
-        named = {nodes[at] for at in own if self._origins[at].names_node or nodes[at] not in file_nodes}
-        if len(named) < 2 or all(nodes[at] in named for at in own):
+        origins = self._origins
+        own = [at for at in self._declared.tolist() if not origins[at].match.is_report]
+        examples = {(nodes[at], id(origins[at].match.template)): origins[at] for at in own}
+        named = {node for (node, _), origin in examples.items() if origin.names_node or node not in file_nodes}
+        if len(named) < 2 or all(node in named for node, _ in examples):
             return None
         writers: defaultdict[str, set[str]] = defaultdict(set)
         unnamed: dict[str, Event] = {}
@@ -123,36 +125,25 @@ class DeclaredRun:
             return None
         pairs = zip(self._events.column("other"), rests, strict=True)
         others = [{**other, ENTRY: other[ENTRY] + rest} if rest else other for other, rest in pairs]
-        return replace(self._trace, events=self._events.selected(np.arange(len(others)), other=others))
+        return replace(self._trace, events=self._events.changed(other=others))
 
     def without(self, dropped: Iterable[Event]) -> "DeclaredRun":
         """Return the run in which some of the `translated` events have no `as`."""
         keys = {(event.node, event.seq) for event in dropped}
+        origins = self._origins.copy()
         nodes, numbers, actions, others = map(self._events.column, ("node", "seq", "action", "other"))
         for at, key in enumerate(zip(nodes, numbers, strict=True)):
             if key in keys:
                 actions[at] = None
-                others[at] = {ORIGIN: self._origins[at]._replace(declared={})}
-        events = self._events.selected(np.arange(len(others)), action=actions, other=others)
+                others[at] = NOTHING
+                origins[at] = origins[at]._replace(declared=())
+        events = self._events.changed(action=actions, other=others)
+        events.set_field(ORIGIN, np.arange(len(origins)), origins)
         return DeclaredRun(replace(self.translated, events=events), self._owners)
 
     def for_checks(self) -> Trace:
         """Return the events that have an `as`, with only their declared fields, node and time."""
-        positions = np.array(self._declared, np.int64)
-        nodes, roles, peers = (self._events.column_at(name, positions) for name in ("node", "role", "peer"))
-        others: list[Mapping[str, Any]] = [NOTHING] * len(positions)
-        for at, translated in enumerate(self._events.column_at("other", positions)):
-            if len(translated) == 1:
-                continue
-            other = others[at] = translated.copy()
-            del other[ORIGIN]
-            if leader := other.get(REPORTED_LEADER):
-                other[REPORTED_LEADER] = self._by_number.get(leader, leader)
-                # The winner, too, prints `the leader is 5`. That must not end its leadership.
-                if other[REPORTED_LEADER] == nodes[at] and roles[at] == "follower":
-                    roles[at] = "leader"
-        peers = list(map(self._by_number.get, peers, peers))
-        trace = self._with_events(positions, node=nodes, role=roles, peer=peers, other=others)
+        trace = self._with_events(self._declared, **self._with_names_for_numbers())
         events = packed(trace.events)
         if len(events) < len(self._events) and not trace.edges.numbered:
             _renumber(events)
@@ -161,34 +152,42 @@ class DeclaredRun:
         return trace
 
     def for_rules(self) -> Trace:
-        """Return all matches under their names. A capture hides a declared field, which hides one of the record."""
+        """Return all matches under their names."""
         actions = [origin.match.template.event for origin in self._origins]
-        others = list(map(_fields_for_rules, self._origins))
-        return self._with_events(np.arange(len(others)), action=actions, other=others)
+        trace = self._with_events(np.arange(len(actions)), action=actions, other=[NOTHING] * len(actions))
+        set_rule_fields(packed(trace.events), self._origins)
+        return trace
+
+    def _with_names_for_numbers(self) -> dict[str, list[Any]]:
+        """Return the columns of the declared events that change if a peer or a reported leader `2` is `node2`."""
+        column = partial(self._events.column_at, positions=self._declared)
+        changed = {}
+        if self._events.marks("peer").any():
+            changed["peer"] = [self._by_number.get(peer, peer) for peer in column("peer")]
+        if reports := np.flatnonzero(self._events.with_other_fields([REPORTED_LEADER])[self._declared]).tolist():
+            nodes, roles, others = map(column, ("node", "role", "other"))
+            for at in reports:
+                reported = others[at][REPORTED_LEADER]
+                leader = self._by_number.get(reported, reported)
+                others[at] = {**others[at], REPORTED_LEADER: leader}
+                # The winner, too, prints `the leader is 5`. That must not end its leadership.
+                if leader == nodes[at] and roles[at] == "follower":
+                    roles[at] = "leader"
+            changed |= {"role": roles, "other": others}
+        return changed
 
     def _with_events(self, positions: Numbers, **changed: Sequence[Any]) -> Trace:
         """Return a trace of some events with changed attributes, in which the entries of vector clocks have names."""
         if self._listed_clocks and not self.vector_doubt:
-            vectors = (
-                self._events.column("vector") if self._events.marks("vector").any() else [None] * len(self._events)
-            )
+            vectors = self._events.column("vector")
             for at, counts in self._listed_clocks.items():
                 vectors[at] = dict(zip(self._owners, counts, strict=True))
             changed["vector"] = [vectors[at] for at in positions.tolist()]
-        named, _ = with_names(self._events.selected(positions, **changed), self._owners, self._trace.name)
+        events = self._events.selected(positions, **changed)
+        events.drop_field(ORIGIN)
+        named, _ = with_names(events, self._owners, self._trace.name)
         header = replace(self._trace.header, nodes=nodes_in(named))
         return replace(self._trace, header=header, events=named)
-
-
-def _fields_for_rules(origin: Origin) -> dict[str, Any]:
-    template = origin.match.template
-    captures = origin.match.values
-    if len(captures) > len(template.exact.groupindex):  # Fields of the record have filled holes.
-        captures = {name: captures[name] for name in template.exact.groupindex}
-    fields = {**origin.logged, **origin.declared, **captures}
-    for name in (MATCH, REST, "node", "ts"):
-        fields.pop(name, None)
-    return fields
 
 
 def _ticks_entry(events: Sequence[Event], entry: int) -> bool:

@@ -287,22 +287,34 @@ class PackedEvents(Sequence[Event]):
         events.lines()[:] = lines
         return events
 
-    @classmethod
-    def of_attributes(cls, located: "PackedEvents", positions: Numbers, columns: _Columns) -> "PackedEvents":
-        """Return events at the places of some others, given a column for each attribute that is not at its default."""
-        events = cls()
-        files = map(located._files.known.__getitem__, located._numbers_of(located._file)[positions].tolist())
-        events._file.fromlist(list(map(events._files.__getitem__, files)))
-        _append(events._line, located.lines()[positions])
+    def at_same_places(self, positions: Numbers, columns: _Columns) -> "PackedEvents":
+        """Return new events at the places of some of these. An attribute without a column has its default."""
+        events = self._located(positions)
         events._extend_attributes(len(positions), columns)
+        return events
+
+    def _located(self, positions: Numbers) -> "PackedEvents":
+        """Return an incomplete instance, which has only the places of some events."""
+        events = PackedEvents()
+        events._files = copy(self._files)
+        _append(events._file, self._numbers_of(self._file)[positions])
+        _append(events._line, self.lines()[positions])
         return events
 
     def selected(self, positions: Numbers, **changed: Sequence[Any]) -> "PackedEvents":
         """Return some events without their unread fields. `changed` has new columns for some of their attributes."""
-        for name in ATTRIBUTE_DEFAULTS.keys() - changed.keys():
+        keeps_rows = changed.keys().isdisjoint(_SHARED)
+        copied = [name for name in _NUMBERED if name not in changed and name not in self._more]
+        for name in ATTRIBUTE_DEFAULTS.keys() - {*changed, *copied, *(_SHARED if keeps_rows else ())}:
             if self.marks(name).any():
                 changed[name] = self.column_at(name, positions)
-        events = PackedEvents.of_attributes(self, positions, changed)
+        rows = None
+        if keeps_rows:
+            rows = list(map(self._shared.known.__getitem__, self._numbers_of(self._row)[positions].data))
+        events = self._located(positions)
+        events._extend_attributes(len(positions), changed, rows)
+        for name in copied:
+            events.numbers(name)[:] = self.numbers(name)[positions]
         events._fields = {name: values[positions] for name, values in self._fields.items()}
         return events
 
@@ -313,15 +325,25 @@ class PackedEvents(Sequence[Event]):
 
     def set_field(self, name: str, positions: Numbers, values: Sequence[Any]) -> None:
         """Give some events an entry of `other`, without a mapping for each. No more events may be appended."""
-        self._fields[name] = np.full(len(self), None)
+        self._fields[name] = self._field_column(name)
         self._fields[name][positions] = np.fromiter(values, object, len(values))
+
+    def drop_field(self, name: str) -> None:
+        """Remove an entry from the `other` of all events."""
+        self._fields.pop(name, None)
+        others = self._more.get("other", {})
+        for at in [at for at, other in others.items() if name in other]:
+            others[at] = {key: value for key, value in others[at].items() if key != name}
+            if not others[at]:
+                del others[at]
 
     def field_values(self, name: str, member: Callable[[Any, str], Any] | None = None) -> Any:
         """Return an array with an entry of each event's `other`, or None. `member` looks it up in a mapping."""
         values = self._field_column(name).copy()
         others = self._more.get("other", {})
         found = [member(other, name) if member else other.get(name) for other in others.values()]
-        values[np.fromiter(others, np.int64, len(others))] = np.fromiter(found, object, len(others))
+        is_found = np.array([value is not None for value in found], bool)
+        values[np.fromiter(others, np.int64, len(others))[is_found]] = np.fromiter(found, object, len(others))[is_found]
         return values
 
     def _field_column(self, name: str) -> Any:
@@ -332,10 +354,15 @@ class PackedEvents(Sequence[Event]):
         files = self._files
         self._file.extend([files[event.place.file] for event in events])
         self._line.extend([event.place.line for event in events])
-        self._extend_attributes(len(events), {name: list(map(attrgetter(name), events)) for name in ATTRIBUTE_DEFAULTS})
+        columns = {name: list(map(attrgetter(name), events)) for name in ATTRIBUTE_DEFAULTS if name not in _SHARED}
+        self._extend_attributes(len(events), columns, map(_shared, events))
 
-    def _extend_attributes(self, size: int, columns: _Columns) -> None:
-        """Append all but the places of some events. An attribute without a column has its default."""
+    def _extend_attributes(self, size: int, columns: _Columns, rows: Iterable[tuple[Any, ...]] | None = None) -> None:
+        """Append all but the places of some events. An attribute without a column has its default.
+
+        Args:
+            rows: the shared fields of each event, in place of their columns.
+        """
 
         def column(name: str) -> Sequence[Any]:
             return columns[name] if name in columns else [ATTRIBUTE_DEFAULTS[name]] * size
@@ -347,15 +374,18 @@ class PackedEvents(Sequence[Event]):
                 codes.extend(array(codes.typecode, [absent]) * size)
 
         start = len(self._row)
-        self._row.fromlist(list(map(self._shared.__getitem__, zip(*map(column, _SHARED), strict=True))))
+        self._row.fromlist(list(map(self._shared.__getitem__, rows or zip(*map(column, _SHARED), strict=True))))
         for name, numbers in self._numbers.items():
-            if not _extend_clamped(numbers, [ABSENT if value is None else value for value in column(name)]):
+            if name not in columns:
+                numbers.extend(array("q", [ABSENT]) * size)
+            elif not _extend_clamped(numbers, [ABSENT if value is None else value for value in columns[name]]):
                 self._keep_exact(name, columns[name], start)
         append(self._message, "msg", self._messages.__getitem__, -1)
         for name in ("key", "value"):
             append(self._codes[name], name, self._values.code, 0)
-        operations = zip(column("op"), column("node"), strict=True)
-        self._codes["op"].fromlist([0 if op is None else self._id_code(op, node) for op, node in operations])
+        known = self._shared.known  # Each begins with the node.
+        operations = zip(column("op"), self._row[start:], strict=True)
+        self._codes["op"].fromlist([0 if op is None else self._id_code(op, known[row][0]) for op, row in operations])
         append(self._shape, "vector", lambda clock: self._shapes[tuple(clock)], -1)
         clocks = columns.get("vector", ())
         if not _extend_clamped(self._counts, [*chain.from_iterable([clock.values() for clock in clocks if clock])]):
@@ -372,7 +402,9 @@ class PackedEvents(Sequence[Event]):
                 continue
             kept = given = {at: value for at, value in enumerate(values, start) if value != blank}
             if name in self._unread:
-                checked = ((at, _checked_entries(name, given[at], columns["term"][at - start])) for at in given)
+                rows = self._shared.known
+                term = _SHARED.index("term")
+                checked = ((at, _checked_entries(name, given[at], rows[self._row[at]][term])) for at in given)
                 kept = {at: entries for at, entries in checked if entries}
             self._add_sparse(name, given, kept)
 
@@ -501,11 +533,18 @@ class PackedEvents(Sequence[Event]):
         other.arrange(order)
         return other
 
+    def changed(self, **columns: Sequence[Any]) -> "PackedEvents":
+        """Like `mapped`, given new columns for some attributes."""
+        return self._with_unread_fields(self.selected(np.arange(len(self)), **columns))
+
     def mapped(self, change: Callable[[Event], Event]) -> "PackedEvents":
         """Return a copy in which each event is changed."""
         other = PackedEvents()
         for start in range(0, len(self), _BATCH_SIZE):
             other.extend(list(map(change, self[start : start + _BATCH_SIZE])))
+        return self._with_unread_fields(other)
+
+    def _with_unread_fields(self, other: "PackedEvents") -> "PackedEvents":
         other._unread = self._unread
         other._set_aside = None if self._set_aside is None else _copy_into({}, self._set_aside)
         return other
@@ -576,8 +615,9 @@ class PackedEvents(Sequence[Event]):
         for name, by_position in self._more.items():
             if at in by_position:
                 setattr(event, name, by_position[at])
-        if self._fields and not event.other:
-            event.other = {name: values[at] for name, values in self._fields.items() if values[at] is not None}
+        if self._fields:
+            own = {name: values[at] for name, values in self._fields.items() if values[at] is not None}
+            event.other = {**event.other, **own} if event.other else own
         return finished(event)
 
     def operation_fields(self, positions: Iterable[int]) -> Iterator[OperationFields]:
@@ -663,6 +703,8 @@ class PackedEvents(Sequence[Event]):
             return list(map([*self._messages.known, None].__getitem__, self._message))
         if attribute in ("key", "value"):
             return list(map(self.decoded, self.codes(attribute).tolist()))
+        if attribute == "vector" and not self._shapes:
+            return [None] * len(self)
         if attribute not in _REST:
             return list(map(attrgetter(attribute), self))
         by_position, blank = self._more.get(attribute, {}), _BLANK[_REST.index(attribute)]

@@ -12,27 +12,52 @@ _SECONDS = lazy_pattern(r":\d\d:([0-5]\d)(?:[.,](\d{1,9}))?(?![\d:])")
 # The digits of a time within its hour, and a Unix time. The group is what may follow as a zone.
 _WITHIN_HOUR = lazy_pattern(r":\d\d:\d\d[\d.,]*+( ?(?:[A-Za-z]++|[+-][\d:]++|\d{4}\b))?")
 _UNIX_TIME = lazy_pattern(r"1(?<![\w.-]1)\d{9}[\d.]*+()")
+_UNIX_SECONDS = lazy_pattern(r"(?:1[4-9]|2[01])[0-9]{8}(?:\.[0-9]{1,9})?")  # within `UNIX_SECONDS`
+_NANOSECOND_DIGITS = 19  # of such a time
 _MAX_LENGTH = 64  # characters of a date
 
 
-def parsed_times(values: Sequence[Any], clocks: Numbers, parse: Callable[[int], int | None]) -> Numbers:
+def parsed_times(
+    values: Sequence[Any], clocks: Numbers, parse: Callable[[int], int | None], *, in_seconds: bool = False
+) -> Numbers:
     """Return the time of each value, or `ABSENT`.
 
     Consecutive dates mostly differ only in their seconds. Of each such run, `parse` gets the index of the first date of
     each clock, in order, and the others are computed from those.
+
+    Args:
+        in_seconds: no other unit is declared, so that `1741946400.25` counts seconds.
     """
-    continues, seconds = _runs(values)
-    groups = np.cumsum(~continues) * (clocks.max(initial=0) + 1) + clocks
+    if in_seconds and (fractional := _fractional_unix_times(values)):
+        runs, seconds = fractional
+    else:
+        continues, seconds = runs_of_minutes(values)
+        runs = np.cumsum(~continues)
+    groups = runs * (clocks.max(initial=0) + 1) + clocks
     _, firsts, group = np.unique(groups, return_index=True, return_inverse=True)
     times = np.full(len(values), ABSENT, np.int64)
     for at in np.sort(firsts).tolist():
         if values[at] is not None and (time := parse(at)) is not None and abs(time) < -ABSENT:
             times[at] = time
     first = firsts[group]
-    return np.where(times[first] == ABSENT, ABSENT, times[first] + seconds - seconds[first])
+    return np.where(times[first] == ABSENT, ABSENT, times[first] + (seconds - seconds[first]))
 
 
-def _runs(values: Sequence[Any]) -> tuple[Marks, Numbers]:
+def _fractional_unix_times(values: Sequence[Any]) -> tuple[Numbers, Numbers] | None:
+    """Group times such as zap's `1741946400.25` by their precision, and return the groups and the nanoseconds.
+
+    Each whole second is a group of its own, since it may count as an integer. Return None if there is any other value.
+    """
+    if not values or not _UNIX_SECONDS.fullmatch(str(values[0])):
+        return None
+    texts = list(map(str, values))
+    if not all(map(_UNIX_SECONDS.fullmatch, texts)):
+        return None
+    times = np.array([int(text.replace(".", "").ljust(_NANOSECOND_DIGITS, "0")) for text in texts], np.int64)
+    return np.where(times % SECOND == 0, -np.arange(len(texts)), list(map(len, texts))), times
+
+
+def runs_of_minutes(values: Sequence[Any]) -> tuple[Marks, Numbers]:
     """Return whether each value equals the one before except for its seconds, and those in nanoseconds."""
     continues = np.zeros(len(values), bool)
     texts = [value if value.__class__ is str else "" for value in values]

@@ -171,7 +171,9 @@ class RecordBlock(EntryBlock):
     def values(self, indices: Sequence[int], name: str, member: Callable[[Any, str], Any]) -> list[Any]:
         """Return the level, the message or a field."""
         if name == "level":
-            return [level_in(self._records[at]) for at in indices]
+            keys = (self._layouts[at].levels for at in indices)
+            pairs = zip(self.records(indices), keys, strict=True)
+            return [record[own[0]] if len(own) == 1 else level_in(record) for record, own in pairs]
         if name == "message":
             return [self.texts[at] for at in indices]
         return [member(self._records[at], name) for at in indices]

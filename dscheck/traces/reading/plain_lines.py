@@ -123,7 +123,8 @@ class TextBlock(EntryBlock):
         heads = self._heads
         has_bare_pair = _WITH_BARE_PAIR.fullmatch
         candidates = [at for at in indices if "=" in lines[at] or "{" in lines[at]]
-        return [at for at in candidates if has_bare_pair(lines[at], heads[at].body) or len(self._record(at)) > 1]
+        certain = {at for at in candidates if at not in self._records and has_bare_pair(lines[at], heads[at].body)}
+        return [at for at in candidates if at in certain or len(self._record(at)) > 1]
 
     def processes(self, indices: Sequence[int]) -> list[str]:
         """Return the process ids."""

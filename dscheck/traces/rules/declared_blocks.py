@@ -3,9 +3,10 @@
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import repeat
-from typing import Any
+from types import NoneType
+from typing import Any, TypeVar
 
-from dscheck.language.rules.matches import MATCH, Match, declared_time, with_logged_values
+from dscheck.language.rules.matches import MATCH, Match, declared_time, logged_text
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER
 from dscheck.traces.formats.writer_labels import normalized
 from dscheck.traces.reading.detection.log_fields import message_text
@@ -17,17 +18,29 @@ from dscheck.traces.rules.matching import Matches
 from dscheck.traces.rules.message_keys import keys_in, pair_pattern
 from dscheck.traces.rules.reports import action_of
 
+_Value = TypeVar("_Value")
 _MAX_NAMES = 200  # of one key in a block. More are those of requests or customers, as in `client=10.0.3.7:51234`.
 
 
 def declared_matches(block: EntryBlock, found: Matches) -> list[Match]:
     """Return the `Match` of each line, as `declared_captures` does for one."""
     template = found.template
-    values = found.captures()
+    columns: list[Sequence[str | None]] = list(map(found.values, template.exact.groupindex))
     if template.logged_holes:
-        values = list(map(with_logged_values, repeat(template), values, block.fields(found.indices)))
+        records = block.fields(found.indices)
+        columns += [[logged_text(record, hole) for record in records] for hole in template.logged_holes]
+    columns.append(
+        list(map(template.rest_after, found.matches)) if template.may_cut_value else [None] * len(found.matches)
+    )
+    texts = _shared(list(zip(*map(_shared, columns), strict=True)))
     processes = found.values("pid") if "pid" in template.exact.groupindex else block.processes(found.indices)
-    return list(map(Match, repeat(template), values, processes))
+    return list(map(Match, repeat(template), texts, _shared(processes)))
+
+
+def _shared(values: Sequence[_Value]) -> list[_Value]:
+    """Return the values with one object for all that are equal, to save memory."""
+    known: dict[_Value, _Value] = {}
+    return list(map(known.setdefault, values, values))
 
 
 def declared_times(matches: Sequence[Match], captured: Sequence[str]) -> Sequence[str | None]:
@@ -40,12 +53,14 @@ def declared_times(matches: Sequence[Match], captured: Sequence[str]) -> Sequenc
 def with_matches(
     logged: Mapping[str, Sequence[Any]], matches: Sequence[Match]
 ) -> tuple[dict[str, Sequence[Any]], list[dict[str, Any]]]:
-    """Return the columns and the records that hold some matches. Only a rule on a `logged` field needs records."""
+    """Return the column of some matches, and their records if they have any of the `logged` fields."""
     columns = {name: values for name, values in logged.items() if values.count(None) < len(values)}
-    columns[MATCH] = matches
-    if len(columns) == 1:
-        return columns, []
-    return {}, [dict(zip(columns, row, strict=True)) for row in zip(*columns.values(), strict=True)]
+    rows = list(zip(*columns.values(), strict=True))
+    are_texts = all(set(map(type, values)) <= {str, NoneType} for values in columns.values())
+    if are_texts:  # Then equal rows, such as those with one level, can share a record.
+        records = {row: dict(zip(columns, row, strict=True)) for row in set(rows)}
+        return {MATCH: matches}, list(map(records.__getitem__, rows))
+    return {MATCH: matches}, [dict(zip(columns, row, strict=True)) for row in rows]
 
 
 def special_events(block: EntryBlock, found: Matches, reported_actions: Sequence[str]) -> Iterator[int]:

@@ -122,7 +122,7 @@ class EventTable:
         times = np.empty(len(lines), np.int64)
         # In a layout such as `%Y:%m:%d`, what looks like seconds is none, so each date is parsed.
         clocks = np.arange(len(lines)) if self.times.defaults.layout else writers
-        times[order] = parsed_times(values, clocks, parse)
+        times[order] = parsed_times(values, clocks, parse, in_seconds=self.times.defaults.unit in (None, "s"))
         self._time.frombytes(times.tobytes())
         self._order.frombytes((order.astype(np.int64) + start).tobytes())
         self._unparsed.clear()

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from itertools import chain, compress
+from itertools import compress
 from typing import Any, NamedTuple
 
 from dscheck.language.rules.matches import declared_captures
@@ -37,14 +37,6 @@ class Matches(NamedTuple):
         if _may_be_trimmed(values):
             return [self.template.captures(match)[name] for match in self.matches]
         return values
-
-    def captures(self) -> list[dict[str, str]]:
-        """Return all captures of each match."""
-        groups = list(map(re.Match.groupdict, self.matches))
-        has_rest = self.template.may_cut_value and any(match.end() < match.endpos for match in self.matches)
-        if has_rest or _may_be_trimmed(chain.from_iterable(map(dict.values, groups))):
-            return list(map(self.template.captures, self.matches))
-        return groups
 
 
 def _may_be_trimmed(values: Iterable[str]) -> bool:

@@ -5,7 +5,7 @@ from array import array
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from copy import copy
-from functools import cached_property
+from functools import cached_property, lru_cache
 from itertools import chain, repeat, starmap
 from sys import intern
 from typing import Any, NamedTuple
@@ -25,6 +25,7 @@ _NAME = re.compile(r"\w(?:[\w.:@/-]*\w)?")
 _TAGS = re.compile(r"(?:\[[^\]]*\]\s*)*")  # as in `[orders] n1 commits`
 _ENDS_IN_PROSE = re.compile(r"(?<!\S)[A-Za-z][a-z]+ \Z")  # as before the name in `waiting for node 1`
 _NUMBER_OR_ID = re.compile(r"(?<![\w-])[\w-]*\d[\w-]*")
+_DIGITS = re.compile("[0-9][0-9a-f]*")
 _MAX_LEADS = 20  # A lead with a counter differs in every line.
 _TASK = "(?:worker|client|process|service|daemon)"
 _END_OF_NAME = re.compile(r'[,;(\["]|\b(?:pid|port|on|at|with|after|from|version|v\d+)\b|\b(?!\w*id=)\w+=')
@@ -53,7 +54,7 @@ class PrintedLine(NamedTuple):
     @property
     def shape(self) -> int:
         """A number that is equal for messages that differ only in numbers and ids."""
-        return hash(_NUMBER_OR_ID.sub("", self.message.read() or ""))
+        return _shape_of(_DIGITS.sub("0", self.message.read() or ""))
 
     @property
     def start_up(self) -> str:
@@ -199,6 +200,11 @@ class PrintedLines:
                 if not _ENDS_IN_PROSE.search(text[offset : found.start()]):
                     names[found.start("node")] = found["node"]
         return (names[start] for start in sorted(names))
+
+
+@lru_cache(maxsize=4096)
+def _shape_of(message: str) -> int:
+    return hash(_NUMBER_OR_ID.sub("", message))
 
 
 def _start_up_and_task(text: str) -> tuple[str, str]:

@@ -33,7 +33,8 @@ def node_holes(template: Template) -> tuple[str, ...]:
 def mark_report(captures: dict[str, Any], actions: tuple[str, ...]) -> None:
     """Change the captures of a declared event in place, if it has one of some actions and names its node."""
     match: Match = captures[MATCH]
-    if action_of(match.template, match.values) not in actions:
+    has_action = any(field.key == "action" for field in match.template.fields)
+    if not has_action or action_of(match.template, match.values) not in actions:
         return
     if "node" in node_holes(match.template):  # In `{node}: {q} is down` with `node={q}`, that capture is the writer.
         if "node" not in captures:

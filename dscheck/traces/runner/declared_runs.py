@@ -93,6 +93,7 @@ class Declarations:
         findings = [self._reviewed(finding, run, checked, result, output) for finding in result.findings]
         notes = [*(remark for remark in remarks if not isinstance(remark, Doubt)), *result.notes]
         if of_rules is not None:
+            del checked, output  # The rules can use their memory.
             by_rules = self._verify_rules(of_rules, file)
             findings = [*by_rules.findings, *findings]
             notes += by_rules.notes
@@ -128,7 +129,7 @@ class Declarations:
         self, finding: TraceFinding, run: DeclaredRun, trace: Trace, result: TraceResult, output: NodeOutput
     ) -> TraceFinding:
         if finding.check in _OF_EXCLUSION:
-            with self._limited():
+            with self._limited(), gc_paused():
                 finding = self._reviewed_exclusion(finding, run, trace, output)
         finding = unless_one_file_node(finding, run.writers, self._reader.file_nodes)
         if finding.outcome is not TraceOutcome.ACCEPTED:

@@ -80,6 +80,7 @@ def log_of(chance: random.Random, layout: str, messages: list[list[str]]) -> str
     rare = chance.sample(RARE, 3) + [text for own in messages for text in own[1:]]
     frequent = NOISE + [own[0] for own in messages] * 2
     nodes = chance.choice([["n1"], ["n1", "n2", "n3"], ["n1", "n2", "n3"]])
+    has_unix_times = len(rare) % 2 == 0
     for at in range(LINES):
         time = datetime(2025, 3, 14, 10) + timedelta(seconds=at, milliseconds=chance.randrange(1000))
         text = chance.choice(rare if chance.random() < 0.15 else frequent)
@@ -92,6 +93,7 @@ def log_of(chance: random.Random, layout: str, messages: list[list[str]]) -> str
             "message": text.format(at=at, n=chance.randint(1, 3), id=f"{chance.getrandbits(32):x}"),
         }
         if layout == "json":
+            record["time"] = time.timestamp() if has_unix_times else record["time"]
             lines.append(json.dumps(record | fields))
             continue
         pairs = "".join(f" {key}={value}" for key, value in fields.items()) if "{{" not in text else ""

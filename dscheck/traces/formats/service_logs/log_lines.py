@@ -435,13 +435,17 @@ def parse_body(preamble: Mapping[str, Any], text: str) -> LogRecord:
     return record
 
 
+def _ends_in_former(words: str) -> bool:
+    return _FORMER.search(words, max(len(words) - len("previous"), 0)) is not None
+
+
 def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     record = TextRecord(preamble)
     record[TEXT] = text
     if "=" not in text:
         return record
     before = text.partition("=")[0].rpartition(" ")[0]  # the words before a key
-    starts_with_former = before and _FORMER.search(before)  # `previous term=1 term=2`
+    starts_with_former = before and _ends_in_former(before)  # `previous term=1 term=2`
     if not starts_with_former and (pairs := plain_pairs(text)):
         record.update(pairs)
         record.following = dict.fromkeys(pairs, "")
@@ -451,7 +455,7 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     record.repeated = repeated = set[str]()
     spans = []
     for name, value, in_span, words in pairs_in(text, written):
-        is_former = before and _FORMER.search(before) and text.count(f"{name}=") > 1
+        is_former = before and _ends_in_former(before) and text.count(f"{name}=") > 1
         key = f"previous_{name}" if is_former else name
         before = words
         if in_span:

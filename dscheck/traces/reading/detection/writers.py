@@ -36,6 +36,7 @@ _WITHIN_PROCESS = lazy_pattern(r"thread|pool|exec|routine|worker|req|task|job|co
 _THREAD_OR_JOB = lazy_pattern(
     r"thread|routine|pool-\d+-worker|\b(?:exec|req|request|task|job|conn|session)[-_#]?\d", re.IGNORECASE
 )
+_TYPES_OF_NAMES = (str, int)
 _MAX_LOGGERS = 100  # More names than this are those of requests or jobs.
 
 
@@ -64,7 +65,7 @@ def writer_of(record: Mapping[str, Any], keys: Iterable[str]) -> Writer:
             pairs.append((key, "ok" if str(value).lower() in OPERATION_KINDS else ""))
         elif key == LOGGER and record[TEXT].startswith(value):
             pairs.append((FIRST_WORD, value))
-        elif isinstance(value, str | int) and value != "":
+        elif isinstance(value, _TYPES_OF_NAMES) and value != "":
             pairs.append((key, str(value)))
     return tuple(pairs)
 

@@ -1,0 +1,41 @@
+"""The fields that rules see of translated events. A capture hides a declared field, which hides one of the record."""
+
+from collections import defaultdict
+from collections.abc import Sequence
+from typing import Any
+
+from dscheck.language.rules.event_fields import REST
+from dscheck.language.rules.matches import MATCH
+from dscheck.traces.declared.filled_fields import as_records
+from dscheck.traces.declared.translation import Origin
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.packed_events import PackedEvents
+
+
+def set_rule_fields(events: PackedEvents, origins: Sequence[Origin]) -> None:
+    """Fill the empty `other` of some events. Those from a block get columns, except for the first of each shape."""
+    alike = defaultdict(list)
+    for at, (match, declared, logged, _) in enumerate(origins):
+        alike[id(match.template), bool(declared), *logged].append(at)
+    for positions in alike.values():
+        columns = _columns([origins[at] for at in positions])
+        if not columns:
+            continue
+        has_whole_records = MATCH in origins[positions[0]].logged
+        whole = len(positions) if has_whole_records else 1
+        records = as_records({name: values[:whole] for name, values in columns.items()})
+        events.set_sparse("other", dict(zip(positions, records, strict=False)))
+        if rest := positions[whole:]:
+            for name, values in columns.items():
+                events.set_field(name, np.array(rest), values[whole:])
+
+
+def _columns(origins: Sequence[Origin]) -> dict[str, list[Any]]:
+    """Return the fields of some events that have one template and the same keys."""
+    first = origins[0]
+    columns = {name: [origin.logged[name] for origin in origins] for name in first.logged}
+    for at, key in enumerate(first.declared_by_key):
+        columns[key] = [origin.declared[at] for origin in origins]
+    for at, name in enumerate(first.match.template.exact.groupindex):
+        columns[name] = [origin.match.texts[at] for origin in origins]
+    return {name: values for name, values in columns.items() if name not in (MATCH, REST, "node", "ts")}
