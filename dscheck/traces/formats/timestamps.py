@@ -163,15 +163,18 @@ def _parse_date(text: str, zone: str | None, year: int | None) -> Timestamp | No
     hour = int(parts["hour"])
     if (half := parts.get("half")) and hour <= _NOON:
         hour = hour % _NOON + (_NOON if half[0] in "Pp" else 0)
-    if zone is None and form is KLOG_FORM and text[0].isalpha() and parts["zone"] == "Z":
+    is_rewritten_klog = form is KLOG_FORM and text[0].isalpha() and parts["zone"] == "Z"
+    if zone is None and is_rewritten_klog:
         # klog names no zone. A mapping writes a date in UTC like this, to compare it with those of klog.
         parts["zone"] = None
     month = parts.get("month")
     period = 0 if parts.get("year") else YEAR if month else DAY
     day = (int(parts.get("year") or year or _LEAP_YEAR), month, parts["day"]) if month else None
     seconds, scale = _start_of_minute(day, hour * 60 + int(parts["minute"]), parts["zone"], zone)
-    if period == DAY or (period and year is None):
-        scale += NO_DATE if period == DAY else NO_YEAR
+    if period == DAY:
+        scale += NO_DATE
+    elif period and year is None:
+        scale += NO_YEAR
     if parts["second"] is None:
         return Timestamp(seconds * SECOND, 60 * SECOND, scale, period)
     fraction = parts["fraction"] or ""
@@ -276,8 +279,12 @@ def with_finer_time(date: str, time_of_day: str) -> str:
 
     Syslog dates a line when it receives it, in whole seconds. The zone of the service may be another.
     """
-    outer, inner = parse_time(date), parse_time(time_of_day)
-    if outer is None or inner is None or outer.resolution != SECOND or inner.resolution >= SECOND:
+    outer = parse_time(date)
+    inner = parse_time(time_of_day)
+    if outer is None or inner is None:
+        return date
+    adds_fraction = outer.resolution == SECOND and inner.resolution < SECOND
+    if not adds_fraction:
         return date
     delay = (outer.time - inner.time + MAX_LEAD) % ZONE_STEP - MAX_LEAD
     seconds, nanoseconds = divmod(outer.time - delay, SECOND)
@@ -366,7 +373,8 @@ class TimestampParser:
             value = in_known_layout(str(value), self.defaults.layout)
         if value.__class__ is int and self._style == "integers":
             return int(value)
-        if value.__class__ is str and self._style == "dates" and (found := _MINUTE_AND_REST.fullmatch(value)):
+        is_further_date = value.__class__ is str and self._style == "dates"
+        if is_further_date and (found := _MINUTE_AND_REST.fullmatch(value)):
             return self._in_minute(found, node)
         parsed = self._parsed(value)
         return parsed if isinstance(parsed, int) else self._counted(parsed, node)
@@ -413,11 +421,8 @@ class TimestampParser:
         except TimestampError as error:
             text = str(value).strip()
             local = _DAY_AND_TIME.fullmatch(text) or _TIME_AND_DAY.fullmatch(text)
-            if (
-                local
-                and not self.defaults.layout
-                and (self._style is None or (self._open_day and self._style == "dates"))
-            ):
+            has_no_known_day = self._style is None or (self._open_day and self._style == "dates")  # only `03/04/2025`
+            if local and has_no_known_day and not self.defaults.layout:
                 self._open_day = self._open_day or local["day"]
                 found = parse_time(local["time"], self.defaults)
                 if found and (elapsed := self._since_open_day(local["day"])) is not None:
@@ -539,7 +544,9 @@ class TimestampParser:
             day_first = True
         elif max(int(one), int(other)) > _MONTHS:
             day_first = int(one) > _MONTHS
-        if day_first is None or self._day_first not in (None, day_first) or len(year) != len("2024"):
+        contradicts_earlier = self._day_first not in (None, day_first)
+        has_short_year = len(year) != len("2024")  # In `17/06/09`, the year may be first.
+        if day_first is None or contradicts_earlier or has_short_year:
             raise TimestampError("in which the order of day and month is ambiguous", f"write it as {_SHOWN}")
         self._day_first = day_first
         return ".".join((one, other, year) if day_first else (other, one, year)) + time
@@ -558,7 +565,8 @@ class TimestampParser:
         after = number[3]
         if sign is None or sign == self._point:
             return
-        if self._point is not None or (len(after) == 3 and len(before) <= 3 and before.strip("+-0")):
+        may_mark_thousands = len(after) == 3 and len(before) <= 3 and before.strip("+-0")  # `1,500`
+        if self._point is not None or may_mark_thousands:
             raise TimestampError(
                 "whose separator may mark a fraction or thousands",
                 f"write {before}{after}, or {before}.{after}0 for seconds",
