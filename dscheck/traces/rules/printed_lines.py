@@ -28,7 +28,9 @@ _NUMBER_OR_ID = re.compile(r"(?<![\w-])[\w-]*\d[\w-]*")
 _DIGITS = re.compile("[0-9][0-9a-f]*")
 _MAX_LEADS = 20  # A lead with a counter differs in every line.
 _TASK = "(?:worker|client|process|service|daemon)"
-_END_OF_NAME = re.compile(r'[,;(\["]|\b(?:pid|port|on|at|with|after|from|version|v\d+)\b|\b(?!\w*id=)\w+=')
+_WORKER_KEYS = frozenset({"worker", "worker_id", "workerId"})
+_TASK_ID = r"(?:worker|(?:worker_?|client_?)?id)="
+_END_OF_NAME = re.compile(rf'[,;(\["]|\b(?:pid|port|on|at|with|after|from|version|v\d+)\b|\b(?!{_TASK_ID})\w+=')
 _START_VERB = re.compile(r"(?:re)?start\w*|booting|up")
 
 
@@ -111,6 +113,9 @@ class PrintedLines:
         process = own[-1].process if own else process_id(entry.record)
         time = None if matches else entry.time
         body = message_text(entry.record)
+        if "=" not in body:
+            for key in sorted(entry.record.keys() & _WORKER_KEYS):  # {"msg": "Starting worker", "worker": 2}
+                body += f" {key}={entry.record[key]}"
         line = PrintedLine(entry.line, self.writers[entry.writer], (), time, process, entry.located_message(), body)
         self._single.append((line, entry.texts[0], own))
 
@@ -217,7 +222,7 @@ def _start_up_and_task(text: str) -> tuple[str, str]:
     if not re.search(_TASK, phrase):
         return start_up, ""
     rest = text[found.end() :].lower()
-    name_follows = re.search(f"{_TASK}$", phrase) or re.match(r" \w*id=", rest)
+    name_follows = re.search(f"{_TASK}$", phrase) or re.match(f" {_TASK_ID}", rest)
     if name_follows:
         phrase += _END_OF_NAME.split(rest, maxsplit=1)[0]
     task = " ".join(word for word in re.findall(r"[^\W_]+", phrase) if not _START_VERB.fullmatch(word))
