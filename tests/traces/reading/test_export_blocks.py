@@ -3,6 +3,7 @@
 import json
 import random
 from datetime import UTC, datetime, timedelta
+from itertools import cycle
 
 import pytest
 
@@ -36,7 +37,7 @@ RULES = {
 LAYOUTS = {
     "local": lambda at, level, text: f"{at + timedelta(hours=2):%F %T},{at.microsecond // 1000:03} {level} app: {text}",
     "seconds": lambda at, _, text: f"{at:%FT%TZ} the worker {text}\n",
-    "late date": lambda at, _, text: f"10.0.0.1 - - [{at:%d/%b/%Y:%T} +0000] the worker {text}",
+    "late date": lambda at, _, text: f"10.0.0.1 - frank [{at:%d/%b/%Y:%T} +0000] the worker {text}",
     "undated": lambda _, level, text: f"{level} the worker {text}",
     "attributes": lambda _, level, text: json.dumps({"message": text, "severity": level}),
     "json": lambda at, level, text: json.dumps({"time": at.isoformat(), "level": level, "msg": text}),
@@ -58,8 +59,8 @@ ODD_LINES = [
 ]
 ODD_LABELS = [
     {"node_id": "n7"},
-    {"reason": "evicted"},
     {"reason": "moved"},
+    {"reason": "evicted"},
     {"level": "error"},
     {"action": "scale"},
     {"event": "tick"},
@@ -103,16 +104,18 @@ def fluent_bit(records):
 
 def generated(chance, layout):
     at = START
+    odd_lines = cycle(chance.sample(ODD_LINES, len(ODD_LINES)))
+    odd_labels = cycle(ODD_LABELS)
     key = chance.choice(["pod", "slot"])
     for number in range(COUNT):
         at += timedelta(microseconds=chance.choice([0, 700, 50_000]))
         text = chance.choice(["took lock {}", "left lock {}", "polled café {} times", "took lock {} try=2"])
         line = LAYOUTS[layout](at, chance.choice(["INFO", "ERROR"]), text.format(number))
         labels = {key: chance.choice("ab"), "zone": chance.choice(["east", "west"])}
-        if chance.random() < 0.06:
-            line = chance.choice(ODD_LINES)(line)
-        if chance.random() < 0.04:
-            labels |= chance.choice(ODD_LABELS)
+        if number % 12 == 5:
+            line = next(odd_lines)(line)
+        if number % 12 == 8:  # Each occurs twice, since a record with new labels is irregular anyway.
+            labels |= next(odd_labels)
         yield at + timedelta(microseconds=chance.choice([-300, 0, 300, 90_000])), labels, line
 
 
@@ -170,6 +173,27 @@ def test_blocks_have_the_events_of_the_general_reader(form, layout, tmp_path, mo
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_every_layout_in_every_export(seed, form, layout, tmp_path, monkeypatch):
     compare(seed, form, layout, tmp_path, monkeypatch)
+
+
+ODD_RECORDS = {
+    "prefix": {"log": "db-1 | INFO the worker took lock 1"},
+    "time in a pair": {"log": "INFO the worker polled time=2025-05-07T01:00:00Z"},
+    "no time": {"date": None, "log": "2025-05-06T23:00:00Z INFO the worker took lock 1"},
+    "late date": {"log": "10.0.0.1 - frank [06/May/2025:23:59:00 +0000] the worker took lock 1"},
+}
+
+
+@pytest.mark.parametrize("name", ODD_RECORDS)
+def test_odd_record_within_a_block(name, tmp_path):
+    usual = {"date": START.timestamp(), "log": "INFO the worker took lock 0", "pod": "a"}
+    documents = [usual, usual, usual | ODD_RECORDS[name], usual, usual]
+    path = tmp_path / "all.json"
+    path.write_text("".join(f"{json.dumps(document)}\n" for document in documents), "utf-8")
+    rules = read_rules(SourceFile("rules.dsc", RULES["labels"]))
+    with fast_path(NEVER):
+        expected = seen(path, rules)
+    with fast_path(AT_ONCE._replace(lines=1)):  # Until a template has matched, its lines are read one by one.
+        assert seen(path, rules) == expected
 
 
 @pytest.mark.parametrize("other", [":", r"\u003a", r"\u003A", r"\ud800"])
