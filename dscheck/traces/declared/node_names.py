@@ -26,8 +26,8 @@ def possible_nodes(name: str, nodes: Collection[str]) -> list[str]:
     containing = [node for node in nodes if words in _words(node) or _words(node) in words]
     if containing:
         return sorted(containing)
-    any_number = re.compile(re.sub(r"\d+", r"\\d+", words))
-    is_further_node = all(any_number.search(_words(node)) for node in nodes)
+    series = re.sub(r" [a-z] \Z", " [a-z] $", re.sub(r"\d+", r"\\d+", words))  # numbers, or a last letter as in `db-c`
+    is_further_node = all(re.search(series, _words(node)) for node in nodes)
     return [] if is_further_node else sorted(nodes)
 
 
