@@ -2,10 +2,12 @@
 
     python bench/traces_templates.py [--megabytes 100] [--layout text] [--baseline OTHER/bin/dscheck] [--keep FOLDER]
     python bench/traces_templates.py --export loki --export elasticsearch --export otlp [--lines 100000] [--layout text]
+    python bench/traces_templates.py --cluster all --megabytes 50 [--layout text] [--per-node] [--violated]
 
 Half of the lines are events: a task is received, or it succeeds. Each figure is that of a whole command. DuckDB, if it
 is installed, reads the same file with regular expressions and must also find no violation. With `--export`, the lines
-are those of six pods in the export of a collector, and are also read with `as` and as `lines`.
+are those of six pods in the export of a collector, and are also read with `as` and as `lines`. With `--cluster`,
+they are those of five nodes with a lock, an election or a replicated log, which is declared with `as`.
 """
 
 import argparse
@@ -20,6 +22,7 @@ from itertools import islice
 from pathlib import Path
 from uuid import UUID
 
+from cluster_logs import CLUSTERS, write_cluster
 from exported_logs import EXPORTS, exported
 from processes import ProgramFailed, measured
 from trace_commands import ROOT, compare, comparison_parser, formatted
@@ -108,17 +111,46 @@ def compare_on_export(export: str, folder: Path, options: argparse.Namespace) ->
         compare(f"{export}: {name}", [log, "--rules", rules], options)
 
 
+def compare_on_cluster(name: str, folder: Path, options: argparse.Namespace) -> None:
+    cluster = CLUSTERS[name]
+    size = options.megabytes * 1e6
+    folder /= name.replace(" ", "-")
+    log = write_cluster(
+        folder / "logs", cluster, size, options.layout, per_node=options.per_node, is_violated=options.violated
+    )
+    rows = {
+        "as": (cluster.declarations, int(options.violated)),
+        "as and a rule": (f"{cluster.declarations}rule r: {cluster.rule}\n", int(options.violated)),
+        "lines": (RULES_ON_EXPORTS["lines"], 0),
+    }
+    for row, (text, status) in rows.items():
+        if not options.only or row in options.only:
+            rules = folder / f"{row.split()[-1]}.dsc"
+            rules.write_text(text, "utf-8")
+            compare(f"{name}: {row}", [log, "--rules", rules], options, status)
+
+
 def main() -> None:
     parser = comparison_parser(__doc__)
     parser.add_argument("--megabytes", type=float, default=100)
     parser.add_argument("--layout", choices=("text", "json"), default="text")
     parser.add_argument("--keep", type=Path, help="write the log and the rules to this folder")
-    parser.add_argument("--only", choices=(*RULES_ON_EXPORTS, "events"), action="append")
+    parser.add_argument("--only", choices=(*RULES_ON_EXPORTS, "as and a rule", "events"), action="append")
     parser.add_argument("--export", choices=EXPORTS, action="append")
     parser.add_argument("--lines", type=int, default=100_000, help="of an export")
+    parser.add_argument("--cluster", choices=(*CLUSTERS, "all"))
+    parser.add_argument("--per-node", action="store_true", help="give each node of the cluster a file")
+    parser.add_argument("--violated", action="store_true", help="end the log of the cluster with a violation")
     options = parser.parse_args()
+    if "as and a rule" in (options.only or ()) and not options.cluster:
+        parser.error("the row `as and a rule` needs --cluster")
     with tempfile.TemporaryDirectory() as temporary:
         folder = Path(options.keep or temporary).resolve()
+        if options.cluster:
+            for name in CLUSTERS:
+                if options.cluster in (name, "all"):
+                    compare_on_cluster(name, folder, options)
+            return
         if options.export:
             for export in options.export:
                 compare_on_export(export, folder, options)

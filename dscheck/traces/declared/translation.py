@@ -109,6 +109,7 @@ class Translator:
                 raise TraceError(Place(self._rules.path, template.line), message, remedy)
 
     def _translated(self, trace: Trace) -> Trace:
+        # With `as "lc={ts}"`, the `ts=7` of a line is no time.
         keeps_times = not (self._has_logical_times and has_plain_times(trace))
         if not keeps_times and Fact.NEWEST_FIRST in trace.edges.facts:
             trace = replace(without_fact(trace, Fact.NEWEST_FIRST), events=list(trace.events)[::-1])

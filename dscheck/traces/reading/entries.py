@@ -104,15 +104,17 @@ class Layout(NamedTuple):
 def layout_of_keys(keys: tuple[str, ...]) -> Layout:
     """Return where a record with these keys has its parts."""
     times = tuple(filter(is_time_key, keys))
-    affects_time = len(times) > 1 or "t" in map(str.lower, times) or not ZONE_KEYS.isdisjoint(map(normalized, keys))
-    affects_time |= not DAY_KEYS.isdisjoint(keys)
+    is_time_unclear = len(times) > 1 or "t" in map(str.lower, times)  # `time=10:00:01 ts=7`, or `t=3`
+    has_zone = not ZONE_KEYS.isdisjoint(map(normalized, keys))  # `tz=CET`
+    has_day = not DAY_KEYS.isdisjoint(keys)  # `date=2025-03-14 time=10:00:01`
+    may_order_events = any(key.partition(".")[0] in ORDER_KEYS for key in keys)  # `seq=4`, or `vc.n1=2`
     return Layout(
         messages=(STATED_TEXT,) if STATED_TEXT in keys else tuple(key for key in MESSAGE_KEYS if key in keys),
         levels=tuple(key for name in _LEVEL_NAMES for key in keys if normalized(key) == name),
         times=times,
         writer=writer_keys(keys),
         fields=tuple(key for key in keys if not key.startswith("@")),
-        needs_native=affects_time or any(key.partition(".")[0] in ORDER_KEYS for key in keys),
+        needs_native=is_time_unclear or has_zone or has_day or may_order_events,
         is_of_pod=has_pod_labels(set(map(normalized, keys))),
     )
 
@@ -177,7 +179,8 @@ class LogEntry:
     def add_envelope(self, envelope: Mapping[str, Any]) -> None:
         """Add what a runtime or a collector has recorded. Its time has been corrected by that of the line."""
         record = self.record
-        if TIME in envelope and record.get(TIME) is None:
+        has_own_time = record.get(TIME) is not None
+        if TIME in envelope and not has_own_time:  # a bare `job 7 done` under `docker logs --timestamps`
             record.is_dated_by_collector = True
         for key, value in envelope.items():
             if key == WRAPPER:
@@ -187,7 +190,10 @@ class LogEntry:
             elif key == MAPPED_LABELS:
                 record.update({name: label for name, label in value.items() if name not in record})
                 record.plan = None  # It describes only the message.
-            elif record.get(key) is None or key.startswith("@"):
+            else:
+                is_logged_field = not key.startswith("@") and record.get(key) is not None
+                if is_logged_field:  # The label `node` never replaces a logged `node=n2`.
+                    continue
                 record[key] = value
 
     @property
@@ -217,7 +223,8 @@ class LogEntry:
         if "level" in self.stated:
             return self.stated["level"]
         level = level_in(self.record)
-        if (level is None or prefers_preamble) and self.is_prose:
+        needs_preamble = level is None or prefers_preamble
+        if needs_preamble and self.is_prose:
             level = preamble_of(*self.heading).level or level
         return level_in(self.wrapper) if level is None else level
 
@@ -252,7 +259,7 @@ def level_in(record: Mapping[str, Any]) -> Any:
     for key in layout_of_keys(tuple(record)).levels:
         if record[key] is not None:
             return record[key]
-    nested = record.get("log")  # the Elastic Common Schema
+    nested = record.get("log")  # the Elastic Common Schema: `{"log": {"level": "warn"}}`
     return nested.get("level") if isinstance(nested, dict) else None
 
 
@@ -265,7 +272,8 @@ def _parsed(number: int, text: str, plans: Plans | None = None, envelope: Mappin
     try:
         return LogEntry(number, text, plans.parse(text, envelope) if plans else parse_line(text))
     except DamagedLine:
-        if RECORD_START.match(text) and not _PRETTY_PRINTED.match(text):
+        is_cut_record = RECORD_START.match(text) and not _PRETTY_PRINTED.match(text)  # `{"msg": "ele`
+        if is_cut_record:
             raise
     entry = LogEntry(number, text, parse_prose(text))
     entry.has_damaged_fields = True
@@ -273,10 +281,16 @@ def _parsed(number: int, text: str, plans: Plans | None = None, envelope: Mappin
 
 
 def _texts(text: str, record: LogRecord) -> list[str]:
+    """Return the texts in which templates are searched: the messages of a record, and then any line of prose."""
     keys = layout_of_keys(tuple(record)).messages
     messages = [plain_text(record[key]) for key in keys if isinstance(record[key], str)]
-    is_record = messages and (_LOGFMT.fullmatch(text) if TEXT in record else RECORD_START.match(text))
-    return messages if is_record or STATED_TEXT in record else [*messages, text]
+    if STATED_TEXT in record:
+        return messages
+    if not messages:
+        return [text]
+    # `level=info msg=sent` is a record, but `10:00:01 INFO sent msg=hello` is prose.
+    is_record = _LOGFMT.fullmatch(text) if TEXT in record else RECORD_START.match(text)
+    return messages if is_record else [*messages, text]
 
 
 def names_writer(key: str) -> bool:
@@ -338,11 +352,13 @@ class EntryReader:
         for number, envelope, text in self._logged_lines(select):
             container = envelope.get(CONTAINER, "")
             is_adjacent = self.is_export or 0 <= number - last_number <= 1
-            if not is_adjacent or container != last_container:
+            may_continue_entry = is_adjacent and container == last_container  # not `db-2 |` after `db-1 |`
+            if not may_continue_entry:
                 heading = ""
             last_number = number
             last_container = container
-            if text and not text.isspace():
+            is_blank = not text or text.isspace()
+            if not is_blank:
                 if self._damaged:
                     self._report_damage(is_last=False)
                 part = self._stack_traces.part_of(text, container)
@@ -355,7 +371,7 @@ class EntryReader:
                     continue
                 # A frame quotes source code, which may be the very statement that logs an event.
                 self.skip_stack_trace(number, text, container)
-            if has_own_fields(envelope):
+            if has_own_fields(envelope):  # `{"log": "", "stream": "stdout", "role": "leader"}`
                 self._report_damage(is_last=False)
                 yield number, envelope, NO_MESSAGE, NO_MESSAGE, False
         self._report_damage(is_last=True)
@@ -378,9 +394,12 @@ class EntryReader:
         self._damaged = (number, text)
 
     def _report_damage(self, *, is_last: bool) -> None:
-        if self._damaged and is_last and is_truncated(self._damaged[1]):
+        if self._damaged is None:
+            return
+        is_cut_by_crash = is_last and is_truncated(self._damaged[1])  # The log ends in `{"msg": "ele`.
+        if is_cut_by_crash:
             self._skipped.add_truncated(*self._damaged)
-        elif self._damaged:
+        else:
             self._skipped.add_damaged(*self._damaged)
         self._damaged = None
 
@@ -392,7 +411,8 @@ class EntryReader:
             return None
         self.unwrap(entry)
         _read_message(entry, envelope)
-        if heading is not text and entry.record.get(TIME) is None:
+        is_undated_continuation = heading is not text and entry.record.get(TIME) is None  # `OSError: disk full`
+        if is_undated_continuation:
             _continue_entry(entry, heading, self._time_layout)
         if envelope:
             entry.add_envelope(envelope)
@@ -402,7 +422,8 @@ class EntryReader:
     def parse(self, number: int, envelope: Mapping[str, Any], text: str) -> LogEntry | None:
         """Return an entry with the record of the latest line. If that is damaged, skip it and return None."""
         try:
-            if "message repeated" in text and (repeated := _REPEATED.fullmatch(text)):
+            repeated = "message repeated" in text and _REPEATED.fullmatch(text)
+            if repeated:  # `app[7]: message repeated 3 times: [ job done]`
                 entry = _parsed(number, repeated[1] + repeated[3])
                 entry.repeats = int(repeated[2])
             else:
@@ -410,7 +431,8 @@ class EntryReader:
         except DamagedLine:
             self.skip_damaged(number, text)
             return None
-        if self.has_stated_text or self._time_layout:
+        states_text_or_time = self.has_stated_text or self._time_layout
+        if states_text_or_time:
             entry.add_envelope({MAPPED_LABELS: envelope.get(MAPPED_LABELS, {})})
             self._state_text_and_time(entry)
         return entry
@@ -444,7 +466,8 @@ class EntryReader:
         time_key = leading_time_key(record)
         if self._pattern and (match := self._pattern.search(entry.text)):
             record.update(matched_groups(match))
-        if self.has_stated_text and not entry.stated:  # It may be a group or a column.
+        lacks_stated_text = self.has_stated_text and not entry.stated
+        if lacks_stated_text:  # `text = body` may name a column, or the group `(?P<body>.*)`.
             self._state_text_and_time(entry)
         layout = entry.layout = layout_of_keys(tuple(record))
         entry.writer = writer_of(record, layout.writer)
@@ -458,10 +481,12 @@ class EntryReader:
             if (level := stated_level({**entry.wrapper, **record}, found, self._mapping)) is not None:
                 entry.stated = {**entry.stated, "level": level}
         native = entry.native
-        if self._maps_time and "ts" in native:
+        has_mapped_time = self._maps_time and "ts" in native  # `ts = created_at`
+        uses_native_time = time_key is None and bool(native)  # It joins `date=2025-03-14 time=10:00:01`.
+        if has_mapped_time:
             entry.time = native["ts"]
             entry.time_key = GIVEN
-        elif time_key is None and native:
+        elif uses_native_time:
             entry.time = native.get("ts", native.get("timestamp"))
             entry.time_key = next((key for key in layout.times if str(record[key]) in str(entry.time)), "")
         elif layout.times:
@@ -497,6 +522,7 @@ def _unwrap(entry: LogEntry, mapped_keys: frozenset[str], *, has_spec: bool) -> 
     record = entry.record
     of_loguru = record.get("record")
     lift_nested_fields(record, mapped_keys)
+    # loguru's `serialize=True` writes `{"record": {"level": {"name": "INFO", "no": 20}}}`.
     if isinstance(of_loguru, dict) and isinstance(level := record.get("level"), dict):
         entry.wrapper = of_loguru | {f"level.{key}": value for key, value in level.items()}
         if "level" not in mapped_keys:
@@ -507,13 +533,14 @@ def _unwrap(entry: LogEntry, mapped_keys: frozenset[str], *, has_spec: bool) -> 
         outer = LogRecord(record)
         add_known_spellings(outer, mapped_keys)
         lift_nested_fields(outer, mapped_keys)
-        if key not in mapped_keys and is_event_within(inner, outer, has_spec=has_spec):
+        wraps_event = key not in mapped_keys and is_event_within(inner, outer, has_spec=has_spec)
+        if wraps_event:  # `{"msg": "elected role=leader term=2"}`
             _merge_message(entry, key, inner)
     prefer_date_to_duration(entry.record)
 
 
 def _is_whole_line(message: Any, inner: LogRecord) -> bool:
-    """Return whether a message is itself the record of a logger, with a message of its own."""
+    """Return whether a message is itself a record with a message, as in `{"log": "level=info msg=elected"}`."""
     return bool(layout_of_keys(tuple(inner)).messages and RECORD_START.match(str(message)))
 
 
@@ -536,16 +563,19 @@ def _read_message(entry: LogEntry, envelope: Mapping[str, Any]) -> None:
     if entry.inner and _is_whole_line(record[entry.inner[0]], entry.inner[1]):
         _merge_message(entry, *entry.inner)
         return
-    if TEXT not in record and TIME not in envelope:
+    is_bare_json = TEXT not in record and TIME not in envelope
+    if is_bare_json:
         layout = layout_of_keys(tuple(record))
-        if layout.is_of_pod and not layout.times:
+        only_wraps_line = layout.is_of_pod and not layout.times
+        if only_wraps_line:  # `{"message": "10:00:01 INFO elected", "podName": "db-0", "namespace": "shop"}`
             _read_preamble_of_message(entry)
     if entry.inner is None:
         return
     _, inner = entry.inner
     # Pairs in prose neither date nor order the entry, and may name another node than its writer.
     entry.wrapper = {**inner, **entry.wrapper}
-    if not any(map(names_writer, (*record, *envelope))):
+    has_writer = any(map(names_writer, (*record, *envelope)))
+    if not has_writer:  # `{"msg": "job 7 done node=n1"}`
         record.update((name, inner[name]) for name in inner if normalized(name) in NODE_KEYS)
 
 
@@ -553,7 +583,7 @@ def _read_preamble_of_message(entry: LogEntry) -> None:
     """Date a record that only wraps a line of text, as those of stern do, and give it the level of that line."""
     message = entry.texts[0]
     time = None if message is entry.text else leading_time(message)
-    if time and ":" in time:  # A bare number may be an id.
+    if time and ":" in time:  # The number in `1741946400 shipped` may be an id.
         entry.record[TIME] = time
         if level := preamble_of(message, time).level:
             entry.wrapper = {"level": level, **entry.wrapper}

@@ -19,6 +19,7 @@ from dscheck.traces.reading.node_logs import process_id
 from dscheck.traces.reading.signals import LOSS_WORDS, reports_lost_lines
 
 _MARKS = ("\0", "\x1b", SYSLOG_ESCAPE, "message repeated")  # These change the text of a line.
+_KEYS_OF_OBJECTS = HOST_OBJECTS.union(PAYLOAD_KEYS)
 _SAMPLE = 50  # lines that show whether a block has JSON records
 
 
@@ -134,8 +135,13 @@ class RecordBlock(EntryBlock):
         unusual = []
         for at, record in enumerate(self._records):
             layout = layouts.get(keys := tuple(record))
-            text = layout and record[layout.messages[0]]
-            if layout and isinstance(text, str) and text.isprintable() and not repeated_keys(lines[at], record):
+            line = lines[at]
+            text: Any = layout and record[layout.messages[0]]
+            has_plain_message = isinstance(text, str) and text.isprintable()  # not `"it failed\nTraceback"`
+            # An earlier record with these keys may have had `"data": null`.
+            has_objects = line.rfind("{") > 0 and _has_objects_to_lift(record)
+            is_ordinary = has_plain_message and not has_objects and not repeated_keys(line, record)
+            if layout and is_ordinary:
                 texts[at] = text
                 self._layouts[at] = layout
             else:
@@ -193,11 +199,16 @@ def has_ordinary_records(block: LineBlock) -> bool:
     return 2 * sum(_ordinary_layout(record) is not None for record in records) > len(lines)
 
 
+def _has_objects_to_lift(record: dict[str, Any]) -> bool:
+    """Return whether a record has a member such as `"host": {"name": "n1"}` or `"data": {"node": "n1"}`."""
+    return any(isinstance(record[key], dict) for key in _KEYS_OF_OBJECTS.intersection(record))
+
+
 def _ordinary_layout(record: dict[str, Any]) -> Layout | None:
     """Return the layout of a record, unless it is an envelope or has anything to lift or to choose between."""
     layout = layout_of_keys(tuple(record))
-    has_objects = has_nested_fields(record) or any(
-        isinstance(record.get(key), dict) for key in (*HOST_OBJECTS, *PAYLOAD_KEYS)
-    )
-    is_special = has_objects or layout.needs_native or "log" in record or "instant" in record
+    has_objects = has_nested_fields(record) or _has_objects_to_lift(record)
+    may_be_envelope = "log" in record  # Docker's `{"log": "elected", "stream": "stdout"}`
+    has_nested_time = "instant" in record  # log4j2's `{"instant": {"epochSecond": 1741946400}}`
+    is_special = has_objects or layout.needs_native or may_be_envelope or has_nested_time
     return layout if len(layout.messages) == len(layout.times) == 1 and not is_special else None

@@ -97,7 +97,8 @@ class TextBlock(EntryBlock):
             keys = tuple(record)
             # as in `elected {"host": {"name": "n1"}}`
             has_host_object = "{" in self.texts[at] and any(isinstance(record.get(key), dict) for key in HOST_OBJECTS)
-            if are_plain.get(keys) and not record.conflicts and not has_host_object:
+            is_ordinary = are_plain.get(keys) and not record.conflicts and not has_host_object
+            if is_ordinary:
                 self._records[at] = record
                 continue
             self.irregular.add(at)
@@ -206,7 +207,8 @@ class Heads:
         unusual = []
         for at in [at for at, head in enumerate(heads) if head is NO_HEAD]:
             found = self._known(shapes[at])
-            if found is None and attempts and not lines[at].startswith((" ", "\t")):
+            may_learn = attempts > 0 and not lines[at].startswith((" ", "\t"))
+            if found is None and may_learn:
                 attempts -= 1
                 found = self._learned(lines[at], shapes[at])
             if found is None:
@@ -240,12 +242,16 @@ class Heads:
 def _head_of(line: str, *, needs_date: bool) -> tuple[Head, int] | None:
     """Return the head of a line of text, and the number of bytes that it depends on."""
     envelope, text = split_prefix(line)
-    if TIME in envelope or "\0" in line or text[:1].isspace() or RECORD_START.match(text):
+    is_prose = not text[:1].isspace() and not RECORD_START.match(text)  # neither `  at Main.run` nor `ts=1 msg=a`
+    has_runtime_time = TIME in envelope  # from `docker logs --timestamps`
+    if not is_prose or has_runtime_time or "\0" in line:
         return None
     record = parse_prose(text)
     time = record.get(TIME, "")
     lacks_date = needs_date and not time
-    if not text or lacks_date or time not in text or StackTraces().continues(text):
+    has_split_date = time not in text  # `[2025-03-14] [10:00:01]`
+    begins_entry = bool(text) and not StackTraces().continues(text)
+    if lacks_date or has_split_date or not begins_entry:
         return None
     start = len(line) - len(text)
     time_start = line.index(time, start)

@@ -1,12 +1,14 @@
 """What a rule file with an `as` needs from a block: a `Match` for each event, and the lines that delimit each log."""
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import repeat
 from types import NoneType
 from typing import Any, TypeVar
 
 from dscheck.language.rules.matches import MATCH, Match, declared_time, logged_text
+from dscheck.language.rules.templates import Template
+from dscheck.language.rules.terms import ALL_EVENTS, ALL_LINES, TIMESTAMP, Field, RuleFile
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER
 from dscheck.traces.formats.writer_labels import normalized
 from dscheck.traces.reading.detection.log_fields import message_text
@@ -17,6 +19,7 @@ from dscheck.traces.reading.signals import START_UP
 from dscheck.traces.rules.matching import Matches
 from dscheck.traces.rules.message_keys import keys_in, pair_pattern
 from dscheck.traces.rules.reports import action_of
+from dscheck.traces.rules.values import at_path, paths_in
 
 _Value = TypeVar("_Value")
 _MAX_NAMES = 200  # of one key in a block. More are those of requests or customers, as in `client=10.0.3.7:51234`.
@@ -67,14 +70,40 @@ def special_events(block: EntryBlock, found: Matches, reported_actions: Sequence
     """Yield the matches that may report on another node, as `leader n1 is down` does, or lack their declared time."""
     template = found.template
     fields = {field.key: field for field in template.fields}
+    has_varying_action = "action" in fields and bool(fields["action"].holes)  # `action={what}`
     if action_of(template, {}) in reported_actions:
         yield from found.indices
-    elif "ts" in fields or ("action" in fields and fields["action"].holes):
+    elif "ts" in fields or has_varying_action:
         found = found.without(block.irregular)
         for at, match in zip(found.indices, declared_matches(block, found), strict=True):
             lacks_time = "ts" in fields and declared_time(match) is None
             if lacks_time or action_of(template, match.values) in reported_actions:
                 yield at
+
+
+class FieldNames:
+    """Keeps an example of each field of an event, so that `e.error == none` is doubted beside a logged `Error`."""
+
+    def __init__(self, rules: RuleFile) -> None:
+        self._read = {(term.variable.over, term.name) for term in rules.terms() if isinstance(term, Field)}
+        self._seen: defaultdict[str, set[str]] = defaultdict(set)
+
+    def examine(self, block: EntryBlock, indices: Sequence[int], template: Template | None) -> None:
+        """Make each line with a new field irregular, if all of them lack some field that a rule reads."""
+        indices = block.regular(indices)
+        ranges = (template.event, ALL_EVENTS, ALL_LINES) if template else (ALL_EVENTS, ALL_LINES)
+        given = {"node", TIMESTAMP}
+        if template:
+            given.update(template.exact.groupindex, (field.key for field in template.fields))
+        read = [name for over, name in self._read if over in ranges and name not in given]
+        if all(any(value is not None for value in block.values(indices, name, at_path)) for name in read):
+            return
+        seen = self._seen[ranges[0]]
+        for at, record in zip(indices, block.fields(indices), strict=True):
+            names = {*paths_in(record), *(f"{key}=" for key in keys_in([block.texts[at]]))}
+            if not names <= seen:
+                seen |= names
+                block.irregular.add(at)
 
 
 def start_up_lines(block: EntryBlock) -> list[int]:

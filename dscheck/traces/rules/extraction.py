@@ -36,6 +36,7 @@ from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.reading.thresholds import THRESHOLDS
 from dscheck.traces.reading.word_queries import Word, all_of, any_of
 from dscheck.traces.rules.declared_blocks import (
+    FieldNames,
     declared_matches,
     declared_times,
     outermost_lines,
@@ -130,6 +131,7 @@ class Extraction:
         self._heads = Heads(needs_dates=not self.reader.is_export)
         self._layouts: dict[tuple[str, ...], Layout | None] = {}
         self._label_sets: dict[Template | None, set[tuple[str, ...]]] = {}
+        self._field_names = FieldNames(rules)
         self._last_line = 0
         self._repeats_left = _MAX_REPEATS
 
@@ -152,14 +154,17 @@ class Extraction:
             elif WRAPPER in envelope and matcher.unmatched:  # A template may have words of a label.
                 templates = matcher.candidates(f"{text} {envelope[WRAPPER]}")
             entry = None
-            if templates or parses_all or (needs.order and _may_order(text)) or _may_be_damaged(text):
+            may_matter = templates or parses_all or (needs.order and _may_order(text))
+            if may_matter or _may_be_damaged(text):
                 entry = self.reader.entry(line)
             else:
                 skipped.add(number)
             names = self.add(entry, templates) if entry else ()
-            if entry and self._has_fields and not names:
+            may_delimit_log = self._has_fields and not names  # `loading config`, long before the first event
+            if entry and may_delimit_log:
                 self.node_logs.add_line(Place(self._file, number), entry.record, {"ts": entry.time})
-            if entry is None or not entry.repeats:
+            is_expanded_summary = entry and entry.repeats  # `message repeated 3 times: [ job done]`
+            if not is_expanded_summary:
                 skipped.watch_for_loss(number, text, envelope.get(CONTAINER, ""))
                 if "message repeated" in text:
                     self._doubt_repeats(number, (*previous, *names) if repeats_previous_line(text) else names)
@@ -193,7 +198,8 @@ class Extraction:
         events: list[tuple[str | None, dict[str, Any]]] = list(found.items())
         names = list(found)
         order = self._order_fields(entry) if entry.native and not self._has_fields else {}
-        if not self._templates and (entry.layout.fields or entry.is_mapped or entry.wrapper):
+        may_have_fields = entry.layout.fields or entry.is_mapped or entry.wrapper
+        if not self._templates and may_have_fields:  # `action=charge order=7`
             action = (entry.native or entry.record).get("action")
             names = [
                 name
@@ -201,7 +207,7 @@ class Extraction:
                 if isinstance(name, str)
             ]
             events = [(next(iter(names), None), {})] if entry.fields() else []
-        if not events and "kind" in order:
+        if not events and "kind" in order:  # `kind=send msg=7` orders the events around it.
             events = [(None, {})]
         elif not events and self.needs.all_lines:
             events = [(OTHER_LINE, self._no_captures)]
@@ -213,7 +219,8 @@ class Extraction:
         self.event_count += 1
         self.prose_count += not self._templates and entry.is_prose
         self._repeats_left -= entry.repeats
-        if entry.repeats and (self._repeats_left < 0 or order):
+        can_be_copied = self._repeats_left >= 0 and not order  # Copies cannot share `seq=4`.
+        if entry.repeats and not can_be_copied:
             self._doubt_repeats(entry.line, (*names, ALL_EVENTS, ALL_LINES))
             entry.repeats = 0
         for copy in range(entry.repeats or 1):
@@ -224,10 +231,12 @@ class Extraction:
         """Return the native fields that have a meaning for rules."""
         native = entry.native
         order = {key: native[key] for key in ("ts_err", "vc", "seq") if key in native and is_valid(key, native[key])}
-        # A rule about these numbers must not be made true by sorting, and in prose they number packets or jobs.
-        if "seq" in order and (self.needs.is_about_seq or (self._templates and entry.is_prose and not self._maps_seq)):
-            del order["seq"]
-        if native.get("kind") in _MESSAGE_KINDS and is_valid("msg", native.get("msg")):
+        if "seq" in order:
+            numbers_packets = self._templates and entry.is_prose and not self._maps_seq  # `resending seq=4`
+            if numbers_packets or self.needs.is_about_seq:  # Sorting must not make a rule about `seq` true.
+                del order["seq"]
+        is_message = native.get("kind") in _MESSAGE_KINDS and is_valid("msg", native.get("msg"))
+        if is_message:
             order |= {key: native[key] for key in ("kind", "msg", "peer") if is_valid(key, native.get(key))}
         return order | {key: native[key] for key in ("args", "vars") if isinstance(native.get(key), dict)}
 
@@ -243,7 +252,8 @@ class Extraction:
         """Add the events of one copy of an entry. With `is_whole`, they keep all their fields."""
         wanted = self.needs.fields
         fields = entry.fields()
-        if "level" in wanted and not (entry.is_mapped and "level" in fields):
+        has_mapped_level = entry.is_mapped and "level" in fields
+        if "level" in wanted and not has_mapped_level:
             fields["level"] = entry.level(prefers_preamble=self.needs.names_level)
         if "message" in wanted and fields.get("message") is None:
             fields["message"] = entry.message()
@@ -261,13 +271,15 @@ class Extraction:
                 time = captures["ts"]
                 time_key = GIVEN
         self.time_keys[time_key] = None
-        if entry.record.stream and self.needs.node and not _states_node(writer, events):
+        has_node_from_labels = entry.record.stream and self.needs.node and not _states_node(writer, events)
+        if has_node_from_labels:
             marks[STREAM] = entry.record.stream
         self._sample(entry, time, (events[0][0], time is None, fields.get("level") is None))
         carrier = len(events) - 1 if order.get("kind") == "send" else 0
         for at, (name, captures) in enumerate(events):
             for key in entry.record.conflicts:
-                if key not in captures and (key in wanted or (key == "node" and self.needs.node)):
+                is_read = key in wanted or (key == "node" and self.needs.node)
+                if is_read and key not in captures:  # `moved id=7 to id=8`
                     place = Place(self._file, entry.line)
                     for over in (name or ALL_EVENTS, ALL_LINES):
                         self._matcher.doubt(
@@ -280,7 +292,8 @@ class Extraction:
             record = None
             columns = {}
             is_example = self.event_count <= _MAX_WHOLE_RECORDS or shape not in self._shapes
-            if self._keeps_all or self._has_fields or is_whole or is_example:
+            keeps_record = self._keeps_all or self._has_fields or is_whole or is_example
+            if keeps_record:
                 self._shapes.add(shape)
                 for part, keys in self.part_keys.items():
                     if own[part] is not None:
@@ -290,7 +303,8 @@ class Extraction:
                 columns = {key: own[key] if key in own else at_path(own, key) for key in wanted} | marks
             own_writer = (*entry.writer, (SUBJECT, captures[SUBJECT])) if SUBJECT in captures else writer
             self.table.add(entry.line, name, own_writer, time, columns)
-            if record or order or entry.repeats:
+            has_more_than_columns = record or order or entry.repeats
+            if has_more_than_columns:
                 self.table.amend(record, order if at == carrier else {}, is_repeat=entry.repeats > 0)
 
     def _sample(self, entry: LogEntry, time: Any, kind: tuple[str | None, bool, bool]) -> None:
@@ -389,6 +403,9 @@ class Extraction:
         if self._has_fields:
             for matches in found:
                 block.irregular.update(special_events(block, matches, self._reported_actions))
+                self._field_names.examine(block, matches.indices, matches.template)
+            if needs.all_lines:
+                self._field_names.examine(block, others, None)
             block.irregular.update(start_up_lines(block))
             block.irregular.update(outermost_lines(block, block.regular(others)))
         yield from block.irregular_lines(self.reader.needs_next_line)

@@ -83,7 +83,8 @@ class TemplateMatcher:
         missed = []
         for template in templates:
             texts = entry.texts
-            if "=" in template.text and TEXT in entry.record and entry.text not in texts:
+            is_logfmt = TEXT in entry.record and entry.text not in texts
+            if is_logfmt and "=" in template.text:  # The template `msg=done id={id}` spans several pairs.
                 texts = [*texts, _own_pairs(entry.text, template)]
             if match := next(filter(None, map(template.exact.search, texts)), None):
                 captures: dict[str, Any] = template.captures(_unescaped(match, entry))
@@ -102,13 +103,16 @@ class TemplateMatcher:
                 self.doubt(
                     template.event, Place(file, entry.line), f"matches `{template.event}` more than once", remedy
                 )
-            elif not match and any(map(template.loose.match, texts)):
+            elif match:
+                continue
+            elif any(map(template.loose.match, texts)):  # `job no 7 done` for `job {id} done`
                 missed.append(template)
-            elif not match and template in self.unmatched and template not in self._in_fields:
+            elif template in self.unmatched and template not in self._in_fields:
                 self._search_fields(template, entry, Place(file, entry.line))
         for template in missed:
-            # A more specific template says what else the line is.
-            if template.event not in found and not any({*template.words} < {*other.words} for other in matched):
+            # `job {id} not done` says what else a line with the words of `job {id} done` is.
+            has_longer_match = any({*template.words} < {*other.words} for other in matched)
+            if template.event not in found and not has_longer_match:
                 text = shortened(entry.texts[0])
                 problem = f"has the words of `{template.event}`, but a value is not one word: {text}"
                 remedy = (
@@ -138,26 +142,30 @@ class TemplateMatcher:
             matches = list(map(template.exact.search, texts))
             keys[template].examine(block, indices)
             first_word = template.words[0] if template.words else "\n"
-            block.irregular.update(
-                at
-                for at, text, match in zip(indices, texts, matches, strict=True)
-                if (text.count(first_word) > 1 and template.is_repeated(text, match))
-                or (match is None and template.loose.match(text))
-            )
+            for at, text, match in zip(indices, texts, matches, strict=True):
+                is_repeated = text.count(first_word) > 1 and template.is_repeated(text, match)  # `job 7 donejob 8 done`
+                is_near_miss = match is None and template.loose.match(text)  # `job no 7 done`
+                if is_repeated or is_near_miss:
+                    block.irregular.add(at)
             found.append(Matches(template, list(compress(indices, matches)), list(filter(None, matches))))
             if not self._shadowed.isdisjoint(template.exact.groupindex):
                 block.irregular.update(found[-1].indices)
             if template in self.unmatched:
                 # Without a match, it is searched for in the other fields.
-                lines = enumerate(block.lines)
-                block.irregular.update(
-                    found[-1].indices[:1] or (at for at, line in lines if literal in line and "{" in line)
-                )
+                block.irregular.update(found[-1].indices[:1] or _with_all(block.lines, (literal, "{", *template.words)))
         seen: set[int] = set()
         for own in found:
             block.irregular.update(seen.intersection(own.indices))
             seen.update(own.indices)
         return found
+
+
+def _with_all(lines: Sequence[str], parts: Iterable[str]) -> Sequence[int]:
+    """Return the indices of the lines that contain each of some strings."""
+    indices: Sequence[int] = range(len(lines))
+    for part in parts:
+        indices = [at for at in indices if part in lines[at]]
+    return indices
 
 
 def _unescaped(match: re.Match[str], entry: LogEntry) -> re.Match[str]:

@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 
+import dscheck
 from dscheck.base.source import SourceFile
 from dscheck.traces.declared.fields import read_rule_file
 from dscheck.traces.declared.node_output import NodeOutput
@@ -187,3 +188,28 @@ def test_lines_without_templates_are_equal_on_both_paths(seeds: range, tmp_path:
         log = log_of(chance, LAYOUTS[seed % len(LAYOUTS)], chance.sample(list(DECLARATIONS.values()), 2))
         (tmp_path / "app.log").write_text(log, "utf-8")
         compare_paths(partial(reading_of_lines, tmp_path, names), seed)
+
+
+@pytest.mark.parametrize(
+    ("over", "change", "outcome"),
+    [
+        ("leads", {}, "accepted"),
+        ("leads", {"Error": "timeout"}, "unknown"),
+        ("lines", {"Error": "timeout", "msg": "idle"}, "unknown"),
+        ("leads", {"data": {"node": "n2", "role": "leader", "term": 1, "error": "timeout"}}, "rejected"),
+        ("leads", {"msg": "leads term 20 error=timeout"}, "rejected"),
+    ],
+)
+def test_one_record_in_a_block_decides_a_rule(over: str, change: dict, outcome: str, tmp_path: Path) -> None:
+    records = []
+    for at in range(40):
+        message = "idle" if at % 3 == 0 else f"leads term {at}"
+        time = f"2025-03-14T10:00:{at:02}Z"
+        records.append({"time": time, "host": f"n{at % 2}", "msg": message, "Error": None, "data": None})
+    records[20] |= change
+    (tmp_path / "app.log").write_text("".join(f"{json.dumps(record)}\n" for record in records), "utf-8")
+    rules = f'event leads = "leads term {{t}}" as "role=leader term={{t}}"\nrule r: forall e in {over}: e.error == none'
+    (tmp_path / "rules.dsc").write_text(rules, "utf-8")
+    for thresholds in (NEVER, AT_ONCE):
+        with fast_path(thresholds):
+            assert dscheck.verify(tmp_path / "app.log", rules=tmp_path / "rules.dsc").outcome == outcome
