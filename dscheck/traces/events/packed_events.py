@@ -164,7 +164,7 @@ class Numbering(dict[Any, int]):
         return number
 
     def __copy__(self) -> "Numbering":
-        other = Numbering()
+        other = type(self)()
         other.update(self)
         other.known += self.known
         return other
@@ -175,6 +175,25 @@ class Numbering(dict[Any, int]):
         self.update(zip(new, count(len(self.known))))
         self.known += new
         return map(self.__getitem__, keys)
+
+
+class _Rows(Numbering):
+    """Numbers combinations of the shared fields. `clear` frees only the index, which the next lookup rebuilds.
+
+    If each event has another term, there are as many combinations as events.
+    """
+
+    def __missing__(self, key: tuple[Any, ...]) -> int:
+        if len(self) < len(self.known):
+            self.update(zip(self.known, count()))
+            return self[key]
+        row = key if key.__class__ is SharedFields else tuple.__new__(SharedFields, key)
+        number = self[row] = len(self.known)
+        self.known.append(row)
+        return number
+
+    def numbers(self, keys: Sequence[Any]) -> Iterator[int]:
+        return iter(list(map(self.__getitem__, keys)))
 
 
 class _Values:
@@ -243,9 +262,9 @@ class PackedEvents(Sequence[Event]):
     """
 
     def __init__(self, events: Sequence[Event] = (), unread: frozenset[str] = frozenset()) -> None:
-        self._shared, self._files, self._messages, self._shapes = (Numbering() for _ in range(4))
+        self._shared = _Rows()
+        self._files, self._messages, self._shapes = (Numbering() for _ in range(3))
         self._row, self._file, self._message, self._shape = (array("i") for _ in range(4))
-        self._rows: list[SharedFields] = []
         self._line = array("q")
         self._values = _Values()
         self._codes = {name: array("i") for name in _CODED}  # A negative code -N of `op` stands for the id NODE#N.
@@ -291,6 +310,7 @@ class PackedEvents(Sequence[Event]):
         """Return new events at the places of some of these. An attribute without a column has its default."""
         events = self._located(positions)
         events._extend_attributes(len(positions), columns)
+        events._shared.clear()
         return events
 
     def _located(self, positions: Numbers) -> "PackedEvents":
@@ -313,6 +333,7 @@ class PackedEvents(Sequence[Event]):
             rows = list(map(self._shared.known.__getitem__, self._numbers_of(self._row)[positions].data))
         events = self._located(positions)
         events._extend_attributes(len(positions), changed, rows)
+        events._shared.clear()
         for name in copied:
             events.numbers(name)[:] = self.numbers(name)[positions]
         events._fields = {name: values[positions] for name, values in self._fields.items()}
@@ -383,9 +404,9 @@ class PackedEvents(Sequence[Event]):
         append(self._message, "msg", self._messages.__getitem__, -1)
         for name in ("key", "value"):
             append(self._codes[name], name, self._values.code, 0)
-        known = self._shared.known  # Each begins with the node.
+        known = self.rows()
         operations = zip(column("op"), self._row[start:], strict=True)
-        self._codes["op"].fromlist([0 if op is None else self._id_code(op, known[row][0]) for op, row in operations])
+        self._codes["op"].fromlist([0 if op is None else self._id_code(op, known[row].node) for op, row in operations])
         append(self._shape, "vector", lambda clock: self._shapes[tuple(clock)], -1)
         clocks = columns.get("vector", ())
         if not _extend_clamped(self._counts, [*chain.from_iterable([clock.values() for clock in clocks if clock])]):
@@ -402,9 +423,8 @@ class PackedEvents(Sequence[Event]):
                 continue
             kept = given = {at: value for at, value in enumerate(values, start) if value != blank}
             if name in self._unread:
-                rows = self._shared.known
-                term = _SHARED.index("term")
-                checked = ((at, _checked_entries(name, given[at], rows[self._row[at]][term])) for at in given)
+                rows = self.rows()
+                checked = ((at, _checked_entries(name, given[at], rows[self._row[at]].term)) for at in given)
                 kept = {at: entries for at, entries in checked if entries}
             self._add_sparse(name, given, kept)
 
@@ -641,8 +661,7 @@ class PackedEvents(Sequence[Event]):
 
     def rows(self) -> Sequence[SharedFields]:
         """Return the distinct combinations of the shared fields, in order of appearance."""
-        self._rows += map(SharedFields._make, self._shared.known[len(self._rows) :])
-        return self._rows
+        return self._shared.known
 
     def distinct(self, attribute: str) -> tuple[Any, ...]:
         """Return the values of a shared field, in order of appearance."""
