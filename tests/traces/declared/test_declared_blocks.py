@@ -213,3 +213,19 @@ def test_one_record_in_a_block_decides_a_rule(over: str, change: dict, outcome: 
     for thresholds in (NEVER, AT_ONCE):
         with fast_path(thresholds):
             assert dscheck.verify(tmp_path / "app.log", rules=tmp_path / "rules.dsc").outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("layout", "usual", "special"),
+    [
+        ("TIME INFO moved VALUE", "shard=1", "shard=2 shard=1"),
+        ('TIME INFO moved {"node": VALUE}', '"n1"', '{"name": "n8"}'),
+        ('{"time": "TIME", "msg": "moved", "data": VALUE}', "null", '{"node": "n2", "shard": 2}'),
+    ],
+)
+def test_special_values_under_known_keys_on_both_paths(layout: str, usual: str, special: str, tmp_path: Path) -> None:
+    dated = (layout.replace("TIME", f"2025-03-14T10:00:{at:02}Z") for at in range(50))
+    lines = [line.replace("VALUE", special if at == 20 else usual) for at, line in enumerate(dated)]
+    (tmp_path / "app.log").write_text("\n".join(lines), "utf-8")
+    (tmp_path / "rules.dsc").write_text("rule r: forall e in lines: e.shard != 2", "utf-8")
+    compare_paths(partial(reading_of_lines, tmp_path, ("shard",)), 0)
