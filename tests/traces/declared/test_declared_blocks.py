@@ -219,7 +219,6 @@ def test_one_record_in_a_block_decides_a_rule(over: str, change: dict, outcome: 
     ("layout", "usual", "special"),
     [
         ("TIME INFO moved VALUE", "shard=1", "shard=2 shard=1"),
-        ('TIME INFO moved {"node": VALUE}', '"n1"', '{"name": "n8"}'),
         ('{"time": "TIME", "msg": "moved", "data": VALUE}', "null", '{"node": "n2", "shard": 2}'),
     ],
 )
@@ -229,3 +228,12 @@ def test_special_values_under_known_keys_on_both_paths(layout: str, usual: str, 
     (tmp_path / "app.log").write_text("\n".join(lines), "utf-8")
     (tmp_path / "rules.dsc").write_text("rule r: forall e in lines: e.shard != 2", "utf-8")
     compare_paths(partial(reading_of_lines, tmp_path, ("shard",)), 0)
+
+
+def test_nested_hosts_after_prose_name_the_nodes(tmp_path: Path) -> None:
+    hosts = ["n1", "n2"] * 10
+    lines = (f'2025-03-14T10:00:{at:02}Z INFO up {{"host": {{"name": "{host}"}}}}' for at, host in enumerate(hosts))
+    (tmp_path / "app.log").write_text("\n".join(lines), "utf-8")
+    (tmp_path / "rules.dsc").write_text('rule r: forall e in lines: e.level != "ERROR"', "utf-8")
+    with fast_path(AT_ONCE):
+        assert [event.node for event in reading_of_lines(tmp_path, ())["events"]] == hosts
