@@ -239,6 +239,12 @@ def test_end_of_a_course_program(verify, events, log, options, outcome):
     assert (finding.outcome, finding.kind == "stuck") == (outcome, outcome == "rejected"), finding.reason
 
 
+def test_rejection_names_the_option_for_a_delivery_without_a_line(verify):
+    log = "Boss sends Job to Worker; Worker got Job from Boss; Worker sends Done to Boss"
+    assert "--ignore 'recv Done'" in conformance(verify("out got", log, SERVED)).reason
+    assert verify("out got", log, SERVED, ignored=["recv Done"]).ok
+
+
 def test_report_before_the_last_event_of_a_node_proves_no_bad_end(verify, monkeypatch):
     monkeypatch.setattr(check, "_STATES_BEFORE_PROOF", 0)
     spec = JOBS.replace("    on Job:", "    action nap:\n        mode = mode\n\n    on Job:")

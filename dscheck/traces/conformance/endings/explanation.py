@@ -155,9 +155,8 @@ class StuckRun:
                     continue
                 message = f"`{kind}` from {self._node(sender)} to {self._node(receiver)}"
                 if event := self._send_event(sender, receiver, kind):
-                    yield _Open(
-                        f"{message} ({_position(event)}) was never delivered", witness(event, "never delivered")
-                    )
+                    text = f"{message} ({_position(event)}) was never delivered"
+                    yield _Open(text, witness(event, "never delivered"), self._if_delivery_is_unprinted(receiver, kind))
                 elif (sender[0], kind) in recordable.declared["send"]:
                     yield _Open(f"{message} was never sent", details=self._if_unprinted(kind))
                 else:
@@ -206,6 +205,13 @@ class StuckRun:
         is_recorded = any(name == kind for traffic in recordable.recorded.values() for _, name in traffic)
         if is_declared and not is_recorded:
             return [f"if the program sends `{kind}` without a line, pass --ignore {kind}"]
+        return []
+
+    def _if_delivery_is_unprinted(self, receiver: Process, kind: str) -> list[str]:
+        """Return the remedy for a declared delivery that no event records, as at a client that prints only calls."""
+        recordable = self._settling.recordable
+        if (receiver[0], kind) in recordable.declared["recv"] - recordable.recorded["recv"]:
+            return [f"if the program receives `{kind}` without a line, pass --ignore 'recv {kind}'"]
         return []
 
     def _awaited(self, process: Process) -> Iterator[str]:
