@@ -104,6 +104,8 @@ def write_cluster(
             date = time.isoformat("T", "milliseconds") + "Z"
             if layout == "json":
                 line = json.dumps({"time": date, "level": "INFO", "node": node, "msg": message})
+            elif layout == "pairs":
+                line = f"{date} INFO node={node} {message}"
             else:
                 line = f"{date} INFO [{node}] {message}"
             size -= logs[node if per_node else "all"].write(f"{line}\n")

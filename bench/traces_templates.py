@@ -133,7 +133,7 @@ def compare_on_cluster(name: str, folder: Path, options: argparse.Namespace) -> 
 def main() -> None:
     parser = comparison_parser(__doc__)
     parser.add_argument("--megabytes", type=float, default=100)
-    parser.add_argument("--layout", choices=("text", "json"), default="text")
+    parser.add_argument("--layout", choices=("text", "json", "pairs"), default="text", help="`pairs` has `node=n1`")
     parser.add_argument("--keep", type=Path, help="write the log and the rules to this folder")
     parser.add_argument("--only", choices=(*RULES_ON_EXPORTS, "as and a rule", "events"), action="append")
     parser.add_argument("--export", choices=EXPORTS, action="append")
@@ -144,6 +144,8 @@ def main() -> None:
     options = parser.parse_args()
     if "as and a rule" in (options.only or ()) and not options.cluster:
         parser.error("the row `as and a rule` needs --cluster")
+    if options.layout == "pairs" and not options.cluster:
+        parser.error("the layout `pairs` needs --cluster")
     with tempfile.TemporaryDirectory() as temporary:
         folder = Path(options.keep or temporary).resolve()
         if options.cluster:

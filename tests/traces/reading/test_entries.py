@@ -330,14 +330,17 @@ def test_plain_pairs_agree_with_the_tokenizer():
     chance = random.Random(1)
     keys = ["a", "value", "node", "vars.x", "b-c", "é", "1"]
     values = ["x", "7", "1.0", "a.", "a:b", "/p", "True", "nil", "", '"a b"', '"7"', '"null"', '"a b=c"', "(x)", "a,b"]
+    separators = [" ", " ", ", ", "  ", " x ", " GET /a,  50% ", " x,", " (x) ", " term = "]
     plain = 0
     for _ in range(5000):
         pairs = [f"{chance.choice(keys)}={chance.choice(values)}" for _ in range(chance.randint(1, 3))]
-        text = chance.choice(["", "took it: ", "(", "a{"]) + chance.choice([" ", " ", ", ", "  ", " x "]).join(pairs)
+        text = chance.choice(["", "took it: ", "(", "a{"]) + chance.choice(separators).join(pairs)
+        text += chance.choice(["", *separators]).rstrip()
         if found := plain_pairs(text):
             plain += 1
             written = {}
-            assert (list(pairs_in(text, written)), written) == ([(*pair, False, "") for pair in found.items()], {})
+            expected = [(key, value, False, found[1][key]) for key, value in found[0].items()]
+            assert (list(pairs_in(text, written)), written) == (expected, {})
     assert plain > 200
 
 

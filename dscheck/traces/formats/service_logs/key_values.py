@@ -37,8 +37,8 @@ _NO_STRING = lazy_pattern(r"-?\d[\d.eE+-]*|true|false|null")
 _ESCAPE = lazy_pattern(r"""\\(?:x[\da-f]{2}|u[\da-f]{4}|U000[\da-f]{5}|[abfnrtv\\'"])""")
 # A pair that has one reading: a quoted value is no literal, and an unquoted one ends in no punctuation.
 _PLAIN_PAIR = r"""([A-Za-z_][\w.-]*+)=(?:"((?!true"|false"|null")[A-Za-z][^"\\]*+)"|([\w/][\w./:+-]*+(?<![.:])))"""
-_PLAIN_PAIRS = lazy_pattern(rf"{_PLAIN_PAIR}(?: |\Z)|(.+)", re.DOTALL)
-_PLAIN_WORDS = lazy_pattern(r"(?:[\w.:-]++ ++)*+")
+_PLAIN_WORDS = lazy_pattern(r"(?:[\w.,:/%#-]++(?: ++|\Z))*+")
+_PLAIN_PAIRS = lazy_pattern(rf"{_PLAIN_PAIR}(?: |\Z)({_PLAIN_WORDS.pattern})|(.+)", re.DOTALL)
 _AFTER_QUOTE = " \t,;:.)]}>"
 _MAX_BRACKETED = 2000  # characters
 _LITERALS = {"": None, "None": None, "null": None, "nil": None, "<nil>": None, "True": "true", "False": "false"}
@@ -53,15 +53,24 @@ def may_have_open_quote(text: str) -> bool:
     return ('="' in text or "='" in text) and _OPEN_QUOTE.search(text) is not None
 
 
-def plain_pairs(text: str) -> dict[str, str] | None:
-    """Return the pairs of a text that has only words and then distinct, plain pairs, or None for any other text.
+def plain_pairs(text: str) -> tuple[dict[str, str], dict[str, str]] | None:
+    """Return the values and the following words by key, if a text has only words and distinct, plain pairs.
 
-    Most structured loggers write nothing else. `pairs_in` yields the same pairs more slowly, and has no remark on them.
+    Most loggers write nothing else. `pairs_in` yields the same more slowly.
+
+    >>> plain_pairs("node=n1 became leader term=2")
+    ({'node': 'n1', 'term': '2'}, {'node': 'became leader', 'term': ''})
     """
-    words = _PLAIN_WORDS.match(text)
-    found = _PLAIN_PAIRS.findall(text, words.end() if words else 0)
-    pairs = {key: quoted or word for key, quoted, word, rest in found if not rest and (quoted or word not in _LITERALS)}
-    return pairs if len(pairs) == len(found) else None
+    start = _PLAIN_WORDS.match(text)
+    values = {}
+    following = {}
+    for key, quoted, word, words, rest in _PLAIN_PAIRS.findall(text, start.end() if start else 0):
+        is_literal = not quoted and word in _LITERALS  # `leader=None`
+        if rest or is_literal or key in values:
+            return None
+        values[key] = quoted or word
+        following[key] = "" if quoted else words.strip()
+    return values, following
 
 
 def pairs_in(text: str, written: dict[str, str] | None = None) -> Iterator[tuple[str, str | None, bool, str]]:

@@ -439,17 +439,28 @@ def _ends_in_former(words: str) -> bool:
     return _FORMER.search(words, max(len(words) - len("previous"), 0)) is not None
 
 
+def _may_have_former_value(text: str, following: Mapping[str, str]) -> bool:
+    """Return whether a word such as `previous` may precede one of several pairs: `previous term=1 new_term=2`."""
+    if len(following) < 2:
+        return False
+    first_words = text.partition("=")[0].rpartition(" ")[0]
+    return any(map(_ends_in_former, filter(None, (first_words, *following.values()))))
+
+
 def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     record = TextRecord(preamble)
     record[TEXT] = text
     if "=" not in text:
         return record
-    before = text.partition("=")[0].rpartition(" ")[0]  # the words before a key
-    starts_with_former = before and _ends_in_former(before)  # `previous term=1 term=2`
-    if not starts_with_former and (pairs := plain_pairs(text)):
-        record.update(pairs)
-        record.following = dict.fromkeys(pairs, "")
+    plain = plain_pairs(text)
+    if plain and not _may_have_former_value(text, plain[1]):
+        values, record.following = plain
+        record.update(values)
+        for key, words in record.following.items():
+            if words:
+                _complete_date(record, key, words)
         return record
+    before = text.partition("=")[0].rpartition(" ")[0]  # the words before a key
     record.following = following = {}
     record.written = written = dict[str, str]()
     record.repeated = repeated = set[str]()
@@ -470,13 +481,19 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
         else:
             record[key] = value
             following[key] = words
-            date = words and key.lower() not in _NEVER_DATES and _timestamp().match(f"{value} {words} ")
-            if date and len(date[1]) > len(str(value)):
-                record[key] = date[1]  # an unquoted date has spaces before its time or its zone
+            if words:
+                _complete_date(record, key, words)
     for key, value in reversed(spans):
         record.add_context(key, value, is_text=True)
         following.setdefault(key, "")
     return record
+
+
+def _complete_date(record: LogRecord, key: str, words: str) -> None:
+    """Give an unquoted date the time or the zone that follows it, as in `at=2025-03-14 10:00:01`."""
+    date = key.lower() not in _NEVER_DATES and _timestamp().match(f"{record[key]} {words} ")
+    if date and len(date[1]) > len(str(record[key])):
+        record[key] = date[1]
 
 
 @lru_cache(maxsize=1)  # The line of a collector is split for its time, and then for its record.
