@@ -50,7 +50,7 @@ def examples(name: str | None, copies_all: bool) -> int:
     _copy_here({file.name: file for file in files})
     command = dscheck_command("check", [files[0].name])
     if files[0].parent.name == _RULES:
-        command = f"edit its templates, and run {dscheck_command('verify', ['LOG', '--rules', files[0].name])}"
+        command = f"edit its templates, and run {dscheck_command('verify', ['LOG'], '--rules', files[0].name)}"
     write_stdout(f"wrote {' and '.join(file.name for file in files)}\nnext:  {command}\n")
     return EXIT_MET
 

@@ -34,7 +34,7 @@ def test_a_spec_is_copied_with_its_certificate(name, files, tmp_path):
 def test_rule_file_is_copied_with_advice_to_verify(tmp_path, capsys):
     assert run(["examples", "raft_rules"]) == 0
     assert (tmp_path / "raft_rules.dsc").read_bytes() == (SPECS / "rules" / "raft_rules.dsc").read_bytes()
-    assert "--rules raft_rules.dsc" in capsys.readouterr().out
+    assert "dscheck verify LOG --rules raft_rules.dsc" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize("existing", ["paxos.dsc", "paxos.proofs.json"])
