@@ -42,8 +42,8 @@ def _with_timing(system: System, state: State, steps: Sequence[Transition]) -> l
 
 def _real_times(run: TimedRun) -> Sequence[Fraction]:
     """Prefer one drifting clock per process. A long or impossible run lets each timer drift separately."""
-    has_drift = bool(run.timing.durations.drift)
-    if has_drift and run.last <= MAX_ROUNDED_STEPS and (exact := times_of([run])):
+    is_worth_solving = bool(run.timing.durations.drift) and run.last <= MAX_ROUNDED_STEPS
+    if is_worth_solving and (exact := times_of([run])):
         return exact.real
     return _earliest(RunConstraints(run))
 
@@ -54,6 +54,7 @@ def _earliest(constraints: RunConstraints) -> list[Fraction]:
     The zones of the run have shown that there is one. Instants are added in order, so corrections stay local.
     """
     run = constraints.run
+    # `(other, gap)` in `gaps[instant]` means `times[other] >= times[instant] + gap`.
     gaps: list[list[tuple[int, Fraction]]] = [[(at + 1, Fraction(0))] for at in range(run.last)] + [[]]
     for limit in constraints.limits:
         drift = run.drift(limit.countdown.clock)

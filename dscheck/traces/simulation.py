@@ -74,7 +74,8 @@ def has_timestamps(system: System) -> bool:
 def with_origin(system: System, trace: Trace, spec: str, check: str | None, constants: Mapping[str, str]) -> Trace:
     """Return a run with a header that names the spec, check and constants to validate it against."""
     settings: dict[str, Any] = {**({} if check is None else {"check": check}), "set": dict(constants)}
-    if any(rule.kind == "duplicate" or rule.fault_variant or rule.handles_persistent for rule in system.rules):
+    may_redeliver = any(one.kind == "duplicate" or one.fault_variant or one.handles_persistent for one in system.rules)
+    if may_redeliver:
         settings["delivery"] = ["duplicates"]
     return replace(trace, header=replace(trace.header, spec=spec, other={**trace.header.other, **settings}))
 
@@ -176,7 +177,10 @@ class _Recorder:
     def _record(self, actor: Actor, before: State, step: Transition, after: State) -> None:
         rule = self._system.rules[step.rule]
         for kind, observed in message_events(self._system, before, step):
-            if observed.note.kind == "heard" and (kind == "lie" or self._is_persistent(observed)):
+            if observed.note.kind != "heard":  # Only a quorum handler hears messages.
+                continue
+            lacks_delivery_step = kind == "lie" or self._is_persistent(observed)
+            if lacks_delivery_step:
                 self._count(observed, rule.name)
         self._steps += 1
         other = {"step": self._steps, **({"torn": True} if rule.torn else {})}
@@ -220,7 +224,8 @@ class _Recorder:
         elif observed.note.kind == "sent":
             waiting, content = self._in_flight[ends], self._channels[ends].content(observed.message)
             # A persistent message is not appended to a FIFO channel again if it is already last.
-            if not (content[0] in self._repeatable and waiting and waiting[-1][0] == content):
+            repeats_last = content[0] in self._repeatable and waiting and waiting[-1][0] == content
+            if not repeats_last:
                 waiting.append((content, msg))
         self._add(self._with_message(event, "send", observed, msg))
 
@@ -232,7 +237,7 @@ class _Recorder:
         fields = {
             field: self._json(value, of)
             for (field, of), value in zip(messages.kind(name).fields, values, strict=True)
-            if not field.startswith(("@", "·"))
+            if not field.startswith(("@", "·"))  # These are internal, and not declared in the spec.
         }
         sender, receiver = ends_of(observed)
         peer = self._system.process_name(*(receiver if kind == "send" else sender))
@@ -259,8 +264,9 @@ class _Recorder:
 
     def _variables(self, actor: tuple[str, int], before: State, after: State) -> Iterator[tuple[str, Any]]:
         for slot, (variable, indices) in enumerate(self._layout.slots):
-            mine = not indices or (variable.indices[0].process, indices[0]) == actor
-            if mine and self._is_shown(slot) and (self._everything or before[slot] != after[slot]):
+            is_shared_or_own = not indices or (variable.indices[0].process, indices[0]) == actor
+            is_wanted = self._everything or before[slot] != after[slot]
+            if is_shared_or_own and is_wanted and self._is_shown(slot):
                 yield short_name(variable), self._json(after[slot], variable.domain)
 
     def _arguments(self, step: Transition) -> dict[str, Any]:

@@ -132,14 +132,14 @@ def _lone_fields(trace: Trace) -> list[_LoneField]:
     def require(
         checks: tuple[str, ...], field: str, having: Marks, companion: str, complete: Marks, *, for_all: bool = True
     ) -> None:
+        """Report the events `having` a field that are not `complete`, such as those with `hold` but no `lock`."""
         if (lacking := having & ~complete).any():
-            subject, place = (
-                counted_with(int(lacking.sum()), "event", "has", "have"),
-                events[int(lacking.argmax())].place,
-            )
+            subject = counted_with(int(lacking.sum()), "event", "has", "have")
+            place = events[int(lacking.argmax())].place
             text = f"{subject} `{field}` but no {companion}, the first at {place}."
             omission = Omission(MISSING_FIELD, text, _SUPPLY_FIELD, place=place)
-            found.append(_LoneField(checks, omission, not for_all and bool((having & complete).any())))
+            is_tolerated = not for_all and bool((having & complete).any())
+            found.append(_LoneField(checks, omission, is_tolerated))
 
     # The causality check examines events with versions, and `args` with an action are those of a spec.
     named = has("function") & ~np.logical_or.reduce([has(name) for name in VERSION_FIELDS]) & _by_clients(events)
@@ -220,18 +220,20 @@ def _matters(trace: Trace, doubt: Doubt, findings: Sequence[TraceFinding]) -> bo
     applied = [finding for finding in findings if finding.outcome is not TraceOutcome.NOT_ASKED]
     if isinstance(doubt, UnorderedLines):
         return any(dependent_ties(trace, doubt, check) for check in {one.check for one in applied} or {INPUT})
-    if not applied or doubt.subjects - {Subject.STEPS, Subject.TIMES}:
+    may_start_check = doubt.subjects - {Subject.STEPS, Subject.TIMES}  # A damaged line may hold the only `role`.
+    if not applied or may_start_check:
         return True
-    if Subject.STEPS in doubt.subjects and any(Subject.STEPS in subjects_of(one.check) for one in applied):
+    checks_steps = any(Subject.STEPS in subjects_of(one.check) for one in applied)
+    if Subject.STEPS in doubt.subjects and checks_steps:
         return True
     header = trace.header
     bounds = (header.skew, header.drift_ppm, header.delay_min or None, header.delay_max, header_value(header, "lease"))
     if isinstance(doubt, DurationDoubt):
-        return any(bounds) or any(Subject.STEPS in subjects_of(one.check) for one in applied)
-    return Subject.TIMES in doubt.subjects and (
-        any(bound is not None for bound in bounds)
-        or any(one.outcome is TraceOutcome.UNKNOWN or _compares_times(trace, one) for one in applied)
-    )
+        return any(bounds) or checks_steps  # `--skew 0` means the same in every unit.
+    if Subject.TIMES not in doubt.subjects:
+        return False
+    has_bounds = any(bound is not None for bound in bounds)
+    return has_bounds or any(one.outcome is TraceOutcome.UNKNOWN or _compares_times(trace, one) for one in applied)
 
 
 def unless_confused(
@@ -319,7 +321,8 @@ def tied_operation_notes(trace: Trace) -> tuple[str, ...]:
     chosen = _operation_events(trace.events) & marks_of(trace.events, "time")
     times = times_of(trace.events)[chosen] // max(resolutions)
     nodes = packed(trace.events).nodes()[1][chosen]
-    if not ((np.diff(times) == 0) & (np.diff(nodes) != 0)).any():
+    ties_between_nodes = (np.diff(times) == 0) & (np.diff(nodes) != 0)
+    if not ties_between_nodes.any():
         return ()
     text = "Where operations have equal timestamps, their lines are assumed to be in real-time order."
     return (Assumption(AssumptionKind.ORDER, text, [Subject.OPERATIONS]),)
@@ -346,7 +349,7 @@ def _doubts_of_order(trace: Trace, finding: TraceFinding) -> Iterator[tuple[str,
         return
     bases = time_bases_of(trace) if trace.time_bases else {}
     scales = {base.scale: node for node, base in reversed(list(bases.items()))}
-    # A bound on drift relates the timestamps of one node. So do one on skew, by their order, and sorting.
+    # Bounds on clocks, and sorting by time, also compare the timestamps of one node with each other.
     uses_drift = finding.check == could_precede.CHECK and trace.header.drift_ppm is not None
     uses_own_times = uses_drift or finding.check == clock_bounds.CHECK or header_value(trace.header, "sort") == "time"
     differ_within_node = uses_own_times and any(MIXED_AT in scale for scale in scales)

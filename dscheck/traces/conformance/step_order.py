@@ -73,8 +73,10 @@ class StepOrder:
         enabled = sorted(self._enabled(cut), key=itemgetter(1))
         for entry in sorted(enabled, key=self._rank):
             step, index, _ = entry
-            is_ready_delivery = matches and index in self.eager_if_enabled and index not in self.eager and matches(step)
-            if index in self.eager or is_ready_delivery:
+            if index in self.eager:
+                return (entry,)
+            is_ready_delivery = matches and index in self.eager_if_enabled and matches(step)
+            if is_ready_delivery:
                 return (entry,)
         return enabled
 
@@ -90,7 +92,8 @@ class StepOrder:
     def _enabled(self, cut: Cut) -> Iterator[_Following]:
         for number, lane in enumerate(self.lanes):
             at = cut[number]
-            if at < len(lane.steps) and all(map(ge, cut, lane.needs[at])):
+            has_ready_step = at < len(lane.steps) and all(map(ge, cut, lane.needs[at]))
+            if has_ready_step:
                 yield lane.steps[at], lane.indices[at], (*cut[:number], at + 1, *cut[number + 1 :])
 
     def _rank(self, entry: _Following) -> int:
@@ -148,6 +151,7 @@ def all_interleavings(grouped: GroupedSteps, order: KnownOrder) -> StepOrder:
         needs = np.zeros((len(indices), len(rows)), np.int64)
         for other, other_rows in enumerate(rows):
             if other != own:
+                # Each step needs as many steps of the other lane as its vector clock covers.
                 clock = known[:, columns.node[other_rows[0]]]
                 needs[:, other] = np.searchsorted(clock[other_rows], clock[rows[own]], "right")
         lanes.append(replace(_lane(grouped.steps, indices, links), needs=needs.tolist()))

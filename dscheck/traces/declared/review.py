@@ -53,7 +53,7 @@ def with_reading_doubts(findings: Sequence[TraceFinding], doubts: Sequence[Doubt
 
 
 def unless_one_file_node(finding: TraceFinding, writers: Collection[str], file_nodes: Collection[str]) -> TraceFinding:
-    """Make a finding that compares nodes unknown if all lines were taken for one node, for want of a name."""
+    """Make a finding that compares nodes unknown if all lines were taken for one node, since none names one."""
     nodes = list(writers)
     if len(nodes) != 1 or nodes[0] not in file_nodes:
         return finding
@@ -128,15 +128,17 @@ def unless_steps_are_declared(
 
 
 def _may_record(template: Template, step: str, words: Mapping[str, str], *, is_unmatched: bool) -> bool:
+    """Return whether a declaration could name a step: by a capture, or by a constant if it has matched no line."""
     from dscheck.traces.conformance.name_matching import may_name_rule
 
     fields = {field.key: field for field in template.fields}
     name = fields.get("action")
-    if step.startswith("on ") and "kind" in fields and fields["kind"].parts != ("send",):
+    may_be_delivery = "kind" in fields and fields["kind"].parts != ("send",)
+    if step.startswith("on ") and may_be_delivery:  # `kind=recv message=Ack` records `on Ack`.
         name = fields.get("message", name)
     if name is None:
         return False
-    if name.holes:
+    if name.holes:  # `message={m}`
         return True
     word = name.filled({}).lower()
     return is_unmatched and may_name_rule(words.get(word, word), step)
@@ -175,7 +177,8 @@ def order_between_files(trace: Trace) -> Iterator[Doubt | Assumption]:
     node = events.nodes()[1]
     order = np.lexsort((events.numbers("seq"), node))
     tie = None
-    for rank in np.flatnonzero((np.diff(node[order]) == 0) & (np.diff(log[order]) != 0)).tolist():
+    node_switches_log = (np.diff(node[order]) == 0) & (np.diff(log[order]) != 0)
+    for rank in np.flatnonzero(node_switches_log).tolist():
         before, after = events.events_at(order[rank : rank + 2].tolist())
         if before.time is None or after.time is None:
             problem = f"{after.node} has events at {before.place} and {after.place}, and no timestamps order them."

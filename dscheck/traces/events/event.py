@@ -130,7 +130,9 @@ class Event:
 
 def names_group(field_name: str, value: str) -> bool:
     """Return whether this value of `group` or a synonym names an election. `partition=minority` is of the network."""
-    return any(map(str.isdecimal, value)) if field_name == "partition" else (field_name, value) != ("group", "")
+    if field_name == "partition":
+        return any(map(str.isdecimal, value))
+    return (field_name, value) != ("group", "")
 
 
 def is_observation(event: Event) -> bool:
@@ -224,7 +226,7 @@ class TimeBase:
             timestamps of two nodes prove an order only if their scales are equal. Otherwise they are on one axis by
             a guess, which may reject a trace but never accept it.
         period: the nanoseconds after which the format repeats itself, such as a day; 0 if it never does.
-        may_omit_zeros: they are dates or fractions, so the true step may be finer than any of them shows.
+        may_omit_zeros: the true step may be finer than the timestamps show, as when `01.500` is written `01.5`.
     """
 
     resolution: int = 1
@@ -238,8 +240,8 @@ class Naming:
     """How a file or container names its nodes, for `carry`.
 
     Attributes:
-        nodes: those that its lines name in turn.
-        unnamed: its first event that names none.
+        nodes: the nodes that its lines name, in order.
+        unnamed: its first event that names no node.
         begins_unnamed: that event comes before any name.
     """
 
@@ -357,9 +359,9 @@ class FileReading(FileEnds):
         is_mapped: the user's rules or pattern say which lines are events.
         messages: for `messages = in-order`, the number of events with each kind and message.
         node_key: the source of the node in a service log.
-        constants: if that is the file name, the keys that could name a node but have only one value.
-        file_node: the name that stands for the file, if events depend on it. It depends on the other files.
-        file_names: for each log in the trace, its file, such a name, and whether a mapping rule reads that.
+        constants: if the node comes from the file name, the keys that could name a node but have only one value.
+        file_node: the file's name as a node, such as `n1` for `logs/n1.log`, if events use it. Other files affect it.
+        file_names: for each log in the trace, its path, its `file_node`, and whether a mapping rule reads that name.
         named: for `carry`, how each file or container names its nodes.
         numbered: for each node that records `seq`, whether each of its last events lacks it; empty if none does.
         facts: the decisions about these files on which later steps depend.

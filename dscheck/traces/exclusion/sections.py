@@ -82,7 +82,11 @@ def declared_crashes(trace: Trace) -> frozenset[int]:
 
 
 def overlaps_by_causes(sections: Sequence[Section], order: HappensBefore, heights: Numbers) -> Iterator[Overlap]:
-    """Yield neighbouring sections that overlap in some consistent cut. `heights` is that of the order."""
+    """Yield neighbouring sections that overlap in some consistent cut.
+
+    Args:
+        heights: the size of the causal past of each event.
+    """
     ranked = sorted(sections, key=lambda candidate: 0 if candidate.start is None else int(heights[candidate.start]))
     for first, second in pairwise(ranked):
         if first.node != second.node and not _ends_before(first, second, order):
@@ -212,7 +216,7 @@ def lock_uses(trace: Trace, *, splits_at_renewals: bool = False) -> dict[str, Lo
         lock, node, holds = locks[index], nodes[index], holding[index]
         use = uses.get(lock) or uses.setdefault(lock, LockUse([], [], []))
         holder = (lock, node)
-        used = holder in since
+        has_used_lock = holder in since
         start = since.get(holder)
         is_second_acquire = holds and start is not None and not splits_at_renewals
         if is_second_acquire and renews:
@@ -222,17 +226,17 @@ def lock_uses(trace: Trace, *, splits_at_renewals: bool = False) -> dict[str, Lo
             use.sections.append(Section(node, start, start))
             if not trace.header.gaps:
                 use.again.append((start, index))
-        elif start is not None:
+        elif start is not None:  # an ordinary release, or a renewal
             use.sections.append(Section(node, start, index))
-        elif holds:
+        elif holds:  # an ordinary acquire
             continue
-        elif trace.header.gaps:
+        elif trace.header.gaps:  # a release whose acquire may be missing
             use.sections.append(Section(node, index, index))
-        elif used or is_complete(trace):
+        elif has_used_lock or is_complete(trace):  # a release that certainly has no acquire
             use.not_held.append(index)
-        else:
+        else:  # The node begins with a release, as after `--tail`.
             use.sections.append(Section(node, None, index))
-        if index in crashes:
+        if index in crashes:  # The event names one lock, but the node loses all.
             for (name, owner), acquire in since.items():
                 if owner == node and acquire is not None:
                     uses[name].sections.append(Section(node, acquire, index))

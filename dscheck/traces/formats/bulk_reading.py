@@ -11,7 +11,7 @@ from itertools import chain
 from typing import Any, Protocol
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.arrays import Numbers, first_occurrences, np
+from dscheck.traces.events.arrays import Marks, Numbers, first_occurrences, np
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.packed_events import CodedColumn, EventColumns, EventList
 from dscheck.traces.events.recorded_values import fast_decode
@@ -118,13 +118,16 @@ class _ScannedBlock:
     def runs(self) -> Iterator[tuple[int, int]]:
         """Yield the start and end of each long run of regular lines."""
         cells = self._scan.cells[:, :-1]
-        # The last entries serve the code -1.
-        regular = np.array([*(event is not None for event in self._templates), False])[cells[Column.TEMPLATE]]
+        is_parsed = (event is not None for event in self._templates)
+        regular = _per_line(is_parsed, cells[Column.TEMPLATE], if_absent=False)
         if self._shapes:
-            regular &= np.array([*(len(set(names)) == len(names) for names in self._shapes), True])[cells[Column.CLOCK]]
+            has_distinct_nodes = (len(set(names)) == len(names) for names in self._shapes)  # unlike {"a": 1, "a": 2}
+            regular &= _per_line(has_distinct_nodes, cells[Column.CLOCK], if_absent=True)
         for column in (Column.KEY, Column.VALUE):
-            if b"{" in b"".join(texts := self._scan.texts[column]):
-                regular &= np.array([*map(_is_plain, texts), True])[cells[column]]
+            texts = self._scan.texts[column]
+            may_have_objects = b"{" in b"".join(texts)
+            if may_have_objects:
+                regular &= _per_line(map(_is_plain, texts), cells[column], if_absent=True)
         ends = np.append(np.flatnonzero(~regular), len(regular))
         starts = np.append(0, ends[:-1] + 1)
         is_long = ends - starts >= MIN_RUN
@@ -157,6 +160,12 @@ class _ScannedBlock:
             step=cells[Column.STEP],
             is_lossless=is_lossless,
         )
+
+
+def _per_line(flags: Iterable[bool], codes: Numbers, *, if_absent: bool) -> Marks:
+    """Look up the flag of each line by its code. A line without the field has the code -1."""
+    marks: Marks = np.array([*flags, if_absent])[codes]
+    return marks
 
 
 def _used(codes: Numbers, table: Sequence[Any]) -> CodedColumn:

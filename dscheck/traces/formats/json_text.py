@@ -76,12 +76,13 @@ def object_or_none(text: str) -> dict[str, Any] | None:
 
 
 def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any]]:
-    """Return two of the values of each key that a JSON object gives several. `parsed` is the object.
+    """Return the keys with conflicting values, such as `{"term": (1, 2)}` for the text `{"term": 1, "term": 2}`.
 
-    The keys of nested objects, and positions in arrays, are joined by dots.
+    `parsed` is the decoded text. The keys of nested objects, and positions in arrays, are joined by dots.
     """
     if len(text) > _LONG and _has_all_members(text, parsed):
         return {}
+    # A repeated key leaves more colons after keys in the text than members in the object. Counting spares a parse.
     surplus = text.count('":') + text.count(" :") + text.count("\t:") - len(parsed)
     if "\r" in text or "\n" in text:
         surplus += text.count("\r:") + text.count("\n:")
@@ -89,7 +90,10 @@ def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any
     while surplus > 0 and objects:
         objects = [value for outer in objects for value in outer.values() if value.__class__ is dict]
         surplus -= sum(map(len, objects))
-    if surplus <= 0 or (next(_parsed) >= _FAST_FROM and _has_all_members(text, parsed)):
+    if surplus <= 0:
+        return {}
+    is_worth_import = next(_parsed) >= _FAST_FROM
+    if is_worth_import and _has_all_members(text, parsed):
         return {}
     try:
         return dict(_repetitions(_MEMBERS_DECODER.decode(text.strip("\0")), ""))
@@ -98,7 +102,7 @@ def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any
 
 
 def _has_all_members(text: str, parsed: dict[str, Any]) -> bool:
-    """Return whether parsing has certainly dropped no member. Written out again, the object would lack its colon."""
+    """Return whether parsing has certainly dropped no member: encoded again, the object has as many colons."""
     import msgspec
 
     if "\\u003a" in text or "\\u003A" in text:  # It would be written as a colon.
@@ -114,7 +118,8 @@ def _repetitions(members: Iterable[tuple[Any, Any]], prefix: str) -> Iterator[tu
     for key, value in members:
         earlier = first.setdefault(key, value)
         # Equality confuses 1 with true, and `frozen` confuses the members of an object with an array.
-        if earlier is not value and (earlier != value or frozen(earlier) != frozen(value)):
+        conflicts = earlier is not value and (earlier != value or frozen(earlier) != frozen(value))
+        if conflicts:
             yield f"{prefix}{key}", (earlier, value)
         elif isinstance(value, tuple | list):
             yield from _repetitions(value if isinstance(value, tuple) else enumerate(value), f"{prefix}{key}.")

@@ -20,7 +20,7 @@ class ReadOptions:
         delimiter: a regular expression for the lines between executions.
         mapping: the text of a mapping file.
         mapping_file: its path, for messages and relative paths.
-        system: the named mapping that was recognized, which a mapping file without rules for events amends.
+        system: the named mapping that was recognized, such as `etcd`. A mapping file may add settings to it.
         unmatched: whether to skip lines that cannot be read; None for the default of the format.
         order: the ordering guarantee of a file that declares none.
         times: the zone, year and unit of timestamps that omit them.
@@ -28,9 +28,9 @@ class ReadOptions:
         presumes_one_run: if `merge` is None, the inputs are one run unless a file holds several executions.
         among_others: the file may be one of several that form a run.
         files: all files being read, so that logs of the same name get distinct nodes.
-        known_writers: those in all files of the run, if reading each file alone has confused some.
+        known_writers: the writers in all files of the run, if two share a name, like `db-0` in two namespaces.
         separates_systems: the logs of known systems become the `companions` of the other logs of their run.
-        may_lack_events: the lines are those of some containers, or of one part of a delimited log.
+        may_lack_events: finding no event is no error, since only some containers or one delimited part are read.
         omitted_writers: the containers of an export that belong to other parts of its stack.
         unread: event attributes that no check will read, unless the header names a spec.
         reads_entries: the key `entry` of a service log is what a replica applies, even without a mapping rule.

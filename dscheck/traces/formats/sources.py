@@ -89,7 +89,7 @@ class Source:
         fits_in_head: `head` is the whole text.
         unterminated_line: the number of the last line if it has no terminator, once it has been reached.
         last_text: that line.
-        doubts: the lines that have a second reading, each with the predicate of a sentence about it.
+        doubts: the lines that may have been misread, each with its problem, such as "gives 'term' two values".
     """
 
     def __init__(self, name: str, blocks: Iterable[bytes], lines_before: int = 0) -> None:
@@ -99,24 +99,14 @@ class Source:
         self.last_text = ""
         self.doubts: list[tuple[int, str, Cause]] = []
         rest = _as_utf_8(name, decompressed(name, (block for block in blocks if block), _BLOCK))
-        first: list[bytes] = []
-        held = 0
-        whole_line = False
-        while held < _HEAD or (not whole_line and held < _MAX_HEAD):
-            block = next(rest, None)
-            if block is None:
-                break
-            first.append(block)
-            held += len(block)
-            whole_line = whole_line or b"\n" in block
-        beginning = b"".join(first)
+        beginning = _take_beginning(rest)
         all_blocks: Iterator[bytes] = chain([beginning], rest)
         if b"\r" in beginning and b"\n" not in beginning:  # classic Mac OS line endings
             beginning = beginning.replace(b"\r", b"\n")
             all_blocks = (block.replace(b"\r", b"\n") for block in all_blocks)
         head = max(_HEAD, beginning.find(b"\n", 0, _MAX_HEAD) + 1)
         self.head = plain_text(beginning[:head].decode("utf-8", "replace"))
-        self.fits_in_head = held < _HEAD
+        self.fits_in_head = len(beginning) < _HEAD
         self._blocks = all_blocks
 
     def lines(self, errors: str = "strict") -> Iterator[tuple[int, str]]:
@@ -137,7 +127,8 @@ class Source:
         pending = bytearray()
         for block in self._blocks:
             first_end = block.find(b"\n")
-            if limit_length and len(pending) + (len(block) if first_end < 0 else first_end) > MAX_LINE_BYTES:
+            first_line_bytes = len(pending) + (len(block) if first_end < 0 else first_end)
+            if limit_length and first_line_bytes > MAX_LINE_BYTES:
                 raise TraceError(
                     Place(self.name, number + 1),
                     f"the line is longer than the line size limit of {MAX_LINE_BYTES >> 20} MiB",
@@ -162,7 +153,8 @@ class Source:
             yield LineBlock(data + b"\n", number + 1, 1)
 
     def _normalized(self, data: bytes, lines_before: int, errors: str) -> bytes:
-        if data.isascii() and b"\r" not in data and b"\x1b" not in data:
+        is_plain = data.isascii() and b"\r" not in data and b"\x1b" not in data
+        if is_plain:
             return data
         for at in map(data.find, _COMPRESSED):
             if at >= 0:
@@ -186,7 +178,7 @@ class Source:
         self.doubt(line, f"gives {shortened(key)} two values", Cause.AMBIGUOUS)
 
     def doubt(self, line: int, problem: str, cause: Cause = Cause.UNREADABLE) -> None:
-        """Report a line with a second reading, which prevents acceptance."""
+        """Report a line that may have been misread, which prevents acceptance."""
         self.doubts.append((line, problem, cause))
 
     def content(self) -> bytes:
@@ -261,6 +253,21 @@ def source_of(text: str | bytes, name: str = "text") -> Source:
     return Source(name, [text.encode("utf-8", "surrogatepass") if isinstance(text, str) else text])
 
 
+def _take_beginning(blocks: Iterator[bytes]) -> bytes:
+    """Consume enough blocks to detect the format: `_HEAD` bytes, or up to `_MAX_HEAD` to complete the first line."""
+    taken = []
+    size = 0
+    wanted = _MAX_HEAD
+    for block in blocks:
+        taken.append(block)
+        size += len(block)
+        if b"\n" in block:
+            wanted = _HEAD
+        if size >= wanted:
+            break
+    return b"".join(taken)
+
+
 def _blocks_of_file(path: str) -> Iterator[bytes]:
     try:
         with Path(path).open("rb") as file:
@@ -319,7 +326,8 @@ def _as_utf_8(name: str, blocks: Iterator[bytes]) -> Iterator[bytes]:
     decoder = codecs.getincrementaldecoder(encoding)()
     try:
         for block in chain(blocks, (b"",)):
-            text = "" if (is_narrow := _NARROW_TEXT.search(block)) else decoder.decode(block, final=not block)
+            is_narrow = _NARROW_TEXT.search(block)  # after `cat utf16.log utf8.log`
+            text = "" if is_narrow else decoder.decode(block, final=not block)
             if is_narrow or _SWAPPED_MARK in text:
                 rest = "as UTF-8" if is_narrow else "with another byte order"
                 message = f"the text begins as {encoding}, and continues {rest}"

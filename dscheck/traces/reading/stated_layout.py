@@ -35,7 +35,7 @@ def state_time(record: LogRecord, line: str, layout: str | None) -> None:
     known = record.get(TIME) or leading_time(text) or ""
     found = time_pattern(layout).search(text) if layout else None
     is_in_message = found and known and known in text[: found.start()]  # `10:00:01 INFO due on 06.05.2025`
-    is_part_of_known = found and known and found[0] in known  # `%H:%M` in `2025-05-06 10:00:01`
+    is_part_of_known = found and known and found[0] in known  # `%H:%M:%S` in `2025-05-06 10:00:01`
     if found and not is_in_message and not is_part_of_known:
         record[TIME] = found[0]
     elif ":" in known:  # A bare number may be an id.

@@ -1,7 +1,6 @@
 """Decides whether a key in a mapping means a label of an export, or a field of its lines that has the same name."""
 
 import re
-from collections import Counter
 from collections.abc import Callable, Iterable
 
 from dscheck.traces.formats.exports.records import Record
@@ -38,17 +37,18 @@ def _is_field_of_lines(
 ) -> bool:
     """Return whether the lines log a key, so that they do not depend on the label of that name."""
     pair = re.compile(rf"""(?<![\w.-]){re.escape(key)}(?:=|["']\s*:\s*)["']?([^\s"',}}]*)""")
-    events: Counter[bool] = Counter()  # by whether they have the key
-    is_contradicted = False
+    events_with_key = events_without_key = 0
+    is_contradicted = False  # A line says `epoch=2` under the label `epoch=1`.
     for record in records:
         text = record.text
         if found := pair.search(text):
             is_contradicted |= found[1] != str(record.labels.get(key, found[1]))
-        if (found or key in record.labels) and may_hold_event(translated(text)):
-            events[found is not None] += 1
-    if not events:  # The mapping finds them in prose, such as `won the election`.
+            events_with_key += may_hold_event(translated(text))
+        elif key in record.labels:
+            events_without_key += may_hold_event(translated(text))
+    if events_with_key + events_without_key == 0:  # The mapping finds them in prose, such as `won the election`.
         return is_contradicted
     # One line such as `ignoring a vote of epoch=1` does not outweigh the events that need the label.
     if is_contradicted:
-        return events[True] > events[False]
-    return is_detail and not events[False]
+        return events_with_key > events_without_key
+    return is_detail and not events_without_key

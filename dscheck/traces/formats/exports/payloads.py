@@ -74,7 +74,8 @@ def holds_event(members: Mapping[str, Any], text: str) -> bool:
         record = LogRecord(members)
         lift_nested_fields(record)
         native = native_record(record)
-        if native.keys() - _WITHOUT_EVENT or is_role(native.get("role")):
+        has_event_field = native.keys() - _WITHOUT_EVENT or is_role(native.get("role"))
+        if has_event_field:
             return True
     # Logstash repeats the line as `event.original`.
     copies = [key for key, value in members.items() if isinstance(value, dict) and text in value.values()]
@@ -103,7 +104,10 @@ def _writer_keys(keys: tuple[str, ...]) -> list[str]:
 
 
 def shipped_payload(document: Mapping[str, Any]) -> Any:
-    """Return the line or the object that a record of Fluent Bit or Filebeat wraps, or else that record."""
+    """Return the line or the object that a record of Fluent Bit or Filebeat wraps, or else that record.
+
+    `{"log": "ready", "stream": "stdout"}` gives `ready`. A record with `"role": "leader"` beside its text stays whole.
+    """
     others = {key: document[key] for key in _further_keys(tuple(document))}
     is_merged = isinstance(others.get("log_processed"), dict)  # by the `Merge_Log_Key` of Fluent Bit
     if is_merged and not any(map(field_of_key, others)):
@@ -120,6 +124,7 @@ def shipped_payload(document: Mapping[str, Any]) -> Any:
 
 @lru_cache(maxsize=1024)
 def _further_keys(keys: tuple[str, ...]) -> list[str]:
+    """Return the keys that are not the shipper's metadata, and may thus come from the service."""
     return [key for key in keys if key.partition(".")[0] not in _METADATA or key in LEVEL_KEYS]
 
 

@@ -1,7 +1,7 @@
 """Registry of the trace readers, and format detection. A reader is imported when it is first needed."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import partial
 from importlib import import_module
@@ -20,6 +20,7 @@ from dscheck.traces.formats.json_text import starts_array_of_objects
 from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import NO_OPTIONS, ReadOptions
 from dscheck.traces.formats.sources import CAPTURED_LOG, Source, open_source
+from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.mapping.log_pattern import compiled
 from dscheck.traces.reading.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of, with_entry_rule, with_mapped_settings
@@ -156,6 +157,24 @@ def _require_lines_of_text(source: Source, *, allows_any_json: bool = False) -> 
     raise TraceError(Place(source.name, 0), f"the format is not recognized: the file is {content}", remedy)
 
 
+def _wrapping_formats(source: Source, mapping: FieldMapping, *, has_pattern: bool) -> Iterator[str]:
+    """Yield the formats that are unwrapped before a mapping applies.
+
+    `role = state` describes the messages in a journal. `node = _HOSTNAME` reads the journal's own records instead.
+    """
+    if not has_pattern and _imported("spans.conversion.maps_attributes")(mapping):
+        yield from SPANS
+    paths = [rule.lines[0].path for rule in (*mapping.rules, *mapping.keep)]
+    is_of_known_system = mapping.detect is not None
+    for name in EXPORTS:
+        keys = _imported(f"{_BY_NAME[name].module}.KEYS")
+        reads_labels = name == "export" and (mapping.names <= {"node", "ts"} or BATCH.search(source.head))
+        reads_records = not reads_labels and any(map(keys.fullmatch, paths))
+        describes_messages = not has_pattern and not reads_records
+        if is_of_known_system or describes_messages:
+            yield name
+
+
 def _implied_by_options(source: Source, options: ReadOptions) -> tuple[Reader, str] | None:
     """Return the reader implied by a mapping file or a regular expression, if any."""
     from dscheck.traces.formats.readers import csv_table
@@ -164,17 +183,8 @@ def _implied_by_options(source: Source, options: ReadOptions) -> tuple[Reader, s
     if mapping.format is not None:
         return _BY_NAME[mapping.format], f"{mapping.format}, as {mapping.file} says"
     pattern = options.pattern or mapping.pattern
-    wrappers = list(SPANS) if _imported("spans.conversion.maps_attributes")(mapping) and pattern is None else []
-    sources = [rule.lines[0].path for rule in (*mapping.rules, *mapping.keep)]
-    for name in EXPORTS:
-        keys = _imported(f"{_BY_NAME[name].module}.KEYS")
-        # Other rules and patterns describe the records of the export, rather than the messages in them.
-        reads_labels = name == "export" and (mapping.names <= {"node", "ts"} or BATCH.search(source.head))
-        describes_messages = pattern is None and (reads_labels or not any(map(keys.fullmatch, sources)))
-        if mapping.detect is not None or describes_messages:
-            wrappers.append(name)
     if mapping.rules:
-        for name in wrappers:
+        for name in _wrapping_formats(source, mapping, has_pattern=pattern is not None):
             if (evidence := _BY_NAME[name].looks_like(source.head, source.name)) is not None:
                 return _BY_NAME[name], f"{name}, since {evidence}"
     if mapping.detect is not None:
@@ -232,7 +242,7 @@ def _read_unsplit(source: Source, name: str | None, options: ReadOptions) -> tup
 def _read_with(reader: Reader, why: str, source: Source, name: str | None, options: ReadOptions) -> tuple[Trace, ...]:
     note = ""
     is_log = reader.name in EXPORTS or (name is None and reader.name == "log")
-    has_own_head = not options.omitted_writers
+    has_own_head = not options.omitted_writers  # Otherwise it may show another system of the same export.
     has_stated_layout = mapping_of(options).describes_layout or options.pattern is not None
     if is_log and has_own_head and not has_stated_layout:
         options, note = _with_recognized_mapping(source, options, is_export=reader.name in EXPORTS)

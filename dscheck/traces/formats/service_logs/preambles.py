@@ -20,11 +20,12 @@ _PART = (
 )
 _PARTS = rf"(?>{_PART}){{0,8}}?"
 _LEVEL = lazy_pattern(
-    rf"[-|:>,\]\s]*+(?P<first>(?i:{LEVEL_WORDS}))(?![^\s:|\]])"
+    rf"[-|:>,\]\s]*+(?P<first>(?i:{LEVEL_WORDS}))(?![^\s:|\]])"  # ` - info: ready`
     r"|\s*+(?:\d++ ++\d++ (?=. )|(?=./[^\s(:]++ *+[(:]))(?P<letter>[VDIWEF])[ /]"  # logcat
     rf"| \[(?!(?i:{CAPITALS})\])[\w.-]++\] (?P<labelled>{LEVEL_WORDS})(?=: )"  # winston
     rf"|[\]\s]*+(?P<dotnet>{'|'.join(_OF_DOTNET)})(?=: \S+\[\d++\])"
     rf"| pid=\d++(?: \w++=\S++)++ (?P<after_pairs>{CAPITALS})(?=: )"  # Sidekiq
+    # After other parts, a level needs capitals or brackets: `[main] INFO ready`, `web-1 [info] ready`.
     rf"|\s*+{_PARTS}(?:[A-Za-z]++[\s|]++{_PARTS})??(?:(?:\w++\.)?(?P<capitals>{CAPITALS})(?![^\s:|/\[\]])"
     rf"|[\[<] *+(?:\w++:)?(?P<bracketed>(?i:{LEVEL_WORDS}|information)|{CAPITALS}) *+[\]>])"
 )
@@ -35,6 +36,7 @@ _COLUMNS = lazy_pattern(r"(?:\|[^\s|]*+(?=\|))*+|")
 _JOINED_LOGGER = lazy_pattern(r"(?::[A-Za-z_][\w.]*+(?=:\S))?(?:[:|,]|\s++(?:-++|\|)(?=\s))?\s*+")  # INFO:root:done
 _LOGGER = r"[A-Za-z_][\w$/-]*+(?:(?:\.|::?)[\w$<>]++)++(?<!Error)(?<!Exception)"
 _CONTEXT = r" \[(?:-|[^\s\]]++ [^\]]*+)\]"  # of a request, as OpenStack writes it
+# The thread and the logger before a message, as in `[main] shop.Pay - `. It also matches the empty string.
 _SOURCE = lazy_pattern(
     rf"(?:(?:{_BRACKETED}|\d++ ---)\s*+){{0,4}}(?:{_LOGGER}(?: *+:| ++[-|]|{_CONTEXT}|(?= \[|\t))|[-|:]++)\s++"
     r"|[\w.]++\s{3,}|"
@@ -72,8 +74,10 @@ def preamble_of(line: str, time: str | None) -> Preamble:
         # In `Error opening file`, the word is also the start of the message.
         is_prose = found.lastgroup == "first" and found["first"].istitle() and line[found.end() + 1 :][:1].isalpha()
         end = end if is_prose else found.end()
-    is_open = klog or line.count("[", 0, end) > line.count("]", 0, end)
-    for pattern in (*([_REST_OF_BRACKET] if is_open else []), _COLUMNS, _JOINED_LOGGER):
+    is_in_bracket = klog or line.count("[", 0, end) > line.count("]", 0, end)  # klog ends with `main.go:7]`.
+    if is_in_bracket and (rest := _REST_OF_BRACKET.match(line, end)):
+        end = rest.end()
+    for pattern in (_COLUMNS, _JOINED_LOGGER):
         if rest := pattern.match(line, end):
             end = rest.end()
     level = found[found.lastgroup or 0] if found else None

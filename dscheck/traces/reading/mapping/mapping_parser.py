@@ -35,7 +35,7 @@ from dscheck.traces.reading.mapping.whole_operations import FIELDS_OF_OPERATIONS
 
 UNREVIEWED = "# unreviewed draft"
 
-_SETTINGS = {
+_SETTINGS = {  # with their permitted values; empty for free text
     "format": ("log", "ndjson", "text", "shiviz", "csv"),
     "pattern": (),
     "delimiter": (),
@@ -104,7 +104,7 @@ def parse_mapping(text: str, file: str = "mapping", given: TimeDefaults = NO_DEF
             settings["draft_line"] = number
         if not line.strip() or line.lstrip().startswith("#"):
             continue
-        if line[0].isspace():
+        if line[0].isspace():  # a translation, such as `Send* -> send`
             if not rules:
                 raise TraceError(place, "this translation does not follow a rule", "a rule must not be indented")
             table = (*rules[-1].table, translation(line.strip(), place, rules[-1].name))
@@ -134,21 +134,30 @@ def parse_mapping(text: str, file: str = "mapping", given: TimeDefaults = NO_DEF
             settings[name] = value
         else:
             rules.append(_rule(name, value, place))
-    groups: dict[str, list[Rule]] = {"": [], "keep": [], "header": []}
+    return _assembled(rules, settings, given)
+
+
+def _assembled(rules: list[Rule], settings: dict[str, Any], given: TimeDefaults) -> FieldMapping:
+    """Build a mapping from its settings and its rules, which are grouped by what they describe."""
+    of_events: list[Rule] = []
+    of_header: list[Rule] = []
+    filters: list[Rule] = []
     nodes = next((rule.source({}, "") for rule in reversed(rules) if rule.name == "header.nodes"), ())
     for rule in rules:
         rule.lines[0].nodes = tuple(nodes)
         rule.lines[0].times = given.over(settings.get("times", NO_DEFAULTS))
         if rule.name.startswith("header."):
-            groups["header"].append(replace(rule, name=rule.name.removeprefix("header.")))
+            of_header.append(replace(rule, name=rule.name.removeprefix("header.")))
         elif rule.name in _PARTS_OF_LINE:
             settings["parts"] = (*settings.get("parts", ()), rule)
+        elif rule.name == "keep":
+            filters.append(rule)
         else:
-            groups["keep" if rule.name == "keep" else ""].append(rule)
+            of_events.append(rule)
     # Evaluate `kind`, `node` and `return` first, because `send.node`, `own(…)` and `info.role` depend on them.
-    ordered = sorted(groups[""], key=lambda rule: {"kind": 0, "node": 1, "return": 2}.get(rule.name, 3))
+    ordered = sorted(of_events, key=lambda rule: {"kind": 0, "node": 1, "return": 2}.get(rule.name, 3))
     settings["fields"] = frozenset(rule.name for rule in ordered if rule.kind is None or rule.name == "node")
-    return FieldMapping(tuple(ordered), tuple(groups["keep"]), tuple(groups["header"]), **settings)
+    return FieldMapping(tuple(ordered), tuple(filters), tuple(of_header), **settings)
 
 
 def _dedented(text: str) -> list[str]:
@@ -158,18 +167,19 @@ def _dedented(text: str) -> list[str]:
 
 
 def _rule(name: str, value: str, place: Place) -> Rule:
+    """Parse `node = event.nid`; a rule for one kind, such as `send.peer = to`; or one such as `header.gaps = true`."""
     first, _, rest = name.partition(".")
     kind, target = (first, rest) if first in KINDS and rest else (None, name)
     if target == "message":  # The native format keeps it among the other fields.
         target = "other.message"
-    known = (
-        target in FIELDS or target in FIELDS_OF_OPERATIONS or target in ("keep", ENTRY, INDEX) or name in _PARTS_OF_LINE
-    )
     part = target.removeprefix("header.") if target.startswith("header.") else ""
     if part:
         known = is_header_field(part)
-    elif "." in target:
-        known = target.partition(".")[0] in OBJECT_FIELDS and bool(target.partition(".")[2])
+    elif "." in target:  # `vars.leader`
+        field, _, member = target.partition(".")
+        known = field in OBJECT_FIELDS and bool(member)
+    else:
+        known = target in (*FIELDS, *FIELDS_OF_OPERATIONS, "keep", ENTRY, INDEX) or name in _PARTS_OF_LINE
     if not known:
         parts = [*(f"header.{word}" for word in HEADER_NAMES), *(f"{word}.NAME" for word in OBJECT_FIELDS)]
         names = [*FIELDS, "message", ENTRY, INDEX, *_PARTS_OF_LINE, *_SETTINGS, *parts]
