@@ -187,11 +187,21 @@ class _Encoding:
             if kind == "pause" or self._is_discardable(state, at):
                 yield state, rest, at, None
             elif self._is_enabled(state, at) and (process, kind) not in self.declared:
-                yield *self._step(state, rest, process, kind), at, None
+                if not self._sends_after_the_end(state, process, kind):
+                    yield *self._step(state, rest, process, kind), at, None
             elif self._is_enabled(state, at) and self._may_read(state, process, kind):
                 yield *self._step(state, rest, process, kind), at, process
             if kind == "receive" and state.has_fault and table.fault in ("loss", "duplicate"):
                 yield spent, rest if table.fault == "loss" else running[: at + 1] + running[at:], None, None
+
+    def _sends_after_the_end(self, state, process, kind):
+        """In a finished run, a process without further events sends nothing whose declared delivery is missing."""
+        peer = PEER[process]
+        sends = self.table.rows[process, kind].sends and _of(state.fuel, process) > 0
+        has_events = any(line[1] != OTHER_LINE for line in self.logs[process][_of(state.read, process) :])
+        is_delivered = any(line[1] == "receive" for line in self.logs[peer][_of(state.read, peer) :])
+        lacks_delivery = (peer, "receive") in self.declared and not is_delivered
+        return self.finished and sends and lacks_delivery and not has_events
 
     def _crash_moves(self, state, running, process):
         if not state.has_crashed:
