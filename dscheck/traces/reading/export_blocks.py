@@ -18,8 +18,8 @@ from dscheck.traces.reading.entry_blocks import EntryBlock
 from dscheck.traces.reading.skipped_lines import SkippedLines
 
 _DIGITS_AS_ONES = bytes.maketrans(b"023456789", b"1" * 9)
-# A late date or a pair such as `ts=12`, in a line that begins like one without a timestamp.
-_MAY_BE_DATED = lazy_pattern(r""":\d\d|t(?:(?<!\wt)s?|ime[\w.-]*+)(?:=|["']:)""")
+# A late date, zap's `1.746522000e+09` or a pair such as `ts=12`, in a line that begins like one without a timestamp.
+_MAY_BE_DATED = lazy_pattern(r""":\d\d|e\+09|t(?:(?<!\wt)s?|ime[\w.-]*+)(?:=|["']:)""")
 _UNUSUAL = " "  # No block reads an indented line, or the one before it.
 
 

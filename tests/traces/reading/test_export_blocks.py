@@ -178,6 +178,7 @@ def test_every_layout_in_every_export(seed, form, layout, tmp_path, monkeypatch)
 ODD_RECORDS = {
     "prefix": {"log": "db-1 | INFO the worker took lock 1"},
     "time in a pair": {"log": "INFO the worker polled time=2025-05-07T01:00:00Z"},
+    "exponent": {"log": "1.7465759405e+09\tINFO\tthe worker took lock 1"},
     "no time": {"date": None, "log": "2025-05-06T23:00:00Z INFO the worker took lock 1"},
     "late date": {"log": "10.0.0.1 - frank [06/May/2025:23:59:00 +0000] the worker took lock 1"},
 }
