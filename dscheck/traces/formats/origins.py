@@ -5,14 +5,18 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping
 from functools import lru_cache
 from itertools import pairwise
+from os.path import commonpath
+from pathlib import Path
 from typing import NamedTuple
 
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.writer_labels import KUBERNETES_NODES, Label, labels_in, table_key
+from dscheck.traces.input_files import working_directory
 
 Scope = tuple[tuple[Label, str], ...]  # the labels that tell a writer from another of its name
 Instant = tuple[int, int]  # the nanoseconds of a record, and its position in its export
 
+_SHARED_IDS = ("", "1")  # The first process of every container has the id 1.
 WRITER = "writer"  # in `Trace.spellings`: a `ScopedName` with the name that it was given
 AROUND_WRITER = (Label.CLUSTER, Label.NAMESPACE)
 _BEFORE_NAME = (*AROUND_WRITER, Label.MACHINE, Label.SERVICE)
@@ -128,24 +132,37 @@ def _logs_of(files: Iterable[str]) -> dict[str, str]:
     return {file: node_of_file(file, distinct) for file in distinct}
 
 
-def in_export(origin: Origin, file_node: str) -> Origin:
+def in_export(origin: Origin, path: str, paths: Collection[str]) -> Origin:
     """Name a process without a host after its export, if that is named after the process: `web` for `web-4711.json`.
 
-    Any other file is a node of its own, since only its name may tell the machines apart.
+    Any other file is a node of its own, since only its name may tell the machines apart. So may its folder.
+
+    Args:
+        paths: all files that are read together with the export at `path`.
     """
-    has_own_id = origin.process not in ("", "1")  # The first process of every container has the id 1.
-    if not (origin.is_service and has_own_id):
+    if not origin.is_service or origin.process in _SHARED_IDS:
         return origin
+    file_node = node_of_file(path, paths)
     name, count = re.subn(rf"[-_.]?(?<![^\W_]){re.escape(origin.process)}(?![^\W_])", "", file_node)
     if not count:
         return origin
     scope = (*origin.scope, (Label.SERVICE, origin.name))
-    return origin._replace(name=name or origin.name or "process", scope=scope, is_service=False)
+    folder = _own_folders(frozenset((path, *paths)), working_directory())[path]
+    name = joined(folder, name or origin.name or "process")
+    return origin._replace(name=name, scope=scope, is_service=False)
+
+
+@lru_cache(maxsize=1)
+def _own_folders(paths: frozenset[str], base: str) -> dict[str, str]:
+    """Return `east` for `run/east/a.json` beside `run/west/b.json`, and empty strings if all share one folder."""
+    folders = {path: Path(base, path).parent.resolve() for path in paths}
+    common = commonpath(list(folders.values()))
+    return {path: joined(*folder.relative_to(common).parts) for path, folder in folders.items()}
 
 
 def continues_process(writer: ScopedName, others: Iterable[ScopedName]) -> bool:
     """Return whether another file has the earlier or the later records of a process, like the next page."""
-    if not writer.lifetime:
+    if not writer.lifetime or writer.process in _SHARED_IDS:
         return False
     process = writer._replace(lifetime=())
     lifetimes = [other.lifetime for other in others if other._replace(lifetime=()) == process]

@@ -76,5 +76,7 @@ def unused_rule_doubt(mappings: Sequence[FieldMapping], needed: Container[str]) 
         if rule.name in needed and rule.name not in fitted:
             place = Place(of_user[0].file, rule.line)
             remedy = "Correct the key (`dscheck events` lists the fields), or delete that line of the mapping."
+            if rule.name == "level":  # A healthy log has no `exception`, which `level = exception` may translate.
+                remedy += " If only some logs have that key, write `level = level` above it."
             return Doubt(Cause.SETUP, f"{place}: no line has a value for `{rule.lines[0].text}`.", remedy, place)
     return None

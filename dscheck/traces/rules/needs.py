@@ -3,7 +3,7 @@
 from dataclasses import fields, is_dataclass, replace
 from typing import Any
 
-from dscheck.language.rules.templates import HOLE
+from dscheck.language.rules.templates import HOLE, Template
 from dscheck.language.rules.terms import (
     ALL_EVENTS,
     ALL_LINES,
@@ -39,7 +39,7 @@ class Needs:
         only_lines: no rule depends on which entries are events.
         reads_first_word: a template takes the first word of a message for a value.
         ranges: the names that rules range over, and those of the templates.
-        mapped: the parts of a line that matter and that no template captures, by their names in a mapping.
+        mapped: the parts of a line that matter and that the templates do not give, by their names in a mapping.
     """
 
     def __init__(self, rules: RuleFile) -> None:
@@ -71,7 +71,13 @@ class Needs:
         if TIMESTAMP in names or self.ends or self.order or rules.has_fields:
             self.mapped.add("ts")
         if rules.templates and not self.all_lines:
-            self.mapped -= {"node", "ts"}.intersection(*(one.exact.groupindex for one in rules.templates))
+            self.mapped -= {"node", "ts"}.intersection(*map(_given_parts, rules.templates))
+
+
+def _given_parts(template: Template) -> set[str]:
+    """Return what a template captures or declares. With `node={node}-a`, the node still comes from the line."""
+    declared = {field.key for field in template.fields}
+    return declared.difference(template.holes).union(template.exact.groupindex)
 
 
 def declares_lines(rules: RuleFile) -> bool:

@@ -292,6 +292,7 @@ def pod(name, namespace="east"):
 def saved(folder, form, logs):
     paths = [folder / name.replace("log", "csv" if form is table else "log") for name in logs]
     for path, steps in zip(paths, logs.values(), strict=True):
+        path.parent.mkdir(exist_ok=True)
         path.write_text(form(steps) + "\n", "utf-8")
     return paths
 
@@ -485,6 +486,9 @@ def test_rule_of_a_mapping_need_only_fit_one_file(tmp_path):
         ({"web-7.log": "171 571", "web-8.log": "681 981"}, "accepted"),
         ({"web-7.log": "171 571", "web-8.log": "281 981"}, "rejected"),
         ({"east-7.log": "171 571", "west-8.log": "681 981"}, "rejected"),
+        ({"east/web-7.log": "171 571", "west/web-8.log": "681 981"}, "rejected"),
+        ({"east/web-7.log": "171", "east/web-8.log": "681", "west/web-9.log": "992"}, "accepted"),
+        ({"east.log": "111 282 311", "west.log": "411 511"}, "rejected"),
         ({"web-1.log": "111 511", "web-2.log": "621 921"}, "rejected"),
         ({"a.log": "171 282 371", "b.log": "471 571"}, "accepted"),
         ({"a.log": "171 282 371", "b.log": "472 571"}, "rejected"),
@@ -515,3 +519,33 @@ def test_events_without_a_key_read_the_label(first, verify):
     lines = [("c", first), ("a", "role=leader"), ("a", "role=follower"), ("b", "role=leader")]
     steps = [(at, {"pod": name, "epoch": "1"}, f"INFO {text}") for at, (name, text) in enumerate(lines)]
     assert verify(loki(steps), mapping="term = epoch").outcome == "rejected"
+
+
+@pytest.mark.parametrize(("label", "outcome"), [("2", "accepted"), ("1", "rejected")])
+def test_rules_read_a_mapped_label_that_another_line_contradicts(label, outcome, verify):
+    lines = [("a", "1", "won epoch=0"), ("a", "1", "won epoch=1"), ("b", label, "won")]
+    steps = [(at, {"pod": name, "epoch": epoch}, f"INFO {text}") for at, (name, epoch, text) in enumerate(lines)]
+    rules = 'event won = "won"\nrule r: forall a, b in won: a.term == b.term implies a.node == b.node'
+    assert verify(loki(steps), rules=rules, mapping="term = epoch").outcome == outcome
+
+
+@pytest.mark.parametrize(("fields", "outcome"), [({}, "accepted"), ({"exception": "full"}, "rejected")])
+def test_second_rule_for_the_level_need_not_fit(fields, outcome, verify):
+    mapping = "level = level\nlevel = exception\n  * -> ERROR"
+    assert verify(dotted_log([(1, fields, "up")]), rules=NO_ERRORS, mapping=mapping).outcome == outcome
+
+
+@pytest.mark.parametrize("first", ["loaded epoch=0", "role=follower epoch=0"])
+@pytest.mark.parametrize(("label", "outcome"), [("2", "accepted"), ("1", "rejected")])
+def test_events_in_prose_read_the_label(first, label, outcome, verify):
+    lines = [("a", "1", first), ("a", "1", "won"), ("b", label, "won")]
+    steps = [(at, {"pod": name, "epoch": epoch}, f"INFO {text}") for at, (name, epoch, text) in enumerate(lines)]
+    mapping = "term = epoch\nrole = role\nrole = @text\n  /won/ -> leader"
+    assert verify(loki(steps), mapping=mapping).outcome == outcome
+
+
+@pytest.mark.parametrize(("node", "outcome"), [("n{id}", "accepted"), ("{node}-{id}", "unknown")])
+def test_declared_node_needs_no_rule_of_a_mapping(node, outcome, verify):
+    text = dotted_log([(at, {"host": f"h{at}"}, f"ran job {at}") for at in (1, 2)])
+    rules = f'event ran = "ran job {{id}}" as "node={node} role=leader term={{id}}"'
+    assert verify(text, rules=rules, mapping="node = who").outcome == outcome

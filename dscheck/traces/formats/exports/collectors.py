@@ -18,7 +18,6 @@ from dscheck.traces.formats.exports.documents import FLUENT_FILE, PRETTY_PRINTED
 from dscheck.traces.formats.exports.mapped_labels import mapped_labels
 from dscheck.traces.formats.exports.record_order import oldest_first
 from dscheck.traces.formats.exports.records import Record, RecordParser
-from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.origins import Instant, Origin, in_export, writer_names
 from dscheck.traces.formats.reading import NO_OPTIONS, ReadOptions
 from dscheck.traces.formats.service_logs.log_envelopes import (
@@ -107,7 +106,9 @@ def lines(
     with SpooledTemporaryFile(_MAX_BYTES_IN_MEMORY) as spool:
         export = source if isinstance(source, Export) else Export(source, spool, options, keeps_labels=keeps_labels)
         export.report_to(skipped)
-        mapped = mapped_labels(mapping, export.records, skipped.translated) if maps_labels else []
+        mapped = sorted(mapping.read_keys) if maps_labels else []
+        if maps_labels and not keeps_wrappers:  # With a rule file, a mapped label turns no line into an event.
+            mapped = mapped_labels(mapping, export.records, skipped.translated)
         for record in select(export) if select else export.records():
             if export.names[record.stream] in options.omitted_writers:
                 continue
@@ -142,8 +143,7 @@ class Export(Source):
             stored = self._parse(source, keeps_labels=keeps_labels)
         origins = [stream.origin for stream in self.streams]
         if options.among_others:
-            file_node = node_of_file(source.name, options.files)
-            origins = [in_export(origin, file_node) for origin in origins]
+            origins = [in_export(origin, source.name, options.files) for origin in origins]
         self._stored, self._unordered = oldest_first(stored, origins)
         lifetimes = self._lifetimes(origins)
         writers = [origin.scoped_name(lifetimes.get(origin, ())) for origin in origins]
