@@ -23,6 +23,7 @@ def records(path):
 
 
 # A few of each kind: queues and bags, faults, timers, data.
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("spec", "check"),
     [

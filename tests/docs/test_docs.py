@@ -20,6 +20,7 @@ from tests.support.fixtures.manual import PAGES, ROOT, blocks
 SECONDS = re.compile(r"\d+\.\d+ s\b")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("spec", [text for _, text in blocks("dsc")], ids=[name for name, _ in blocks("dsc")])
 def test_documented_specs_meet_their_expectations(spec: str) -> None:
     if is_rule_file(spec):
@@ -35,6 +36,7 @@ def test_documented_specs_meet_their_expectations(spec: str) -> None:
 TRANSCRIPTS = {name: text for name, text in blocks("console") if not name.startswith("README")}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("text", TRANSCRIPTS.values(), ids=TRANSCRIPTS)
 def test_documented_transcripts_match_the_output(text: str) -> None:
     command, _, expected = text.partition("\n")

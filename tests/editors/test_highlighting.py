@@ -42,6 +42,7 @@ def test_every_reserved_word_has_one_colour():
     assert NAMING_TYPES | NAMING_VALUES <= WORDS
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("path", SPECS, ids=lambda path: path.stem)
 def test_lexer_highlights_a_whole_spec(path):
     text = path.read_text("utf-8")
@@ -50,6 +51,7 @@ def test_lexer_highlights_a_whole_spec(path):
     assert not [value for kind, value in found if kind in token.Error or kind in token.Generic.Error]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("path", SPECS, ids=lambda path: path.stem)
 def test_unreserved_words_are_names(path):
     coloured = (token.Keyword, token.Operator.Word, token.Name.Builtin)

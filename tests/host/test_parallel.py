@@ -56,6 +56,7 @@ print(report(0), report(2), sep="\\0", end="")
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("workers", [0, 1, 3])
 @pytest.mark.parametrize("ahead", AHEAD.values(), ids=AHEAD)
 def test_results_are_in_task_order(ahead, workers, monkeypatch):

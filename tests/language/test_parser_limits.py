@@ -33,6 +33,7 @@ DEEP = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", DEEP)
 def test_excessive_nesting_is_rejected(name: str) -> None:
     with pytest.raises(SpecError) as caught:

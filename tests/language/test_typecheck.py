@@ -249,6 +249,7 @@ STEP_PROPERTIES = {
 }  # fmt: skip
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("text", "expected"), NODE_STATEMENTS.items())
 def test_statements_of_an_unordered_process(text: str, expected: list[str]) -> None:
     assert codes(node=text) == expected

@@ -51,7 +51,11 @@ def test_every_expectation_is_met(path):
     assert all(check.engine == "native" for check in report.checks if check.expect != "scenario")
 
 
-@pytest.mark.parametrize("path", CASES, ids=by_name)
+@pytest.mark.parametrize(
+    "path",
+    [pytest.param(path, marks=pytest.mark.slow if path.stem == "stored_times" else ()) for path in CASES],
+    ids=by_name,
+)
 def test_engines_agree_with_the_definition(path):
     for name in (plan.name for plan in plans_of(read_spec(SourceFile.read(path)), {})):
         _, system = lowered(path, name)

@@ -68,6 +68,7 @@ def test_engines_agree_with_brute_force_on_thousands_of_specs(name: str, block: 
     assert sum(found is not None for found in verdicts) > 20
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seed", range(15))
 def test_lassos_are_confirmed_with_advancing_clocks(seed: int) -> None:
     """The oracle does not handle clocks, but every reported lasso is replayed and checked for fairness."""

@@ -207,6 +207,7 @@ def test_a_source_package_of_debian_is_left_alone(client):
     assert client.open("Format: 3.0 (quilt)\nSource: hello\n") == []
 
 
+@pytest.mark.second_tier
 def test_missing_pygls_gets_an_installation_hint():
     program = (
         "import sys, importlib.util as u; found = u.find_spec\n"

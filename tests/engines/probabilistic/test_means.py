@@ -143,6 +143,7 @@ def test_slow_convergence_leaves_sound_bounds(engine, monkeypatch):
     assert check.met is None
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ["native", "reference"])
 @pytest.mark.parametrize("constants", [{"N": 44}, {"N": 10, "STAY": 10**12}], ids=["large", "rarely left"])
 def test_bounds_are_close(engine, constants):

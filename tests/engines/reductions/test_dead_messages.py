@@ -167,6 +167,7 @@ WAYS = [
 ]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("name", "options"), WAYS)
 def test_every_engine_eliminates_the_same_messages(name, options):
     (system,) = systems(ELECTION)

@@ -164,6 +164,7 @@ def test_symmetric_lasso_does_not_depend_on_threads_or_store():
     assert shapes[0] == shapes[1] == shapes[2]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(1, 20, 20))
 @pytest.mark.parametrize("features", FEATURE_SETS)
 def test_reductions_keep_liveness_with_every_language_feature(features, seeds):

@@ -69,6 +69,7 @@ SHOWN_BY = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("mistake", MISTAKES)
 def test_each_mutant_is_caught(mistake, monkeypatch):
     shown = SHOWN_BY[mistake]

@@ -129,6 +129,7 @@ def test_cycle_is_found_when_the_store_is_full():
     assert (result.end, result.outcomes["served"]) == (SearchEnd.MAX_MEMORY, Outcome.VIOLATED)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("claim", DEEP_CLAIMS)
 @pytest.mark.parametrize("reduce", ["none", "symmetry"])
 def test_guided_search_finds_deep_cycle(claim, reduce):

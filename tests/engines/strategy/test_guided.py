@@ -55,6 +55,7 @@ def counterexample(result, name):
     return next(run for run in result.counterexamples if run.property == name)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("search", ["guided", "auto"])
 @pytest.mark.parametrize(("name", "length"), [("low", 40), ("slow", 40), ("range", 42)])
 def test_a_deep_bug_is_found_shortened_and_marked(search, name, length):

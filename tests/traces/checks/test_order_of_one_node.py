@@ -85,9 +85,7 @@ def refuse(error: Exception) -> None:
 
 @pytest.mark.parametrize("sort", [False, True])
 @pytest.mark.parametrize("gaps", [False, True])
-@pytest.mark.parametrize(
-    "count", [2, pytest.param(3, marks=pytest.mark.second_tier), pytest.param(4, marks=pytest.mark.slow)]
-)
+@pytest.mark.parametrize("count", [2, pytest.param(3, marks=pytest.mark.slow), pytest.param(4, marks=pytest.mark.slow)])
 def test_the_joined_order_is_allowed_and_a_guess_is_named(count: int, gaps: bool, sort: bool) -> None:
     events = tuple(range(count))
     wrong, silent = [], []

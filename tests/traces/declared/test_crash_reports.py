@@ -175,7 +175,8 @@ def verified(folder, rules, logs, **options):
     return report
 
 
-@pytest.mark.parametrize("is_long", [False, pytest.param(True, marks=pytest.mark.second_tier)])
+@pytest.mark.second_tier
+@pytest.mark.parametrize("is_long", [False, True])
 @pytest.mark.parametrize(("logs", "outcome"), FOLDERS.values(), ids=FOLDERS)
 def test_file_for_each_node(tmp_path, logs, outcome, is_long):
     with fast_path(AT_ONCE) if is_long else nullcontext():
@@ -309,6 +310,7 @@ def test_long_file_of_a_paused_node(tmp_path):
         assert verified(tmp_path, OWN, logs).outcome == "unknown"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("second", "outcome"), [(1, "accepted"), (9, "unknown")])
 @pytest.mark.parametrize("third", [", @{} node 3 is idle", " | node3.log: @0 idle, @0 idle, @{} idle"])
 def test_forgotten_node_in_a_long_log(tmp_path, third, second, outcome):

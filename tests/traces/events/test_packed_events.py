@@ -156,6 +156,7 @@ TOKENS = st.sampled_from(
 )
 
 
+@pytest.mark.second_tier
 @settings(deadline=None, max_examples=100)
 @given(JSON.map(json.dumps) | st.lists(TOKENS, max_size=6).map("".join))
 def test_fast_decoder_agrees_with_the_general_decoder(text: str) -> None:

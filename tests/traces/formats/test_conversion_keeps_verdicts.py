@@ -48,6 +48,7 @@ def converted(trace: Trace) -> Iterator[Trace]:
         yield again
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("spec", "check"), FEW)
 def test_a_run_keeps_its_verdict(spec: str, check: str) -> None:
     for trace in runs(spec, check or None, 12):

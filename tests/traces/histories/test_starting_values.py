@@ -86,6 +86,7 @@ OF_STORES = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("check", CHECKS)
 @pytest.mark.parametrize(("calls", "outcome"), OF_REGISTERS.values(), ids=OF_REGISTERS)
 def test_register_of_a_log_may_start_with_any_value(tmp_path, check, calls, outcome):

@@ -111,6 +111,7 @@ WRITERS = [
 ]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", [*EXPORTS, dotted_log, nested_log, table])
 @pytest.mark.parametrize(("shared", "key", "are_two"), WRITERS, ids=str)
 def test_labels_rank_alike_in_every_format(form, shared, key, are_two, verify):
@@ -301,6 +302,7 @@ def election(second, namespace):
     return [(second, pod("db-1", namespace), "role=follower term=2"), (second + 1, pod("db-0", namespace), LEADS)]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", [loki, fluent_bit, dotted_log, nested_log, table])
 @pytest.mark.parametrize("names", [("a.log", "b.log"), ("a.log.1", "a.log")])
 @pytest.mark.parametrize(("namespace", "outcome"), [("east", "accepted"), ("west", "rejected")])

@@ -73,6 +73,7 @@ def test_planted_bug_is_rejected(tmp_path, bug, rule):
     assert rule in failures(tmp_path, cluster.run(8000))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "expected"),
     [

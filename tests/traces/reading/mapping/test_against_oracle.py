@@ -114,7 +114,7 @@ def test_some_statements():
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seed", range(1, 4))
+@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in (2, 3))])
 def test_more_statements(seed):
     compare(Random(seed).sample(STATEMENTS, 50), seed)
 

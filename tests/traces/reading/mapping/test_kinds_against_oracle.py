@@ -97,7 +97,7 @@ def compare(base, extra, outcome, is_partial, form="log", overruled_kind=None):
     assert found == expected, (mapping, record, form)
 
 
-@pytest.mark.second_tier
+@pytest.mark.slow
 @pytest.mark.parametrize("is_partial", [False, True])
 @pytest.mark.parametrize("name", VALUES)
 def test_every_pair_of_rules_for_a_field(name, is_partial):
