@@ -551,3 +551,33 @@ def test_declared_node_needs_no_rule_of_a_mapping(node, outcome, verify):
     text = dotted_log([(at, {"host": f"h{at}"}, f"ran job {at}") for at in (1, 2)])
     rules = f'event ran = "ran job {{id}}" as "node={node} role=leader term={{id}}"'
     assert verify(text, rules=rules, mapping="node = who").outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("rule", "rules"),
+    [
+        ("node = host", ORDER),
+        ("ts = time", ORDER),
+        ("ts = time", 'event paid = "paid"\nrule r: forall p in paid: remaining(p) < 9s'),
+        ("ts = time", 'event won = "won {t}" as "role=leader term={t}"'),
+        ("text = msg", 'optional event panic = "panic"\nrule r: forall p in panic: false'),
+    ],
+)
+def test_misspelled_key_matters_to_rules_that_do_not_name_it(rule, rules, verify):
+    lines = [("a", "paid"), ("a", "shipped"), ("a", "won 1"), ("b", "won 2")]
+    text = dotted_log([(at, {"host": host}, message) for at, (host, message) in enumerate(lines)])
+    assert verify(text, rules=rules, mapping=rule).outcome == "accepted"
+    assert verify(text, rules=rules, mapping=f"{rule}x").outcome == "unknown"
+
+
+def test_mapped_label_is_the_role_although_a_line_repeats_it(verify):
+    lines = [("a", "INFO state=leader"), ("b", "INFO up")]
+    steps = [(at, {"pod": name, "state": "leader", "epoch": "1"}, text) for at, (name, text) in enumerate(lines)]
+    assert verify(loki(steps), mapping="role = state\nterm = epoch").outcome == "rejected"
+
+
+def test_process_with_a_host_is_not_named_after_its_file(tmp_path):
+    names = {7: "first-7.log", 8: "second-8.log"}
+    logs = {name: [(pid, {"host.name": "h", "process.pid": str(pid)}, "ran job 1")] for pid, name in names.items()}
+    (rules := tmp_path / "rules").write_text(OWNER, "utf-8")
+    assert dscheck.verify(saved(tmp_path, otlp, logs), rules=rules).outcome == "accepted"
