@@ -22,7 +22,7 @@ from dscheck.traces.native.library import native_library
 from dscheck.traces.native.scanner import Column, Dialect, Scan, scan_lines
 
 LEADING_LINES = 200  # Readers learn the conventions of a file from its first lines.
-BULK_FROM = 50_000  # lines, from which the scanner may drop fields that no check reads
+BULK_FROM = 50_000  # lines. In a file this long, the scanner may drop fields that no check reads.
 LOSSLESS_BULK_FROM = 2_000  # lines. For a shorter file, loading the runtime takes longer than it saves.
 MIN_RUN = 100  # Fewer consecutive regular lines are faster to read one by one.
 _MAX_CACHED_TEMPLATES = 1 << 14
@@ -88,12 +88,15 @@ def _template(reader: BulkReader, text: bytes) -> Event | None:
 
 
 def _is_plain(value: bytes) -> bool:
-    """Return whether a JSON text needs no more than parsing. The scanner finds only the tags without an escape."""
+    """Return whether a JSON value is unambiguous and has no tag such as `#set`. The scanner misses escaped tags."""
     return is_unambiguous(value) and not (b"{" in value and may_have_tags(value.decode()))
 
 
 def _with_lookahead(blocks: Iterator[LineBlock], lines: int) -> Iterator[LineBlock]:
-    """Yield the leading lines, then a block that shows whether the file has this many lines, then the other blocks."""
+    """Regroup the blocks: first `LEADING_LINES` lines, then one block that reaches line `lines`, then the rest.
+
+    The size of the second block shows whether the file is long enough for bulk reading.
+    """
     first: list[LineBlock] = []
     for block in blocks:
         first.append(block)

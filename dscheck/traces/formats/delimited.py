@@ -15,7 +15,7 @@ from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 _ONLY_EVENTS = ("native", "text")  # These formats cannot skip the line of the delimiter.
 _OF_LINES = ("log", "ndjson", *_ONLY_EVENTS)
 _MAY_BE_JSON_LINES = ("journald", "cloudwatch", "export")
-_TITLE = re.compile(r"[\s:=-]+(\w[\w/.#-]{0,80})[\s=-]*")
+_TITLE = re.compile(r"[\s:=-]+(\w[\w/.#-]{0,80})[\s=-]*")  # ` TestElection` after `=== RUN`
 _NO_MATCH = "--delimiter has no effect, since no line matches it."
 
 
@@ -82,7 +82,7 @@ def read_parts(
             part = LogPart(source, lines, f"{source.name} ({lines.title})" if lines.title else source.name)
             kept = [one for one in read(part, replace(options, may_lack_events=True)) if one.events or one.unparsed]
             traces += (replace(one, name=one.name.replace(source.name, part.run, 1)) for one in kept)
-    if not any(trace.events for trace in traces):  # The reader explains what it misses.
+    if not any(trace.events for trace in traces):  # Reread the longest part, for the reader's own diagnostic.
         return tuple(read(LogPart(source, longest, source.name), options))
     if not is_split:
         return tuple(replace(trace, notes=(*trace.notes, _NO_MATCH)) for trace in traces)

@@ -15,7 +15,7 @@ _ALWAYS_SAMPLED = 200
 _MAX_PER_SHAPE = 20
 _MAX_KEYS = 30
 _MAX_KEY_LENGTH = 60
-SAMPLE_LINES = 50  # the first events of a file; it also keeps the first that lacks a time or a level
+SAMPLE_LINES = 50  # events sampled at the start of a file, besides the first event that lacks a time or a level
 
 
 class SampleLine(NamedTuple):

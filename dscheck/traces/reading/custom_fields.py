@@ -44,14 +44,14 @@ from dscheck.traces.reading.signals import may_hold_event, resembles_event
 from dscheck.traces.reading.skipped_lines import SkippedLines
 
 CONTRADICTED = "its message gives it another value"
-_OF_WRITER = frozenset({"", "node", "group", "src", "timestamp", "keep", "header"})  # These hold for every line.
-_OF_SPEC = frozenset({"action", "args", "vars", "vars_before", "observes"})
+_OF_WRITER = frozenset({"", "node", "group", "src", "timestamp", "keep", "header"})  # shared by all lines of a message
+_OF_SPEC = frozenset({"action", "args", "vars", "vars_before", "observes"})  # fields that only a spec reads
 _OTHER_KEYS = frozenset({*FIELDS, *NESTED_FIELDS, REPORTED_LEADER, "observes"})
 
 
 @lru_cache(maxsize=1024)
 def _field_named_like(key: str) -> str:
-    """Return the field of which a key, or its last part, is a name or an alias; an empty string if there is none."""
+    """Return the field that a key or its last part names, such as `role` for `raft.state`; else an empty string."""
     for name in (key, key.rpartition(".")[2].strip("@ ")):
         if normalized(name) in IDENTIFYING_KEYS:
             return "node"
@@ -62,7 +62,7 @@ def _field_named_like(key: str) -> str:
 
 @lru_cache(maxsize=1024)
 def field_of_key(key: str) -> str:
-    """Return the field of a single event that a key may supply, or an empty string."""
+    """Return the per-event field that a key may supply: `term` for `TERM`, but an empty string for `node`."""
     name = key.lower().lstrip("@_")
     field = (name if name in _OTHER_KEYS else _field_named_like(name)).partition(".")[0]
     return "" if field in _OF_WRITER else field
@@ -124,7 +124,7 @@ class CustomFields:
         return is_time and self._mapping.is_partial and key not in self._mapping.source_keys
 
     def check_merged(self, number: int, record: LogRecord, envelope: Mapping[str, Any]) -> None:
-        """Report an event field that is empty, beside a part of a line, or hidden by another value in the message."""
+        """Report a custom field that is empty, belongs to a split line, or has another value in the message."""
         if record.pop(IS_SPLIT, False):
             self.report(number, envelope, "its line is split")
         if record.conflicts or "" in envelope.values():
@@ -157,7 +157,7 @@ class CustomFields:
         self.report(number, custom, "a further line of its message has fields too")
         for key in contradicted_keys(custom, envelope):
             self._skipped.doubt(number, f"gives `{key}` two values", Cause.AMBIGUOUS)
-        shared = {"role", "term", "lock"} if is_event else set()  # These states may still show a violation.
+        shared = {"role", "term", "lock"} if is_event else set()  # Inherited, since they may reveal a violation.
         is_dated = envelope.is_dated or any(self._is_default_time(key, value) for key, value in record.items())
 
         def is_inherited(key: str, value: Any) -> bool:
@@ -199,6 +199,7 @@ def pass_over(
 
 
 def _repeats(value: Any, message: str) -> bool:
+    """Return whether the lower-case message already contains every scalar in a value, plain or escaped as in JSON."""
     texts = (str(leaf).lower() for _, leaf in _leaves("", value))
     return all(text in message or json.dumps(text)[1:-1] in message for text in texts)
 

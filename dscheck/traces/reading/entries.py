@@ -68,12 +68,12 @@ from dscheck.traces.reading.plans import Plans
 from dscheck.traces.reading.skipped_lines import SkippedLines, is_truncated
 from dscheck.traces.reading.stated_layout import note_unused_parts, state_text, state_time, stated_level
 
-ORDER_KEYS = frozenset({"kind", "seq", "vc", "ts_err", "args", "vars"})  # Only these need a native reading.
-KEY = lazy_pattern(r"(?<![\w.@/-])[\w.@/-]++=")
-PAIR = lazy_pattern(rf"""({KEY.pattern})("(?:[^"\\]++|\\.)*+"|'[^']*+'|\S*+)""")
-RECORD_START = lazy_pattern(r"""\s*(?:\{\s*["']|[\w.@-]+=)""")
-_LOGFMT = lazy_pattern(rf"(?:\s*+{PAIR.pattern})++\s*+")
-_PRETTY_PRINTED = lazy_pattern(r"[ \t]|\{'.*,\Z")  # a line of an object that spans several
+ORDER_KEYS = frozenset({"kind", "seq", "vc", "ts_err", "args", "vars"})  # A record with one needs `native_record`.
+KEY = lazy_pattern(r"(?<![\w.@/-])[\w.@/-]++=")  # `term=`
+PAIR = lazy_pattern(rf"""({KEY.pattern})("(?:[^"\\]++|\\.)*+"|'[^']*+'|\S*+)""")  # `term=2` or `msg="a b"`
+RECORD_START = lazy_pattern(r"""\s*(?:\{\s*["']|[\w.@-]+=)""")  # JSON, a Python dict or logfmt: `{"` or `ts=`
+_LOGFMT = lazy_pattern(rf"(?:\s*+{PAIR.pattern})++\s*+")  # nothing but pairs: `level=info msg=sent`
+_PRETTY_PRINTED = lazy_pattern(r"[ \t]|\{'.*,\Z")  # part of a multi-line object: indented, or pprint's `{'a': 1,`
 _REPEATED = lazy_pattern(r"(.*?: )message repeated (\d{1,6}) times: \[ ?(.*)\]\s*", re.ASCII)  # rsyslog
 _LEVEL_NAMES = (*map(normalized, LEVEL_KEYS), "severitytext", "@l")
 _NAMES_OF_WRITERS = frozenset({*NODE_KEYS, *HOST_KEYS, CONTAINER})
@@ -84,7 +84,7 @@ Selection = Callable[[Iterable[LineBlock]], Iterator[tuple[int, str]]]
 
 
 class Layout(NamedTuple):
-    """The keys of the parts of an entry, for all records with the same keys.
+    """Which keys hold the message, level, time and writer. All records with the same keys share one layout.
 
     Attributes:
         needs_native: a key may order events, or affect the time.
@@ -120,7 +120,7 @@ def layout_of_keys(keys: tuple[str, ...]) -> Layout:
 
 
 class LocatedMessage(NamedTuple):
-    """A message, or a line in which it follows a preamble with a known timestamp."""
+    """A message, or a whole line from which `read` removes the preamble on demand. `time` is the line's timestamp."""
 
     text: str | None
     has_preamble: bool = False
@@ -138,17 +138,17 @@ class LogEntry:
 
     Attributes:
         text: what the service wrote.
-        texts: those in which templates are searched: the message of a record, or else the whole line.
-        heading: the line that has its level, and the timestamp in that line.
-        inner: the key of a message that has fields but holds no event, and those fields.
-        has_damaged_fields: it is prose with an open quote or brace, so the record has only its preamble and text.
+        texts: where templates are searched: the message of a record, or else the whole line.
+        heading: the line that gives the entry's level, and its timestamp. A continuation uses its first line.
+        inner: the key and the parsed fields of a message that holds no event, as in `{"msg": "done job=7"}`.
+        has_damaged_fields: the line is prose with an open quote or brace, so the record has only preamble and text.
         time: the timestamp as it was written, or None.
-        time_key: where that comes from.
-        writer: all that may name its node.
-        native: its native fields, if it has a mapping or one of the `ORDER_KEYS`.
-        wrapper: further fields, which have no meaning and never replace one of the record.
-        stated: its `level` and its `message`, if a mapping gives them.
-        repeats: the number of lines that it stands for if it is syslog's summary of them, and otherwise 0.
+        time_key: the key that `time` comes from.
+        writer: the key-value pairs that may name the node.
+        native: the native fields, if there is a mapping or the layout needs them.
+        wrapper: extra fields, such as a collector's labels. They never replace a field of the record.
+        stated: the `level` and the `message`, if a mapping gives them.
+        repeats: 3 for syslog's `message repeated 3 times`; 0 for an ordinary line.
     """
 
     texts: Sequence[str] = ()
@@ -177,7 +177,7 @@ class LogEntry:
         return layout_of_keys(tuple(self.record))
 
     def add_envelope(self, envelope: Mapping[str, Any]) -> None:
-        """Add what a runtime or a collector has recorded. Its time has been corrected by that of the line."""
+        """Add what a runtime or a collector has recorded. The envelope's time is already reconciled with the line's."""
         record = self.record
         has_own_time = record.get(TIME) is not None
         if TIME in envelope and not has_own_time:  # a bare `job 7 done` under `docker logs --timestamps`
@@ -189,7 +189,7 @@ class LogEntry:
                 record.stream = value
             elif key == MAPPED_LABELS:
                 record.update({name: label for name, label in value.items() if name not in record})
-                record.plan = None  # It describes only the message.
+                record.plan = None  # The plan does not cover the added labels.
             else:
                 is_logged_field = not key.startswith("@") and record.get(key) is not None
                 if is_logged_field:  # The label `node` never replaces a logged `node=n2`.
@@ -218,7 +218,7 @@ class LogEntry:
         """Return the level as the logger spells it, or None. A single letter is spelled out.
 
         Args:
-            prefers_preamble: over a pair, as in `ERROR battery level=3`.
+            prefers_preamble: the preamble overrides a pair, so that `ERROR battery level=3` has the level `ERROR`.
         """
         if "level" in self.stated:
             return self.stated["level"]
@@ -229,7 +229,7 @@ class LogEntry:
         return level_in(self.wrapper) if level is None else level
 
     def key_of(self, part: str, value: Any) -> str:
-        """Return the key from which the `level` or the `message` has a value; `@text` if it has none of its own."""
+        """Return the key that supplied `value` as the `level` or the `message`; `@text` if no key did."""
         if part in self.stated:
             return GIVEN
         fields = self.fields()
@@ -299,7 +299,7 @@ def names_writer(key: str) -> bool:
 
 
 class EntryReader:
-    """Reads one log. `lines` finds its lines, so that a caller can pass over some, and `entry` takes the other steps.
+    """Reads one log. `lines` yields its lines, and `entry` parses those that the caller needs.
 
     The built-in checks call `parse`, `unwrap` and `add_envelope` one by one, and apply their guards in between.
 
@@ -320,7 +320,7 @@ class EntryReader:
         self._skipped = skipped
         self.is_export = exported is not None
         self.is_array = not self.is_export and starts_array_of_objects(source.head)
-        self._damaged: tuple[int, str] | None = None  # the latest line, which a crash has cut off if it is the last
+        self._damaged: tuple[int, str] | None = None  # a damaged line, held until it is known whether it is the last
         self._stack_traces = StackTraces()
         self._plans = Plans()
         self._mapping = mapping_of(options)
@@ -344,7 +344,7 @@ class EntryReader:
         return self._stack_traces.is_open() or self._skipped.awaits_part()
 
     def lines(self, select: Selection) -> Iterator[Line]:
-        """Yield the lines, except blank ones and the frames of stack traces. `select` chooses among a plain file's."""
+        """Yield the lines, except blank ones and stack frames. `select` filters them, except in an export or array."""
         first_part = LinePart.FIRST
         heading = ""
         last_number = 0
@@ -457,7 +457,7 @@ class EntryReader:
         note_unused_parts(self._mapping, "level", self._source.name, self._skipped)
 
     def unwrap(self, entry: LogEntry) -> None:
-        """Add to the record the fields of its nested objects, and those of its message if only that holds an event."""
+        """Add to the record the fields of its nested objects, and those of a message that wraps the event."""
         _unwrap(entry, self._mapping.source_keys, has_spec=self._skipped.has_spec)
 
     def complete(self, entry: LogEntry) -> None:
@@ -556,7 +556,7 @@ def _merge_message(entry: LogEntry, key: str, inner: LogRecord) -> None:
 
 
 def _read_message(entry: LogEntry, envelope: Mapping[str, Any]) -> None:
-    """Find the texts of an entry. Add the fields of a message without a native event, since a rule may read any."""
+    """Set the texts and the heading of an entry, and expose the pairs in its message, which a rule may read."""
     record = entry.record
     entry.texts = entry.texts or _texts(entry.text, record)
     entry.heading = (entry.text, record.get(TIME))

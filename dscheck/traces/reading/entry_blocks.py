@@ -1,6 +1,7 @@
 """A block of entries as columns, and its implementation for JSON records. `plain_lines` has that for text.
 
-Only ordinary lines are read in this way. `entries` reads all others one by one, and is the oracle of both.
+Only ordinary lines are read in this way. `entries` reads all others one by one, and is the reference for both kinds of
+block.
 """
 
 from abc import ABC, abstractmethod
@@ -52,7 +53,10 @@ class EntryBlock(ABC):
         self.irregular = {*unusual, *(at - 1 for at in unusual if at), len(lines) - 1}
 
     def irregular_lines(self, needs_next_line: Callable[[], bool]) -> Iterator[tuple[int, str]]:
-        """Yield the irregular lines with their numbers. Any other that the reader needs becomes one of them."""
+        """Yield the irregular lines with their numbers.
+
+        While `needs_next_line` holds, as inside a traceback, the following lines become irregular too.
+        """
         at = 0
         for selected in sorted(self.irregular):
             while at < selected and needs_next_line():
@@ -63,7 +67,7 @@ class EntryBlock(ABC):
             at = selected + 1
 
     def regular(self, indices: Sequence[int]) -> list[int]:
-        """Return those of some lines that are not irregular."""
+        """Return the given indices without the irregular ones."""
         return list(filterfalse(self.irregular.__contains__, indices))
 
     def numbers(self, indices: Sequence[int]) -> list[int]:
@@ -72,7 +76,7 @@ class EntryBlock(ABC):
         return [first + at for at in indices]
 
     def read_fields(self, indices: Sequence[int], are_plain: dict[tuple[str, ...], bool]) -> None:  # noqa: ARG002
-        """Let the other methods see the fields within the messages of some lines, or else make those irregular.
+        """Parse pairs such as `job=7` in the messages of these lines. By default, mark the lines irregular instead.
 
         Args:
             are_plain: the result of `are_plain_fields` for the keys of earlier lines. New keys are added.
@@ -186,7 +190,7 @@ class RecordBlock(EntryBlock):
 
 
 def are_plain_fields(keys: tuple[str, ...]) -> bool:
-    """Return whether these keys in a message leave the time, the level, the text and the order of its entry alone."""
+    """Return whether these keys in a message cannot affect the time, level, text or order of its entry."""
     layout = layout_of_keys(keys)
     has_part = layout.messages or layout.levels or layout.times or layout.needs_native
     return not has_part and not has_nested_fields(keys) and layout.fields == keys
@@ -205,7 +209,7 @@ def _has_objects_to_lift(record: dict[str, Any]) -> bool:
 
 
 def _ordinary_layout(record: dict[str, Any]) -> Layout | None:
-    """Return the layout of a record, unless it is an envelope or has anything to lift or to choose between."""
+    """Return the layout of a flat record with exactly one message and one time, or None for any other record."""
     layout = layout_of_keys(tuple(record))
     has_objects = has_nested_fields(record) or _has_objects_to_lift(record)
     may_be_envelope = "log" in record  # Docker's `{"log": "elected", "stream": "stdout"}`

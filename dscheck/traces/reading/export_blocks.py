@@ -18,9 +18,9 @@ from dscheck.traces.reading.entry_blocks import EntryBlock
 from dscheck.traces.reading.skipped_lines import SkippedLines
 
 _DIGITS_AS_ONES = bytes.maketrans(b"023456789", b"1" * 9)
-# A late date, zap's `1.746522000e+09` or a pair such as `ts=12`, in a line that begins like one without a timestamp.
+# Signs of a time outside the preamble: `10:00` later in the line, zap's `1.746522000e+09`, or a pair such as `ts=12`.
 _MAY_BE_DATED = lazy_pattern(r""":\d\d|e\+09|t(?:(?<!\wt)s?|ime[\w.-]*+)(?:=|["']:)""")
-_UNUSUAL = " "  # No block reads an indented line, or the one before it.
+_UNUSUAL = " "  # a placeholder: blocks treat an indented line, and the line before it, as irregular
 
 
 def payloads_of(records: Sequence[Record]) -> LineBlock:
@@ -55,7 +55,7 @@ class ExportBlock(EntryBlock):
         self.texts = payloads.texts
         self.irregular = payloads.irregular
         self.is_prose = payloads.is_prose
-        self._times: dict[int, str] = {}  # the corrected ones
+        self._times: dict[int, str] = {}  # caches the results of `times`, by index
         self._export = export
         self._records = records
         self._payloads = payloads
@@ -83,11 +83,11 @@ class ExportBlock(EntryBlock):
                 yield at
 
     def with_text_labels(self, keys: Iterable[str]) -> list[int]:
-        """Return the records that have a string under one of some labels."""
+        """Return the indices of the records in which one of these labels is a string."""
         return [at for key in keys for at, one in enumerate(self._records) if isinstance(one.labels.get(key), str)]
 
     def with_new_labels(self, indices: Sequence[int], known: set[tuple[str, ...]]) -> list[int]:
-        """Return the first of some records with each set of labels that is not yet `known`, and add those sets."""
+        """Return the index of the first record with each new set of label keys, and add those sets to `known`."""
         firsts = {tuple(self._records[at].labels): at for at in reversed(indices)}
         new = firsts.keys() - known
         known |= new
@@ -141,7 +141,7 @@ class ExportBlock(EntryBlock):
         return self._payloads.time_key(index)
 
     def times(self, indices: Sequence[int]) -> list[Any]:
-        """Return the timestamps of JSON records, or those of the collector as the lines of text correct them."""
+        """Return the timestamps: a JSON record's own, or for text the result of `time_of_writing`."""
         written = self._payloads.times(indices)
         if not self.is_prose:
             return written
@@ -153,7 +153,10 @@ class ExportBlock(EntryBlock):
         return list(map(known.__getitem__, indices))
 
     def _leading_time(self, line: str, time: str) -> str | None:
-        """Return `written_time(line)`. It is mostly the `time` of the line, but not the late date of an access log."""
+        """Return `written_time(line)`, skipping the call if it returned `time` for a line that starts the same way.
+
+        The two differ in an access log, whose date is in the middle of the line.
+        """
         start = line[: line.index(time) + len(time) + len("] ")].encode().translate(_DIGITS_AS_ONES)
         if self._is_leading.get(start):
             return time
@@ -191,7 +194,10 @@ class ExportBlock(EntryBlock):
 
 
 def _outranks_collector(key: str, time: Any) -> bool:
-    """Return whether a member dates its record, unlike `"time": null`."""
+    """Return whether the payload's time overrides the collector's. `"time": null` does not.
+
+    The value is reduced to its shape, such as 1000 for 1234, so that the result can be cached.
+    """
     if isinstance(time, str):
         return time.isascii() and _is_chosen(key, time.encode().translate(_DIGITS_AS_ONES).decode())
     return type(time) in (int, float) and time > 0 and _is_chosen(key, type(time)(10 ** (len(str(int(time))) - 1)))
@@ -199,5 +205,6 @@ def _outranks_collector(key: str, time: Any) -> bool:
 
 @lru_cache(maxsize=256, typed=True)
 def _is_chosen(key: str, example: str | float) -> bool:
+    """Return whether `native_record` prefers this key and value to the time of a collector."""
     native = native_record({key: example, TIME: "2025-01-01T00:00:00Z"})
     return bool(native.get("ts", native.get("timestamp")) == example)

@@ -74,51 +74,56 @@ from dscheck.traces.reading.skipped_lines import SkippedLines
 
 # Second readings
 _TERM_KEYS = frozenset({"term", "newterm", "currentterm", "raftterm"})
+# `term 4`, `epoch_id=4` or `view #4`, but not `preview 4`
 _TERM_IN_TEXT = lazy_pattern(
     r"""(?:term|epoch|ballot|generation|(?<![a-z])view)(?:[_. -]?(?:id|no|num|number))?["']?[ :=#(]{0,3}["']?\d+""",
     re.IGNORECASE,
 )
+# `elected leader at term 4` or `won the election (term=4)`
 _TERM_WON = lazy_pattern(
     r"\b(?:(?:elected|election|leader) (?:for|in|at|of)|(?:became|elected) leader[,:]?|won (?:the )?election[,:]?)"
     r" \(?term[ :=]{1,3}(\d{1,18})\b",
     re.IGNORECASE,
 )
-# Names whose reading depends on quotes or on the layout of the line.
+# Names whose reading depends on quotes or on the layout of the line: `a)`, `é`, `a,b=1`, `a.`, `1.0` and `True`.
 _FRAGILE_NAME = lazy_pattern(r"""[\\'")\]}]|[^ -~]|[,;]\w++=|[.,;:]\Z|\A(?:-?\d+[.,]0|True|False)\Z""")
-_REST_OF_WORD = lazy_pattern(r"[,;]\S++|[)\]}]\S*+")  # where a value is taken to end without a space
-_NUMBER = lazy_pattern(r"#?\d+(?!\S)")
+_REST_OF_WORD = lazy_pattern(r"[,;]\S++|[)\]}]\S*+")  # the rest of a value that was cut at punctuation, such as `,b=1`
+_NUMBER = lazy_pattern(r"#?\d+(?!\S)")  # `2` in `node=worker 2`
 # What JavaScript prints for any object, and what loggers print for a value that they withhold.
 _PLACEHOLDER = lazy_pattern(r"\[(?:object Object|Object|Array|Circular|Redacted|REDACTED|FILTERED)\]")
 # A field that is almost a pair: `key = x`, `key=  x`, `key: x` or `put:key=x`. Quoted strings are passed over.
 _NEAR_PAIR = lazy_pattern(
     r""""(?:[^"\\]++|\\.)*+"?|(?<![\w.-])(?=(([\w.]++)( ?=> ?| ?= ?|:) *+[^\s=]{1,200}+(?!=)))\w"""
 )
-_VALUE_MEMBER = lazy_pattern(r"""["'](?:value|result)["']:""")
+_VALUE_MEMBER = lazy_pattern(r"""["'](?:value|result)["']:""")  # `"value":` in an object that did not parse
 _NAMES = ("node", "client", "key", "lock")
 _IDS = IDENTIFYING_KEYS | {"msgid", "messageid"}
-_IN_PROSE = ("peer", "action")  # Messages have these words before a colon.
+_IN_PROSE = ("peer", "action")  # Ordinary sentences have these words before a colon: `lost peer: timeout`.
 _SPELLINGS = {"msg": ["msg_id", "message_id", "msgId", "messageId"]}
 
 # Spellings
-_FRACTION = lazy_pattern(r"-?(?<![\d.])\d++(?=[.eE])(?:\.\d++)?(?:[eE][+-]?\d++)?")
-_NAME = "name"  # the noun of an entry in the other direction: for a text, the name that was read from it
+_FRACTION = lazy_pattern(r"-?(?<![\d.])\d++(?=[.eE])(?:\.\d++)?(?:[eE][+-]?\d++)?")  # `1.10` or `1e3`, not `1`
+_NAME = "name"  # Under this noun, `Spellings.first` is reversed: it maps a written text to the name read from it.
 _TYPED_FIELDS = {"key": "`key`", "value": "`value`", "result": "`value`"}
 
 # Writers
 _WRITER_KEYS = (PID, "pid")
 
 # Claims to lead
-_TERM_IN_PROSE = lazy_pattern(r"\b(?:term|epoch) #?(\d{1,18})\b", re.IGNORECASE)
+_TERM_IN_PROSE = lazy_pattern(r"\b(?:term|epoch) #?(\d{1,18})\b", re.IGNORECASE)  # `term 4`
+# `term=4` or `"epoch": 4`
 _TERM_AS_FIELD = lazy_pattern(r"""(?<![\w.-])(?:term|epoch)["']? ?[=:] ?(\d{1,9})\b""", re.IGNORECASE)
 
 _Leadership = tuple[str | None, str | None, str | None]  # a node, a term and a group; None matches any
 
 # Unread times
 _DATA_KEYS = frozenset({"key", "value", "result", "node", FILE, CONTAINER})
+# `10:00:01.5`, `10.00.01` or `10h00m01`, but not the address `10.20.30.40`
 _TIME_OF_DAY = lazy_pattern(r"(?<![\d.])(\d\d?)[:.h](\d\d)[:.m](\d\d(?:[.,]\d{1,9})?)(?![\d.]*\.\d)")
-_UNIX_TIME = re.compile(r"(?<![\w.])([12]\d{9,18}(?:\.\d{1,9})?)(?![\w.-])")
+_UNIX_TIME = re.compile(r"(?<![\w.])([12]\d{9,18}(?:\.\d{1,9})?)(?![\w.-])")  # `1741946400`, also in ms, µs or ns
 _DECIMAL = lazy_pattern(r"(\d{1,30}(?:\.\d{1,30})?)")
 _FIRST_WORD_DECIMAL = lazy_pattern(rf"\A(?:[A-Za-z]*+ ?[\[(] *+)?\+?{_DECIMAL.pattern}")  # [  12.345], INFO[0003]
+# `wall_clock`, `created_at` or `now_ms`, but not `timeout`, `candidate` or `ticket`
 _TIME_KEY = lazy_pattern(
     r"time(?!out)|clock|stamp|(?<!candi)date|tick(?!et)|elapsed|mono|nano|micro|milli|instant"
     r"|(?:\A|_)(?:t|ts|at|when|now|[num]?s)\Z",
@@ -151,7 +156,10 @@ class Guards:
         self._shared_keys = [key for key in SHARED_KEYS if key in node_sources]
 
     def finds_signal(self, entry: Entry, role_count: int) -> bool:
-        """Search the unread parts of a record. `role_count` counts the records with a role up to this one."""
+        """Return whether the unread parts of a record suggest an event or a leader, and record the doubt or claim.
+
+        `role_count` is the number of records with a role so far.
+        """
         place, logged, native = entry
         whole = uninterpreted_text(logged, (FILE,))
         if words := leader_claim(whole, native):
@@ -200,7 +208,7 @@ class Guards:
         if problem:
             self._skipped.doubt(place.line, problem, Cause.AMBIGUOUS)
             if not self._skipped.permitted and self._ambiguities.repeats_part_of_election(logged):
-                native.pop("term", None)  # With either value, it could be blamed for a violation that never happened.
+                native.pop("term", None)  # Choosing either value could report a violation that never happened.
                 if may_lead(str(native.get("role"))):
                     del native["role"]
         elif plan:
@@ -223,7 +231,9 @@ class Guards:
                 self._skipped.doubt(place.line, problem, Cause.AMBIGUOUS)
 
     def settle_claims(self, node_key: str, unrelated: Container[str]) -> tuple[tuple[Place, str], ...]:
-        """Doubt the unconfirmed claims to lead. Without roles or terms, return the value of `Trace.claims` instead.
+        """Doubt each claim to lead that no event confirms.
+
+        If the file has no roles or terms, return the first claim for `Trace.claims` instead: other files may have some.
 
         Args:
             unrelated: the containers whose prose does not matter.
@@ -246,8 +256,8 @@ class Guards:
 class Spellings:
     """Finds different texts that are read as one value, by remembering the first text of each.
 
-    Reading may drop the words after a space, or the zeros at the end of a number. The table is compared again when
-    files are joined, so the division of a run into files makes no difference.
+    For example, `value=1.1` and `value=1.10` are both read as 1.1, and `value=a b` and `value=a c` as `a`. The tables
+    of all files are compared when they are joined, so the division of a run into files makes no difference.
 
     Attributes:
         first: for a noun such as "`key`" and what was read, the text and its location.
@@ -262,7 +272,7 @@ class Spellings:
         self.comparisons = 0
 
     def problem(self, noun: str, read: Hashable, written: str, place: Place) -> str:
-        """Add a text. If another one was read in the same way, say so, as the predicate of a sentence."""
+        """Record that `written` was read as `read`. Return a problem if a different text was read as the same value."""
         self.comparisons += 1
         earlier, where = self.first.setdefault((noun, read), (written, place))
         if earlier == written:
@@ -284,7 +294,7 @@ class Spellings:
         return ""
 
     def _spelled(self, fractions: list[float], cells: Mapping[str, Any], noun: str) -> Iterator[tuple[float, str]]:
-        """Yield each fraction with its texts in the cells of its field, or else in any cell."""
+        """Yield each number with each of its spellings. Search the cells of its field first, and then all cells."""
         if not fractions:
             return
         texts = _texts_by_number(cells[key] for key, of in self._sources if of == noun and key in cells)
@@ -320,7 +330,7 @@ def _fractions_in(value: Any) -> list[float]:
 
 
 def _texts_by_number(cells: Iterable[Any]) -> dict[float, list[str]]:
-    """Return the texts in some cells from which each fraction may have been read."""
+    """Map each floating-point number in the cells to its spellings: `{1.1: ["1.1", "1.10"]}`."""
     texts: dict[float, list[str]] = {}
     for text in dict.fromkeys(text for cell in cells for text in _FRACTION.findall(str(cell))):
         texts.setdefault(float(text), []).append(text)
@@ -366,7 +376,7 @@ class _Ambiguities:
             return f"has a field that was not understood: {shortened(pair)}"
         if not self._reads_terms:
             return ""
-        for key in ("Term", "TERM"):
+        for key in ("Term", "TERM"):  # `term=3 Term=4`
             if key in logged and whole_number(logged[key]) not in (None, native.get("term")):
                 return f"has the term {native.get('term')}, but `{key}` is {logged[key]}"
         role = str(native.get("role", ""))
@@ -388,7 +398,8 @@ class _Ambiguities:
         lacks_value = "kind" in native and "value" not in native
         if lacks_value and _VALUE_MEMBER.search(logged.unparsed):
             return f"has a value that was not understood: {shortened(logged.unparsed)}"
-        if native.get("kind") in ("send", "recv") and any(key in logged.repeated for key in self._kind_keys):
+        is_message = native.get("kind") in ("send", "recv")
+        if is_message and any(key in logged.repeated for key in self._kind_keys):  # `kind=send to=a kind=send to=b`
             return "may be two events, because it gives their kind twice"
         is_step = logged.repeated and "action" in native and native.keys().isdisjoint(("role", "hold", "kind"))
         if is_step and any(key in logged.repeated for key in self._action_keys):
@@ -441,6 +452,7 @@ class _Ambiguities:
             return f"{label} {{...}}"
         if not wanted and not any(map(text.__contains__, self._prefixes)):
             return ""
+        # A line with more occurrences of `vars.` than parsed entries may have an unread one, such as `vars.x: 1`.
         read = {name: len(value) for name, value in native.items() if isinstance(value, dict | list)}
         if wanted or any(text.count(prefix) > read.get(prefix[:-1], 0) for prefix in self._prefixes):
             for pair, key, sign in _NEAR_PAIR.findall(text):
@@ -457,7 +469,7 @@ class _Ambiguities:
         return ""
 
     def _cut_value(self, logged: LogRecord, native: Mapping[str, Any], place: Place) -> str:
-        """Find two unquoted values that are equal only if they end at the first space.
+        """Find different unquoted values that are read as equal, such as `value=a b` and `value=a c`.
 
         Prose often follows a name, so only a number counts as its continuation, as in `node=worker 2`.
         """
@@ -499,7 +511,7 @@ class _Ambiguities:
         return ""
 
     def _joined_escapes(self, logged: LogRecord, native: Mapping[str, Any], place: Place) -> str:
-        """Find two texts that are read as one, because only one of them has valid escapes of JSON."""
+        r"""Find different texts that are read as equal, such as `a\\q`, which is unescaped, and `a\q`, which is not."""
         for key, written in logged.written.items():
             read = logged.get(key)
             keeps_backslash = "\\" in written and isinstance(read, str) and "\\" in read
@@ -532,7 +544,7 @@ def _paths_of(mapping: FieldMapping, *fields: str) -> list[str]:
 
 
 def _keys_of(mapping: FieldMapping, *fields: str) -> list[str]:
-    """Return the keys that may give the fields. A rule for one kind leaves the usual keys to the other kinds."""
+    """Return the keys that may supply the fields. With only `send.peer = to`, other kinds still read `peer`."""
     paths = _paths_of(mapping, *fields)
     keeps_usual_keys = mapping.is_partial and mapping.replaced.isdisjoint(fields)
     if paths and not keeps_usual_keys:
@@ -585,7 +597,7 @@ class _NodeWriters:
         """Describe why the node of an event may be several, as the predicate of a sentence; empty if it is not.
 
         Args:
-            node_key: the source of the node. One that the log names may well consist of several processes.
+            node_key: the key that the node came from. With an explicit one, as in `node=n1`, a logged `pid` is ignored.
         """
         is_named = normalized(node_key) in IDENTIFYING_KEYS
         has_processes = PID in logged or self._processes
@@ -616,7 +628,10 @@ class _NodeWriters:
         )
 
     def _concurrent_process(self, node: str, pid: str, invocation: Any) -> str | None:
-        """Return the previous process, if this one has appeared before or belongs to the same run of a systemd unit."""
+        """Return the node's previous process id if that process ran concurrently with this one, or else None.
+
+        Processes are concurrent if they alternate, as in 7, 8, 7, or belong to the same invocation of a systemd unit.
+        """
         process = (pid, invocation)
         processes = self._processes.setdefault(node, {process: None})
         last_pid, last_invocation = next(reversed(processes))
@@ -699,6 +714,7 @@ class _LeaderClaims:
             self._roles.setdefault(node, {}).setdefault(group, []).append((self._role_count, leads))
             self._groups.add(group)
             if leads:
+                # Confirm the claims that omit the node, the term or the group as well.
                 self._confirmed.update(product((node, None), (term, None), (group, None)))
                 if term is None:
                     self._lack_terms.update((node, None))
@@ -713,7 +729,10 @@ class _LeaderClaims:
                 yield place, f"says {shortened(words)}, but no event gives that node and term a leader's role"
 
     def _is_confirmed(self, leadership: _Leadership, position: int) -> bool:
-        """A claim without a term needs a leader's role directly before or after it, among the roles of its node."""
+        """Return whether an event shows the claimed leadership.
+
+        A claim without a term needs a leader's role directly before or after it, among the roles of its node.
+        """
         node, term, group = leadership
         group = group if group in self._groups else None
         if (node, term, group) not in self._confirmed:
@@ -731,19 +750,19 @@ class _LeaderClaims:
 class _UnreadTimes:
     """Finds what looks like a time, in any layout and under any key, in operations without a timestamp.
 
-    They are checked in the order of their lines, and only their times would reveal that logs were concatenated.
+    Such operations are checked in line order. A time that decreases reveals that several logs were concatenated.
     """
 
     def __init__(self) -> None:
         self._last: dict[tuple[str, str | None], Decimal] = {}  # by key and node; None for any node
-        self._falls: dict[str, str] = {}
+        self._falls: dict[str, str] = {}  # for each key, a description of its first decrease
         self._clocks: dict[str, bool] = {}  # whether each key behaves like a clock, once that is known
 
     def add(self, logged: Mapping[str, Any], node: str, place: Place) -> None:
         """Compare the times in a record with those of earlier ones."""
         for key, match in _times_in(logged):
             time = Decimal(0)
-            for digits in match.groups():
+            for digits in match.groups():  # hours, minutes and seconds, or a single number
                 time = 60 * time + Decimal(digits.replace(",", "."))
             own_last = self._last.get((key, node), time)
             is_time_of_day = ":" in match[0]

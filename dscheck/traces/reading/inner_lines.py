@@ -21,14 +21,14 @@ from dscheck.traces.reading.detection.log_fields import (
 from dscheck.traces.reading.detection.node_keys import NAMING_LABELS, NODE_KEYS
 
 PAYLOAD_KEYS = ("log", "json", "message", "body", "data", "payload")  # under which a forwarder may put a parsed line
-# Those of the Elastic Common Schema, Fluent Bit's `kubernetes` filter and OpenTelemetry.
+# The objects in which the Elastic Common Schema, Fluent Bit's `kubernetes` filter and OpenTelemetry name a writer.
 HOST_OBJECTS = frozenset(
     {"kubernetes", "k8s", "resource", "service", "node", "pod", "container", "host", "orchestrator"}
 )
 
 
 def add_nested_host(record: dict[str, Any]) -> None:
-    """Give a record the labels of its writer that are in nested objects, and the most exact name as `@host`."""
+    """Copy writer labels from objects such as `"host": {"name": "n1"}`, and set `@host` to the most specific one."""
     if HOST_OBJECTS.isdisjoint(record):
         return
     objects = {key: record[key] for key in HOST_OBJECTS.intersection(record) if isinstance(record[key], dict)}
@@ -37,7 +37,7 @@ def add_nested_host(record: dict[str, Any]) -> None:
 
 
 class _Objects(dict[str, Any]):
-    """Nested objects as the key of a cache. Those of one writer are the same in every line."""
+    """A hashable dict, for caching: all lines of one writer have the same nested objects."""
 
     def __hash__(self) -> int:  # type: ignore[override]
         return hash(repr(self))
@@ -47,7 +47,7 @@ class _Objects(dict[str, Any]):
 def _lifted_labels(objects: _Objects) -> dict[str, str]:
     labels = labels_in(dict(flattened(dict(sorted(objects.items())))))
     if Label.POD in labels:
-        labels.pop(Label.NODE, None)  # It is the machine.
+        labels.pop(Label.NODE, None)  # Beside a pod, `node` is the Kubernetes machine.
     lifted = {label.value: labels[label] for label in (Label.NODE, *NAMING_LABELS, *AROUND_WRITER) if label in labels}
     if name := next((labels[label] for label in NAMING_LABELS if label in labels), None):
         lifted[HOST] = name
@@ -55,7 +55,10 @@ def _lifted_labels(objects: _Objects) -> dict[str, str]:
 
 
 def inner_line(record: Mapping[str, Any]) -> tuple[str, LogRecord] | None:
-    """Return the key and the record of an object with a node, or of a message that is JSON or has pairs."""
+    """Return the key and the parsed content of the line that a JSON record wraps, or None.
+
+    The content is an object with a `node`, or a message with pairs or JSON, as in `{"msg": "elected term=2"}`.
+    """
     if TEXT in record:
         return None
     for key in PAYLOAD_KEYS:
@@ -79,7 +82,10 @@ def inner_line(record: Mapping[str, Any]) -> tuple[str, LogRecord] | None:
 
 
 def is_event_within(inner: LogRecord, outer: Mapping[str, Any], *, has_spec: bool) -> bool:
-    """Return whether only the message of a record holds an event. Messages also mention locks, terms and users."""
+    """Return whether the message (`inner`) holds an event and the record around it (`outer`) does not.
+
+    A lone `lock=a` or `term=2` does not count, since ordinary messages mention these too.
+    """
     native = native_record(inner)
     fields = EVENT_FIELDS.intersection(native) - {"lock", "term", "seq", "f"}
     if not has_spec:
@@ -93,7 +99,7 @@ def is_event_within(inner: LogRecord, outer: Mapping[str, Any], *, has_spec: boo
 
 
 def merged(outer: LogRecord, key: str, inner: LogRecord) -> LogRecord:
-    """Replace the message of a record by its fields. Those of the record win, except for the time of a collector."""
+    """Replace the message under `key` by its fields. Outer fields take precedence, except for a collector's time."""
     record = LogRecord({name: value for name, value in outer.items() if name != key})
     record.conflicts = inner.conflicts | outer.conflicts
     record.conflicts |= {path.removeprefix(f"{key}."): values for path, values in outer.conflicts.items()}

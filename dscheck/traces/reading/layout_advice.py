@@ -18,7 +18,7 @@ from dscheck.traces.reading.detection.log_fields import MESSAGE_KEYS, is_time_ke
 from dscheck.traces.reading.detection.node_keys import node_candidates
 
 _MAX_KEYS = 12
-_MAX_WORDS = 12  # before a level
+_MAX_WORDS = 12  # leading words of a line that are searched for a level
 _MAX_LENGTH = 400  # characters in which a part of a line is looked for
 
 
@@ -28,7 +28,7 @@ def layout_remedy(trace: Trace, field: str, place: Place | None = None) -> str:
     samples = [line for line in of_run if place is None or line.place.file == place.file]
     may_be_json_log = trace.format == "native" and not trace.has_header
     if not samples and field == "level" and may_be_json_log:
-        first = trace.events[0]  # A log of JSON with a `node` and no known level resembles that format.
+        first = trace.events[0]  # A JSON log with a `node` and no known level key is detected as a native trace.
         samples = [SampleLine(first.place, first.other, "", None, ())]
     if not samples:
         return ""
@@ -50,6 +50,7 @@ def _path(key: str) -> str:
 
 
 def _any_key(field: str, line: SampleLine) -> str:
+    """Return the general remedy, for a line in which nothing resembles the field."""
     keys = [key for key, _ in flattened(line.fields) if not key.startswith("@")]
     if keys:
         return _in_mapping(f"If it is one of {listed(keys, _MAX_KEYS)}", f"{field} = KEY")
@@ -62,13 +63,13 @@ def _time_remedy(line: SampleLine) -> str:
     if line.time is None:
         values = {key: str(value)[:_MAX_LENGTH] for key, value in flattened(line.fields) if not key.startswith("@")}
         dated = (key for key, value in values.items() if parse_time(value) or proposed_layout(value))
-        if key := min(dated, key=MESSAGE_KEYS.__contains__, default=None):
+        if key := min(dated, key=MESSAGE_KEYS.__contains__, default=None):  # Try the message last.
             written = values[key]
             rules.append(f"{'text' if key in MESSAGE_KEYS else 'ts'} = {_path(key)}")
     condition = "To read the time"
     if not parse_time(written) and (layout := proposed_layout(written[:_MAX_LENGTH])):
         rules.append(f"time_format = {layout}")
-        if order := re.match(r"%([dm])\W%[dm]", layout):
+        if order := re.match(r"%([dm])\W%[dm]", layout):  # `03/04/2025` can be read in either order.
             condition = f"If its dates begin with the {'day' if order[1] == 'd' else 'month'}"
     return _in_mapping(condition, *rules) if rules else _any_key("ts", line)
 
@@ -108,6 +109,7 @@ def node_remedy(samples: Sequence[SampleLine]) -> str:
     keys = [*varying_keys(line.stream for line in samples), *node_candidates(records)]
     if key := next((key for key in keys if key != FILE and not is_time_key(key)), None):
         return node_rule(key)
+    # Look for a stem that every line has, with varying numbers: `worker-` in `worker-1` and `worker-2`.
     names = [re.findall(r"\b([A-Za-z]{1,40}[-_]?)(\d+)\b", str(record.get(TEXT, ""))) for record in records]
     if stem := next((stem for stem in varying_keys(names) if all(stem in dict(own) for own in names)), None):
         example = stem + dict(reversed(names[0]))[stem]

@@ -41,11 +41,12 @@ from dscheck.traces.reading.signals import START_UP
 from dscheck.traces.services import service_of
 
 NODE_LOGS = "node_logs"  # the header field that keeps them in a converted trace
-# What precedes the name of a writer in a line, and that name: the prefix of Compose or kubectl, and a field `node`.
+# Arguments of `NameSearch`: a pattern for the text before a name, and one for the name.
+# A container is named by `db-1 |` (Compose) or `[pod/db-0/` (kubectl); a node by `node=n1` or `"node_id": "n1"`.
 CONTAINER_NAME = (rb"\n", rb"[A-Za-z][\w.@-]*+ (?= *+\|)|\[pod/[^/\]\s]++/")
 _NODE_NAME = (rb'node(?:_?[iI]d|_name)?(?:=|\\?": ?+)\\?+"?+', rb"[\w.:/-]++[^\w]")
 _QUOTED_VALUE = lazy_pattern(r'="[^"]*"')
-_WORD_OR_NUMBER = r"[^\W\d_]+|\d+"
+_WORD_OR_NUMBER = r"[^\W\d_]+|\d+"  # splits `server-1` into `server` and `1`
 _MAX_SEARCHED_NAMES = 200  # Each name makes the search for further ones slower.
 _MAX_UNDATED_LINES = 100  # of one writer, as in a banner
 _MAX_WRITERS = 10_000  # `host` or `name` may differ in every line.
@@ -55,13 +56,13 @@ _Line = tuple[Place, Any]  # a location and the timestamp as it is written
 
 
 class NameSearch:
-    """Finds the lines of all writers except the finished ones. One regular expression skips the rest, for speed."""
+    """Finds the lines that name a writer, except for names passed to `finish`. One regular expression scans a block."""
 
     def __init__(self, before: bytes, name: bytes) -> None:
         self._before = before
         self._name = name
         self._finished: list[bytes] = []
-        self.finish(b"\0")
+        self.finish(b"\0")  # Compile the pattern. With no name at all, its `(?!)` would reject every line.
 
     def finish(self, name: bytes) -> None:
         """Pass over the further lines with this name."""
@@ -89,7 +90,8 @@ class FirstLines:
 
     def select(self, data: bytes) -> Iterator[int]:
         """Yield the indices of these lines in the next block."""
-        has_prefixes = re.match(CONTAINER_NAME[1], data[data.rfind(b"\n", 0, -1) + 1 :]) is not None
+        last_line = data[data.rfind(b"\n", 0, -1) + 1 :]
+        has_prefixes = re.match(CONTAINER_NAME[1], last_line) is not None
         search = self._searches[0 if has_prefixes else 1]
         for index, name, line in search.lines(data):
             self._counts[name] += 1
@@ -103,7 +105,7 @@ class Processes:
 
     def __init__(self) -> None:
         self._first_events: defaultdict[str, dict[str, Place]] = defaultdict(dict)
-        self._concurrent: set[str] = set()  # the nodes whose processes take turns
+        self._concurrent: set[str] = set()  # the nodes whose process ids alternate, as in 7, 8, 7
 
     def add(self, node: str, place: Place, process: str) -> None:
         """Take note of the next event of an operation."""
@@ -124,7 +126,7 @@ class NodeLogs:
     """Collects the value of `Trace.node_logs` while one file is read.
 
     Attributes:
-        containers: those that have events, each with its nodes. A line without a container has the empty name.
+        containers: the nodes of each container that has events. Lines without a container use the empty name.
     """
 
     def __init__(self, mapping: FieldMapping, times: TimeDefaults) -> None:
@@ -132,9 +134,9 @@ class NodeLogs:
         self._time_paths = (*(path for rule in mapping.rules if rule.name == "ts" for path in rule.paths), TIME)
         self._times = times
         self.containers: defaultdict[str, set[str]] = defaultdict(set)
-        # The libraries of one process write times in different layouts, which their lengths tell apart.
+        # The libraries of one process may format times differently, so keep a first line for each timestamp length.
         self._first_lines: defaultdict[_Writer, dict[int, _Line]] = defaultdict(dict)
-        self._last_lines: dict[_Writer, _Line] = {}  # The newest line may be first.
+        self._last_lines: dict[_Writer, _Line] = {}  # In a newest-first log, the last line is the earliest.
         self._start_ups: defaultdict[_Writer, list[Place]] = defaultdict(list)
         self._processes = Processes()
         self._wordings: defaultdict[str, dict[str, frozenset[str]]] = defaultdict(dict)  # by node and role
@@ -188,10 +190,10 @@ class NodeLogs:
             for node in present:
                 writers = [(key, node) for key in keys]
                 first = first_events[node]
-                if container and of_container:
+                if container and of_container:  # The log begins with the container's first event, from any node.
                     writers.append((CONTAINER, container))
                     first = replace(of_container, service=service_of(container))
-                elif len(first_events) == 1:
+                elif len(first_events) == 1:  # The only node of a file owns all its lines.
                     writers.append(self._file_writer)
                     first = replace(first, service=file_service)
                 base = trace.time_bases.get(node, TimeBase())
@@ -217,7 +219,10 @@ class NodeLogs:
         return self._windows(logs, trace, lines_name_nodes=bool(keys))
 
     def of_matched(self, trace: Trace, node_key: str, file_service: str) -> dict[str, NodeLog]:
-        """Like `of`, for the matches of a user's pattern. Plain numbers are the times of a simulation or a test."""
+        """Like `of`, for the matches of a user's pattern.
+
+        A log with times such as `12` and no containers comes from a simulation or a test, and is taken to be uncut.
+        """
         if has_plain_times(trace) and not any(self.containers):
             return {}
         return self._windows(self.of(trace, node_key, file_service), trace, lines_name_nodes=False)
@@ -257,7 +262,7 @@ class NodeLogs:
         return quiet
 
     def _unshared(self, writers: Sequence[_Writer], node: str, keys: Sequence[str], file: str) -> Sequence[_Writer]:
-        """Return the writers whose lines are all those of one node. A file with `node=b` is not that of `a`."""
+        """Return the writers whose lines all belong to `node`. A file with a line `node=b` does not belong to `a`."""
         named = [(key, node) for key in keys]
         has_others = any(key in keys and name != node for key, name in self._first_lines)
         shares_container = any(len(self.containers.get(name, ())) > 1 for key, name in writers if key == CONTAINER)
@@ -302,14 +307,15 @@ def time_of_line(written: Any, base: TimeBase, unit: str, defaults: TimeDefaults
         time = parser.whole(written)
     except TimestampError:
         return None
-    if not parser.spellings:
+    if not parser.spellings:  # a whole number, such as `1741946400` or `12`
         of_unix_time = unix_unit(time)
-        return time * NANOSECONDS[of_unix_time or unit] if bool(of_unix_time) == bool(base.scale) else None
+        is_comparable = bool(of_unix_time) == bool(base.scale)  # Both are calendar times, or neither is.
+        return time * NANOSECONDS[of_unix_time or unit] if is_comparable else None
     [((_, scale, _), resolution)] = parser.spellings.items()
     if scale != base.scale:
         return None
     time += max(0, resolution - base.resolution * NANOSECONDS[unit])
-    if base.period:  # Midnight may lie between them.
+    if base.period:  # `23:59:58` has no date, so choose the day that puts it closest to the event.
         time += (near - time + base.period // 2) // base.period * base.period
     return time
 
@@ -321,7 +327,10 @@ def _naming_keys(keys: tuple[str, ...], mapped: tuple[str, ...]) -> list[str]:
 
 
 def _wording_of(logged: Mapping[str, Any]) -> frozenset[str]:
-    """Return the keys of a record, each with `=`, and the plain words of its message that do not name its source."""
+    """Return the vocabulary of a record, such as `{"elected", "term="}`: its keys and the words of its message.
+
+    Words from the name of its container or file are omitted, since they differ between replicas.
+    """
     source = f"{logged.get(CONTAINER)} {logged.get(FILE)}"
     words = (token.strip("[]():,.") for token in _QUOTED_VALUE.sub("=", message_text(logged)).split())
     return (
@@ -376,7 +385,7 @@ def _joined(parts: Sequence[NodeLog]) -> NodeLog:
 
 
 def joined_node_logs(traces: Sequence[Trace], *, rotated: bool) -> dict[str, NodeLog]:
-    """Return the logs of the nodes of a run, from those in its files. A file without events has one under its name."""
+    """Merge the node logs of the files of a run. A file without events has one log, keyed by the file's name."""
     services = {log.service for trace in traces if len(trace.events) for log in trace.node_logs.values()}
     nodes = [node for trace in traces if len(trace.events) for node in trace.node_logs]
     parts = defaultdict(list)
@@ -384,16 +393,20 @@ def joined_node_logs(traces: Sequence[Trace], *, rotated: bool) -> dict[str, Nod
         for node, log in trace.node_logs.items():
             if len(trace.events):
                 parts[node].append(log)
-            elif rotated:
+            elif rotated:  # `a.log.1` has no events, but extends the logs of the nodes in `a.log`.
                 for continued in nodes or [traces[0].name]:
                     parts[continued].append(log)
-            elif log.service in services:
+            elif log.service in services:  # a replica without events, such as `db-3.log`
                 parts[node].append(log)
     return {node: _joined(several) for node, several in parts.items()}
 
 
 def header_with_node_logs(header: TraceHeader, logs: Mapping[str, NodeLog]) -> TraceHeader:
-    """Return the header of a converted trace, which must get the verdict of its log."""
+    """Store node logs in the header of a converted trace, so that it gets the same verdict as the original log.
+
+    Each is a list: start, service, wordings, `[file, line]` for the first line and each restart, and
+    `[file, line, time]` for the end if it is known.
+    """
     written = {
         node: [
             log.start,

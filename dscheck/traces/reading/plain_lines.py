@@ -1,7 +1,8 @@
 """Reads the entries of a text log a block at a time, as columns.
 
-Lines that begin alike except for their digits have their time, level and writer at the same positions. A `Head` holds
-these positions, which `entries` has found in the first such line. The lines without a head are left to that module.
+Lines whose beginnings differ only in digits, such as `10:00:01 INFO n1` and `10:00:07 INFO n2`, have their time, level
+and writer at the same positions. A `Head` holds these positions, as parsed from the first such line. `entries` reads
+the lines that have no head.
 """
 
 import re
@@ -37,8 +38,9 @@ from dscheck.traces.reading.node_logs import process_id, process_in_tag
 _DIGITS_AS_ZEROS = bytes.maketrans(b"123456789", b"0" * 9)
 # How far the parser may look beyond a preamble: one word after a level, and otherwise two words of prose.
 _NEXT_WORD = lazy_pattern(r"\s*+\S*+\s*+(?:[-|>:]++)?")
+# Up to the second plain word outside brackets, as in `[main loop] job done `; else the whole line.
 _TWO_WORDS = lazy_pattern(r"(?:(?:\[[^\]]*+|\([^)]*+|[^\[(])*?(?<!\S)[A-Za-z][a-z]++ ++(?![-|])){2}|.*")
-# A body that certainly has a field, since no quote or brace can be left open.
+# A body that certainly has a field, since no quote or brace can be left open: `done job=7`.
 _WITH_BARE_PAIR = lazy_pattern(r"""(?:[^\s={]*+ )*+[A-Za-z_]\w*+=[^"'{]*+""")
 _MAX_NEW_HEADS = 300  # in a block; a preamble with random ids never repeats
 _MAX_HEADS = 50_000
@@ -46,7 +48,7 @@ _FREQUENT = 0.01  # of the lines of a block
 
 
 class Head(dict[object, Writer]):
-    """Where lines that begin alike have their parts. It maps the result of `names` to a writer.
+    """The positions of the parts of similar lines. As a dict, it caches the writer for each result of `names`.
 
     Attributes:
         start: where the text of the service begins, after the prefix of its container.
@@ -176,6 +178,7 @@ def _with_logged_names(of_head: Writer, record: LogRecord | None) -> Writer:
 
 @lru_cache(maxsize=4096)
 def _parts_of_writer(of_head: Writer, keys: tuple[str, ...]) -> tuple[Writer, list[str], Writer]:
+    """Return the pairs from the preamble, the keys of the body that may name the node, and the container's pair."""
     naming = [key for key in layout_of_keys((*dict(of_head), *keys)).writer if key in keys]
     of_preamble = tuple(pair for pair in of_head if pair[0] != CONTAINER)
     return of_preamble, naming, of_head[len(of_preamble) :]
@@ -185,14 +188,14 @@ class Heads:
     """The heads of one log, by the *shape* of their lines, which has zeros for digits.
 
     Args:
-        needs_dates: false if a collector dates the lines. One without a timestamp then has an empty one.
+        needs_dates: false if a collector dates the lines. A line without a timestamp then gets an empty string.
     """
 
     def __init__(self, *, needs_dates: bool = True) -> None:
         self._needs_dates = needs_dates
-        self._by_length: dict[int, dict[bytes, Head]] = {}  # by the start of a shape on which each depends
-        self._width = 0  # the greatest length that many lines have needed
-        self._cache: dict[bytes, Head] = {}  # by that many bytes of a shape, so that one look-up suffices
+        self._by_length: dict[int, dict[bytes, Head]] = {}  # by the length of a shape's prefix, then by that prefix
+        self._width = 0  # the longest prefix that is frequent, in bytes
+        self._cache: dict[bytes, Head] = {}  # by the first `_width` bytes of a shape, so that one look-up suffices
         self._has_prefixes = False
 
     def read(self, block: LineBlock) -> TextBlock | None:
@@ -255,13 +258,13 @@ def _head_of(line: str, *, needs_date: bool) -> tuple[Head, int] | None:
         return None
     start = len(line) - len(text)
     time_start = line.index(time, start)
-    if time and line.count(time) > 1:
+    if time and line.count(time) > 1:  # The message repeats the timestamp, so its position is ambiguous.
         return None
     untimed = line.replace(time, " " * len(time))
     names = {}
-    for key, name in writer_of(
-        record | envelope, [key for key in (LOGGER, HOST, CONTAINER) if key in record | envelope]
-    ):
+    parts = record | envelope
+    naming_keys = [key for key in (LOGGER, HOST, CONTAINER) if key in parts]
+    for key, name in writer_of(parts, naming_keys):
         word = re.compile(rf"(?<!\w){re.escape(name)}(?!\w)").search(untimed, 0 if key == CONTAINER else start)
         if word is None:
             return None

@@ -20,8 +20,8 @@ from dscheck.traces.reading.signals import START_UP
 from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.services import service_of
 
-ONLY_START_UP = frozenset({"@start-up"})  # the layout of a log that has no other lines
-OF_KNOWN_SYSTEM = frozenset({"@system"})  # that of a log with a named mapping, which doubts the events it does not know
+ONLY_START_UP = frozenset({"@start-up"})  # the layout of a log that has only start-up lines
+OF_KNOWN_SYSTEM = frozenset({"@system"})  # the layout under a named mapping, which reports unknown events itself
 
 
 def logger_layout(records: Iterable[Mapping[str, Any]]) -> frozenset[str]:

@@ -69,8 +69,9 @@ class Relevance(NamedTuple):
     """The lines that the reader must see.
 
     Attributes:
-        always: those that may be an event, or raise a doubt.
-        is_plain: whether any other line may be counted, given the line and whether each of `conditions` selects it.
+        always: selects the lines that may be an event, or raise a doubt.
+        is_plain: whether an unselected line can be counted as skipped. It is called with the line, and with one Boolean
+            for each of `conditions`, which says whether that query selects the line.
         enters_strings: a path may lead into JSON in a string, which raises a doubt if it is cut off.
         whole_entries: an indented line also needs those before it, back to the first line of its entry.
         needs_ends: the lines with the first and the last time matter too.
@@ -97,7 +98,7 @@ def relevance_under(mapping: FieldMapping, *, has_spec: bool) -> Relevance | Non
         *(_rule_query(rule) for rule in mapping.rules if _makes_events(rule)),
         *(_default_queries(has_spec=has_spec) if mapping.is_partial else ()),
     ]
-    # A JSON record with a mapped node is an event, and so is any with a node but no message.
+    # A JSON record with a mapped node is an event, and so is any record with a node but no message.
     is_kept = any_of(map(_rule_query, mapping.keep)) if mapping.keep else EVERY_LINE
     has_node = all_of((is_kept, any_of(_rule_query(rule) for rule in mapping.rules if rule.name == "node")))
     needs_message = any_of((has_node, *map(key_query, ("node", *REQUIREMENTS))))
@@ -114,7 +115,7 @@ def relevance_of_matches(
 ) -> Relevance | None:
     """Return the relevant lines of a log that is read with a pattern, or None if every line counts.
 
-    The others match and are dropped by `keep`, or else do not match and may be skipped.
+    A line is irrelevant if it matches and `keep` drops it, or if it does not match and unmatched lines are skipped.
     """
     always = [signal_query()]
     if mapping.detect is not None:  # A line with a role that the mapping does not keep raises a doubt.
@@ -131,7 +132,7 @@ def relevance_of_matches(
 
 
 def _is_dropped(expression: re.Pattern[str], mapping: FieldMapping, line: str, may_mention: bool) -> bool:
-    """Return whether a line without the words of `keep` is one match, and mentions no node."""
+    """Return whether a line that `keep` cannot accept is safe to skip: it matches in full and mentions no node."""
     text = text_in_plain_envelope(line) or ""
     is_one_line = "\r" not in line and text.strip()
     mentions_node = may_mention and mapping.mentioned_in(text)
@@ -162,7 +163,7 @@ def _default_queries(*, has_spec: bool) -> Iterator[Query]:
 def _rule_query(rule: Rule) -> Query:
     """Return the query for the lines to which a rule may give a value. For `keep`, that excludes `false`."""
     paths = [names for names, _ in rule.lines[0].paths]
-    # A key that begins with `@` need not be written.
+    # A key such as `@text` stands for a part of the line, and does not appear in it.
     keys = all_of(phrase_query(names[-1]) for names in paths if not names[-1].startswith("@"))
     translates_part_of_line = rule.table and rule.reads_one_path and paths[0][0] != FILE
     if not translates_part_of_line:

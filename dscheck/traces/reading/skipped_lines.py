@@ -42,10 +42,11 @@ _REMEDIES = {
     Cause.SETUP: f"Correct the mapping or the header, {_SKIP}",
 }
 _IS_PART = "is only a part of a line, which the container runtime or collector has split"
-OUTCOME = "@outcome"  # in an envelope, where the reader leaves the events that it makes of the message
+OUTCOME = "@outcome"  # the key of an envelope's `Outcome`
 _MAX_OVERLAP = 1000  # characters of a part of a line that are searched together with the next part
-_PAIRS_AFTER_OBJECT = lazy_pattern(r'\{".* (?:role|hold|kind|action)=\w')  # a line in another layout was appended
-_STRING = lazy_pattern(r'"(?:[^"\\]++|\\.)*+"?')
+# A line of text appended to a cut record: `{"msg": "ele 10:00:05 INFO role=leader`.
+_PAIRS_AFTER_OBJECT = lazy_pattern(r'\{".* (?:role|hold|kind|action)=\w')
+_STRING = lazy_pattern(r'"(?:[^"\\]++|\\.)*+"?')  # a JSON string, whose closing quote may be missing
 _PYTHON_STRING = lazy_pattern(r""""(?:[^"\\]++|\\.)*+"?|'(?:[^'\\]++|\\.)*+'?""")
 
 
@@ -66,7 +67,7 @@ class _DoubtedLines:
 
 
 def outcome_of(envelope: dict[str, Any]) -> Outcome:
-    """Ask the reader what it makes of a message. The answer is complete when `SkippedLines.settle` is called."""
+    """Return the `Outcome` of an envelope, adding one if needed. The reader fills it before `SkippedLines.settle`."""
     outcome = envelope.get(OUTCOME)
     envelope[OUTCOME] = outcome = outcome if isinstance(outcome, Outcome) else Outcome()
     return outcome
@@ -168,7 +169,7 @@ class SkippedLines:
             self.add(line)
 
     def add_stack_trace(self, line: int, text: str, *, matches: bool = False) -> None:
-        """Count a line of a stack trace. One that looks like an event, or `matches` the user's pattern, is quoted."""
+        """Count a line of a stack trace. A note quotes the first that resembles an event or `matches` the pattern."""
         self.add(line)
         if "stack trace" in self._assumptions:
             return
@@ -214,7 +215,10 @@ class SkippedLines:
     def watch_for_split(
         self, line: int, envelope: dict[str, Any], text: str, *, is_continued: bool, writer: Hashable
     ) -> bool:
-        """Return whether a runtime or a collector has split a line. Report an event in it, and count other parts."""
+        """Return whether `text` is a part of a split line, and doubt it if the parts may form an event.
+
+        Docker, for example, splits lines at 16 KiB. `is_continued` means that another part follows.
+        """
         parts = self._previous_parts.pop(writer, [])
         if not is_continued and not parts:
             return False
@@ -245,7 +249,7 @@ class SkippedLines:
         self.pending.clear()
 
     def edges(self) -> FileOrigins:
-        """Return how the lines that were watched end."""
+        """Return the last line seen, and whether the file ends in the middle of a split line."""
         return FileOrigins(last_line=self._previous_text, ending="part" if self._previous_parts else "whole")
 
     def add_truncated(self, line: int, text: str) -> None:

@@ -43,14 +43,14 @@ def state_time(record: LogRecord, line: str, layout: str | None) -> None:
 
 
 def stated_level(fields: Mapping[str, Any], found: Any, mapping: FieldMapping) -> Any:
-    """Return the level that a mapping gives an entry, or None. Its rule reads the one that was `found` as `level`."""
+    """Return the level that a mapping gives an entry, or None. Rules see the detected level, `found`, as `level`."""
     return mapping.part_of("level", fields if found is None else {**fields, "level": found})
 
 
 def add_stated_parts(native: dict[str, Any], logged: Mapping[str, Any], mapping: FieldMapping) -> None:
     """Give an event of a complete mapping the level and the text of its line, for rules."""
     parts = {"level": mapping.part_of("level", logged)}
-    if native.get("kind") not in ("send", "recv"):  # Their `message` is the name of one in a spec.
+    if native.get("kind") not in ("send", "recv"):  # In these kinds, `message` names a message type of the spec.
         parts["message"] = logged.get(STATED_TEXT) or mapping.part_of("text", logged)
     native["other"] = {name: value for name, value in parts.items() if value is not None} | native.get("other", {})
 
@@ -64,7 +64,7 @@ def note_unused_parts(mapping: FieldMapping, name: str, file: str, skipped: Skip
 
 
 def unused_rule_doubt(mappings: Sequence[FieldMapping], needed: Container[str]) -> Doubt | None:
-    """Doubt a run in which detection has replaced all rules for a `needed` name, as it does for `level = sevv`.
+    """Return a doubt if no rule for a `needed` name fits any line, as with the misspelled key in `level = sevv`.
 
     Args:
         mappings: the copy of the mapping that each file was read with. A rule need only fit one of the files.

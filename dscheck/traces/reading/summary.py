@@ -35,7 +35,7 @@ _MAX_LISTED = 10
 
 
 def source_name(key: str) -> str:
-    """Return the words for the part of a line from which records have a key."""
+    """Describe a key for a report, such as "the file name" for `@file`."""
     return _PARTS_OF_LINE.get(key, f"`{key}`")
 
 
@@ -61,9 +61,8 @@ class ReadingSummary:
             for field, keys in sources.items()
             if keys != [field]
         )
-        return "; ".join(
-            filter(None, (by_name, *renamed, f"the rest {by_mapping}" if sources and by_mapping else by_mapping))
-        )
+        rest = f"the rest {by_mapping}" if sources and by_mapping else by_mapping
+        return "; ".join(filter(None, (by_name, *renamed, rest)))
 
     def _sources(self, node_key: str) -> dict[str, list[str]]:
         """Return the keys of each field that no rule of the mapping gives."""

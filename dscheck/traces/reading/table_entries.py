@@ -22,11 +22,11 @@ from dscheck.traces.reading.detection.writers import GIVEN
 from dscheck.traces.reading.entries import EntryReader, LogEntry, names_writer
 from dscheck.traces.reading.skipped_lines import SkippedLines
 
-_DATE = lazy_pattern(r"\d{1,4}[-/.]\d\d?[-/.]\d{1,4}[T, ]+\d\d?:\d\d\S*(?: \S+)?")
-_TIME_OF_DAY = lazy_pattern(r"\d\d?:\d\d|\d{6}\Z")
+_DATE = lazy_pattern(r"\d{1,4}[-/.]\d\d?[-/.]\d{1,4}[T, ]+\d\d?:\d\d\S*(?: \S+)?")  # `2025-03-14 10:00:01 UTC`
+_TIME_OF_DAY = lazy_pattern(r"\d\d?:\d\d|\d{6}\Z")  # `10:00` or `100001`
 _PARTS_OF_DAY = ("year", "month", "date", "day")
 _MESSAGE_COLUMNS = (*MESSAGE_KEYS, "content", "line", "_raw", "textpayload")
-_ABSENT = "-"  # in a cell of Kibana
+_ABSENT = "-"  # Kibana's spelling of an empty cell
 _SAMPLE = 100  # rows
 
 
@@ -40,7 +40,10 @@ def is_table_of_entries(source: Source) -> bool:
 
 
 def _table_of(source: Source) -> Table:
-    """Prefer the first line as the header. A message may have more bars or commas than there are columns."""
+    """Find the header and the separator of a table.
+
+    The first line is preferred, since a message with many bars or commas could be mistaken for a wider header.
+    """
     lines = source.head.split("\n")
     first = table_in(lines[:1])
     fullest = table_in(lines)
@@ -88,7 +91,7 @@ def _row_entries(
                 row[CONTAINER] = namesakes.distinct(ScopedName(origin.name, origin.scope))
             reader.complete(entry)
             if entry.time_key == TIME:
-                entry.time_key = "` and `".join(times)
+                entry.time_key = "` and `".join(times)  # Reports add the outer backticks.
             is_only_name = node in row and not any(map(names_writer, row))  # a column such as `process`
             if node and is_only_name:
                 entry.writer = (*entry.writer, ("node", row[node]))
@@ -98,7 +101,7 @@ def _row_entries(
 
 
 def _label_columns(table: Table) -> list[str]:
-    """Return the columns with the labels of a collector, whose names are paths. A host alone is no container."""
+    """Return the columns with a collector's labels, such as `kubernetes.pod_name`; none if they name only a host."""
     columns = {name: label for name in table.names if (label := label_of(name))}
     named = {label for name, label in columns.items() if "." in name and label in NAMING_LABELS}
     if named <= {Label.MACHINE}:
@@ -139,7 +142,10 @@ def _rows(source: Source, table: Table, skipped: SkippedLines) -> Iterator[tuple
 
 
 def _time_columns(table: Table, rows: Sequence[Mapping[str, str]]) -> list[str]:
-    """Return the column that is named like a time, after those of its day; or else the only one with dates."""
+    """Return the columns that together form the timestamp, such as `Date` and `Time`.
+
+    If no column is named like a time, use the column that holds dates, provided that there is exactly one.
+    """
     named = [name for name, field in zip(table.names, table.fields, strict=True) if field == "ts" or is_time_key(name)]
     if not named:
         dated = [name for name in table.names if all(_DATE.fullmatch(row.get(name, "")) for row in rows)]

@@ -47,12 +47,14 @@ NAME = "cloudwatch"
 KEYS = lazy_pattern(r"@?(?:timestamp|message|logStream|logStreamName|ingestionTime)|eventId|id|@ptr|@log")
 
 _JSON_START = lazy_pattern(r'\s*(?:\[\s*)*\{(?!\s*"format")')  # excludes the header of a native trace
+# A key that is specific to CloudWatch, such as `"logStreamName":`, unless it is escaped inside a string.
 _JSON = lazy_pattern(
     r'"(?<!\\")(?:ingestionTime"\s*:\s*\d|logEvents"\s*:\s*\[|(?:logStreamName|@logStream|@ptr)"\s*:|field"\s*:\s*"@message")'
 )
+# A download from Logs Insights: `[{"@timestamp": "2025-05-06 09:00:00.000", "@message"`.
 _OF_CONSOLE = lazy_pattern(r'\s*\[\s*\{\s*"@timestamp"\s*:\s*"[\d :.-]+"\s*,\s*"@message"')
 _COLUMNS = ({"timestamp", "message", "logStreamName"}, {"@timestamp", "@message"})
-_GENERIC = {"timestamp", "message"}
+_GENERIC = {"timestamp", "message"}  # columns that any program's table may have
 _NUMBER = lazy_pattern(r"(\d{1,19})(?:\.\d+)?")
 _IN_UTC = lazy_pattern(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}\+00:00")  # These sort as strings.
 _SEPARATOR = lazy_pattern(r"[,;\t]")
@@ -66,8 +68,9 @@ _OF_WRAPPER = lazy_pattern(
     r"|ec2_instance_id|partial_(?:message|id|ordinal|last)"
 )
 _PART_MARKS = ("partial_message", "partial_last", "_p", "logtag")
-_RUNTIME_TIME = "@runtime_time"  # in an envelope until it is sorted, the time at which a container wrote the line
+_RUNTIME_TIME = "@runtime_time"  # when the container wrote the line; replaces the envelope's time after sorting
 _WRAPPER_MARKS = ("stream", "source", *_PART_MARKS)
+# The documented members of an event, of a cell in a query result, and of a response. They can be ignored.
 _OF_EVENT = lazy_pattern(r"@?ingestionTime|eventId|@ptr|@log")
 _OF_CELL = lazy_pattern(r"field|value(?:\..*)?")
 _OF_RESPONSE = lazy_pattern(
@@ -82,8 +85,8 @@ _EVENT_LISTS = ("events", "logEvents", "results")
 _FULL_PAGE_EVENTS = 10_000
 _FULL_PAGE_BYTES = 900_000
 _EVENT_OVERHEAD = 26  # bytes
-# In bytes. Docker cuts a line after 16 KiB, and a cut character may be replaced. Its driver cuts between characters, so
-# that an event has at most 256 KiB.
+# The sizes in bytes that suggest a split line. Docker splits after 16 KiB, and replacing a cut character adds a few
+# bytes. Its awslogs driver splits between characters, so that an event with its overhead has at most 256 KiB.
 _DOCKER_PARTS = frozenset({*range(16_384, 16_391), *range(262_115, 262_119)})
 _TRUNCATED = "[Truncated...]"  # what the CloudWatch agent and Fluent Bit put in place of the end of a long message
 _IS_TRUNCATED = "has a message that the collector has truncated"
@@ -121,7 +124,7 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     is_in_utc = all(map(_IN_UTC.fullmatch, dates))
     times = dates if is_in_utc else _comparable(dates, defaults, source.name, skipped)
     falls = len(set(times)) > 1 and times == sorted(times, reverse=True)
-    is_newest_first = falls and (is_query or len(set(times)) > 2)  # A single fall is rather the start of another batch.
+    is_newest_first = falls and (is_query or len(set(times)) > 2)  # A single decrease is probably a new batch.
     if is_newest_first:
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
         listings = [_Listing({batch: -at for batch, at in ranks.items()}, when) for ranks, when in listings[::-1]]
@@ -141,7 +144,10 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
 def _distinct_messages(
     batches: Iterable[_Events], file: str, skipped: SkippedLines
 ) -> tuple[list[LoggedLine], list[_Listing], set[bool]]:
-    """Return the first copy of each message, how it is listed, and whether the messages come from a query."""
+    """Return the first copy of each message, their listings, and the set of their origins.
+
+    An origin is True for a query of Logs Insights, and False for any other export.
+    """
     messages: dict[object, tuple[LoggedLine, _Listing]] = {}
     origins = set()
     for batch, events in enumerate(batches):
@@ -155,6 +161,7 @@ def _distinct_messages(
             ingested = int(number[1]) if (number := _NUMBER.fullmatch(str(event.get("ingestionTime")))) else 0
             (_, first, _), listing = messages.setdefault(key, (message, _Listing({}, ingested)))
             listing.ranks.setdefault(batch, rank)
+            # Merge the fields of a repeated copy into the first one, and detect any that differ.
             if first is not envelope and any(first.setdefault(name, one) != one for name, one in envelope.items()):
                 skipped.doubt(line, "repeats an event, but with other values", Cause.AMBIGUOUS)
     return [message for message, _ in messages.values()], [listing for _, listing in messages.values()], origins
@@ -168,11 +175,11 @@ def _streams_fall(messages: list[LoggedLine], times: list[Any]) -> bool:
         previous = last.get(stream := envelope.get(CONTAINER), time)
         balance[stream] += (time < previous) - (time > previous)
         last[stream] = time
-    return max(balance.values(), default=0) > 1  # A single fall is rather the start of another batch.
+    return max(balance.values(), default=0) > 1  # A single decrease is probably a new batch.
 
 
 def _comparable(dates: list[str], defaults: TimeDefaults, file: str, skipped: SkippedLines) -> list[Any]:
-    """Return values in the order of some dates, whose layout or offset a spreadsheet or a browser may have changed."""
+    """Return a sort key for each date. A spreadsheet or a browser may have changed their layout or offset."""
     parser, place = TimestampParser(".", defaults), Place(file, 0)
     parsed = [unix.time if (unix := parse_unix_time(date)) else parser.optional(date, place, None) for date in dates]
     if None not in parsed:
@@ -192,26 +199,27 @@ def _watch_ties(
     """Check the order of the messages that share a millisecond, once it is known which are events.
 
     Args:
-        is_unordered: not even a stretch of rising timestamps shows their order.
+        is_unordered: the position of a message in the export says nothing about its order.
     """
     counts = Counter(times)
-    stretch = 0
+    stretch = 0  # numbers the runs of messages whose times do not decrease
     ties: dict[object, list[tuple[LoggedLine, _Listing, int]]] = {}
     for at, time in enumerate(times):
         stretch += is_unordered or (at > 0 and time < times[at - 1])
         if counts[time] > 1:
             ties.setdefault(time, []).append((messages[at], listings[at], stretch))
-            outcome_of(messages[at][1])
+            outcome_of(messages[at][1])  # Have the reader record the events of this message.
     skipped.pending += [partial(_doubt_tie, tie, skipped) for tie in ties.values()]
 
 
 def _doubt_tie(tie: list[tuple[LoggedLine, _Listing, int]], skipped: SkippedLines) -> None:
     """Report events of one millisecond whose order is unknown.
 
-    Those of one stream must be in one stretch of rising timestamps, and in the same order in every batch and at their
-    ingestion. Those of one node must be in one stream.
+    Events of one stream are ordered if they lie in one stretch of rising timestamps, and all batches and ingestion
+    times agree. Events of one node are ordered only if they are in the same stream.
     """
-    last: dict[object, tuple[LoggedLine, int, _Listing]] = {}  # by stream; the listing has the latest of each part
+    # By stream: the previous message, its stretch, and the latest ranks and ingestion time.
+    last: dict[object, tuple[LoggedLine, int, _Listing]] = {}
     streams: dict[str, object] = {}  # by node
     for message, (ranks, ingested), stretch in tie:
         line, envelope, _ = message
@@ -287,7 +295,8 @@ def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: Sk
         return line, envelope, text
     added, read = additions_to(wrapper), fields_beside_line(wrapper)
     unread = {key: value for key, value in added.items() if key not in read}
-    if wrapper.keys() & {"stream", "source"} <= added.keys():  # No standard stream: the service may have written it.
+    # Without `"stream": "stdout"` or the like, the object may be the service's own record and not a wrapper.
+    if wrapper.keys() & {"stream", "source"} <= added.keys():
         own = uninterpreted_text(unread, ("kubernetes", "docker"))
         if may_hold_event(skipped.translated(own)) and not may_hold_event(skipped.translated(wrapper["log"])):
             return line, envelope, text
@@ -350,6 +359,7 @@ def _json_batches(source: Source, skipped: SkippedLines) -> Iterator[_Events]:
             yield [(line, response)]
         if events is None or (is_event and not events):
             continue
+        # A subscription's test of its destination has no log lines.
         if response.get("messageType") == "CONTROL_MESSAGE":
             response["logEvents"] = [event for _, event in events]
         else:
@@ -416,6 +426,7 @@ def _check_query(response: dict[str, Any], events: int, skipped: SkippedLines) -
 
 def _listed_events(cursor: JsonCursor, skipped: SkippedLines) -> _Events:
     for line, element in cursor.elements():
+        # A row of GetQueryResults: `[{"field": "@message", "value": "ready"}]`.
         if isinstance(element, list) and all(isinstance(cell, dict) for cell in element):
             pairs = [(str(cell.get("field")), cell.get("value")) for cell in element]
             if len(event := dict(pairs)) < len(pairs) and (twice := conflicting_keys(pairs)):

@@ -80,7 +80,7 @@ def looks_like(head: str, _: str) -> str | None:
         first = json.JSONDecoder().raw_decode(head, head.index("{"))[0]
     except (ValueError, RecursionError):  # A batch may be longer than the head.
         may_be_cut = bool(PRETTY_PRINTED.match(head)) or "\n" not in head
-        is_export = may_be_cut and name != "Fluent Bit"  # It writes no batches.
+        is_export = may_be_cut and name != "Fluent Bit"  # Fluent Bit writes no batches.
     else:
         is_export = RecordParser("").is_export(first)
     return f"it is an export of {name}" if is_export else None
@@ -156,7 +156,7 @@ class Export(Source):
         self.last_text = source.last_text
 
     def _parse(self, source: Source, *, keeps_labels: bool) -> list[Record]:
-        """Return the records of a store, and set the others aside."""
+        """Return the records from a store such as Loki, which need sorting. Write all others to the spool."""
         stored: list[Record] = []
         batch: list[Record] = []
         no_labels: Mapping[str, Any] = {}
@@ -191,7 +191,7 @@ class Export(Source):
         return found.time if found else 0, at
 
     def report_to(self, skipped: SkippedLines) -> None:
-        """Pass on what the export as a whole leaves in doubt."""
+        """Report the doubts and assumptions that concern the whole export."""
         if self._parser.is_incomplete(len(self._stored)):
             skipped.doubt(0, "has only a part of the records that its query matches", Cause.INCOMPLETE)
         if self._parser.counts_records:

@@ -44,12 +44,14 @@ VECTOR_CLOCKS = ("vc", "vv", "hlc")  # those whose values are in brackets
 TEXT_KEYS = (STATED_TEXT, "msg", "message", "event", "MESSAGE", "@message", "log", TEXT)
 MESSAGE_KEYS = (*TEXT_KEYS[:-1], "@m", "short_message", "body", "Body", "Message", "text")
 
+# `leader`, `PreCandidate`, or the repr of a Python enum, `<Role.LEADER: 2>`
 ROLE = lazy_pattern(rf"\s*{ROLE_PREFIX}(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*", re.IGNORECASE)
 LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "log.level", "@level")
 NESTED_FIELDS = ("fields", "extra", "attributes")
 _NESTING_KEYS = frozenset({*NESTED_FIELDS, "span", "spans", "record"})
-_NESTED_PATH = lazy_pattern(rf"\A(?:(?:{'|'.join(NESTED_FIELDS)})\.)++")
-TERM_ONLY_WITH_ROLE = ("leaderepoch", "epoch", "view", "ballot")
+_NESTED_PATH = lazy_pattern(rf"\A(?:(?:{'|'.join(NESTED_FIELDS)})\.)++")  # `extra.` in `extra.term`
+TERM_ONLY_WITH_ROLE = ("leaderepoch", "epoch", "view", "ballot")  # `epoch=3` alone may be a training epoch.
+# The normalized keys that may hold each field, in order of preference.
 ALIASES = {
     "role": ("role", "newrole", "raftrole", "newstate", "raftstate", "state"),
     "term": ("term", "newterm", "currentterm", "raftterm", *TERM_ONLY_WITH_ROLE),
@@ -64,25 +66,27 @@ _ALIAS_RANKS = {
 _OWN_KEYS = {"role": "role", "term": "term", "timestamp": "ts"}  # These take precedence, unless they are null.
 DOTTED_FIELDS = (*SPEC_VALUES, "vc.", "vv.")
 _MESSAGE_KINDS = ("send", "recv")
-_ENDINGS = ("complet", "finish", "repl", "res", "ret", "succe")
+_ENDINGS = ("complet", "finish", "repl", "res", "ret", "succe")  # stems of kinds such as `completed` and `reply`
 DAY_KEYS = frozenset({"date", "Date"})
 ZONE_KEYS = frozenset({"tz", "timezone"})
 _MAX_TERM = 10**9  # a larger `epoch` is a Unix time
-_WHOLE_NUMBER = lazy_pattern(r"\s*(\d{1,18})(?:\.0)?\s*", re.ASCII)
+_WHOLE_NUMBER = lazy_pattern(r"\s*(\d{1,18})(?:\.0)?\s*", re.ASCII)  # `3` or `3.0`
 # These fields repeat their values. Only scalars are valid in them, so records can share the result of a conversion.
 RECURRING = frozenset({"node", "role", "term", "lock", "hold", "kind", "f"})
 typed_once = lru_cache(maxsize=1024, typed=True)(typed)
+# Names of native fields that applications also use for other things, as in `term=shoes` and `seq=abc`.
 _SHORT_WORDS = frozenset({"term", "hold", "lc", "vc", "dot", "siblings", "vars"})
 _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
-# Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
+# The keys that are recognized in any case. `role` and `term` need a look at the value: `TERM=xterm` is not a term.
 _ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role", "term"})
 _ANY_CASE_BY_NAME = {key: key for key in _ANY_CASE}
 _INTERPRETED = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS}.union(*ALIASES.values()) - _COMMON_WORDS - {"time", "t"})
-_DATE_OR_UNIX_TIME = lazy_pattern(r"\d:\d\d|(?<![\d.])\d{10}|\de\+?\d")
-_PROSE = lazy_pattern(r"[^\d ]+ \D+")
+_DATE_OR_UNIX_TIME = lazy_pattern(r"\d:\d\d|(?<![\d.])\d{10}|\de\+?\d")  # `10:00`, `1741946400`, `1.7e+09`
+_PROSE = lazy_pattern(r"[^\d ]+ \D+")  # several words without digits: `sending vote`
 _STRUCTURED = lazy_pattern(r"[\[{]|-\d|\w+\((?:\d|true|false)|\w+:\d+,")  # an overflow, `Some(3)` or `a:2,b:1`
+# `rejecting vote request from n2`
 _REFUSED_MESSAGE = lazy_pattern(r"(?i)\b(?:reject|ignor|drop|den[iy])[\w -]*(?:request|message|response|reply) from ")
-_YEAR_LAST = lazy_pattern(r" \d{4}\Z")  # ctime
+_YEAR_LAST = lazy_pattern(r" \d{4}\Z")  # ctime: `Fri Mar 14 10:00:01 2025`
 _DURATION = lazy_pattern(r"0?0:\d\d:[\d.]+")  # Python's timedelta and .NET's TimeSpan, or a time just after midnight
 
 
@@ -147,7 +151,7 @@ def uninterpreted_text(fields: Mapping[str, Any], read: Container[str] = ()) -> 
 
 
 def without_lifted_objects(text: str, record: Mapping[str, Any]) -> str:
-    """Remove from the text of a record each object whose members have all become its fields."""
+    """Remove a pair such as `extra={"term": 2}` from the text of a record, if all its members have become fields."""
     if not isinstance(record, LogRecord) or record.conflicts:
         return text
     for key in record.lifted:
@@ -220,7 +224,7 @@ def has_nested_fields(keys: Iterable[str]) -> bool:
 
 
 def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozenset()) -> bool:
-    """Copy the fields that some loggers put in a nested object to the top level, and return whether there are any."""
+    """Copy nested fields to the top level, as from `{"extra": {"term": 2}}`. Return whether there were any."""
     if not has_nested_fields(record):
         return False
     _unwrap_loguru(record, mapped_keys)
@@ -238,7 +242,8 @@ def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozense
                     is_whole = False
             if is_whole:
                 record.lifted |= {key}
-    for outer in objects:  # Objects further inside add no field, but they may contradict one.
+    # Deeper objects, such as `extra.fields`, add no field but may contradict one. The list grows during the loop.
+    for outer in objects:
         if isinstance(outer, LogRecord):
             record.conflicts = outer.conflicts | record.conflicts
         for key in NESTED_FIELDS:
@@ -248,7 +253,7 @@ def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozense
                     known = str(name).lower() if str(name).lower() in _ANY_CASE else name
                     if known in record:
                         _lift(record, known, value, mapped_keys)
-    if objects and record.conflicts:
+    if objects and record.conflicts:  # A conflict at `extra.term` is also a conflict at `term`.
         inner = {_NESTED_PATH.sub("", path): values for path, values in record.conflicts.items()}
         record.conflicts |= {path: inner[path] for path in inner if path in record or path.partition(".")[0] in record}
     spans = record.get("spans")  # Rust's tracing lists the enclosing spans, the innermost last
@@ -282,7 +287,7 @@ def _lift(record: LogRecord, key: str, value: Any, mapped_keys: frozenset[str]) 
 
 
 def _fits(key: str, value: Any) -> bool:
-    """Return whether a member of an object in a text line can be the native field of its name, if there is one."""
+    """Return False for a nested member that is named like a native field but is invalid there, as `"ts": "soon"` is."""
     text = _as_text(value)
     is_validated = key in FIELDS and key != "kind"
     if text is None or not is_validated:
@@ -291,7 +296,7 @@ def _fits(key: str, value: Any) -> bool:
 
 
 def _as_text(value: Any) -> str | None:
-    """Return the text from which a record without types gets this value."""
+    """Return a value as a line of text would spell it, such as `true` for True. None stays None."""
     return value if isinstance(value, str) or value is None else json.dumps(value)
 
 
@@ -303,7 +308,7 @@ def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
 
 @lru_cache(maxsize=1024)
 def other_spellings(keys: tuple[str, ...], mapped_keys: frozenset[str]) -> list[tuple[str, str]]:
-    """Pair each key that differs only in case from a native field or mapped key with that one."""
+    """Return pairs such as `("Lock", "lock")`: a key, and the native field or mapped key that differs only in case."""
     known = _ANY_CASE_BY_NAME | {key.lower(): key for key in sorted(mapped_keys)}
     return [(key, known[key.lower()]) for key in keys if key not in mapped_keys and known.get(key.lower(), key) != key]
 
@@ -328,15 +333,16 @@ def is_from_logger(record: Mapping[str, Any]) -> bool:
 
 
 def has_only_times_renamed(records: Sequence[Mapping[str, Any]]) -> bool:
-    """Return whether the only alias in native records is that of a time, which the native format would ignore."""
+    """Return whether records are native except for a timestamp under an alias, such as `time` instead of `ts`."""
     aliases = [aliases_in(record) for record in records]
-    return all(names.keys() <= {"timestamp"} for names in aliases) and any(
-        names and resembles_time(record[names["timestamp"]]) for record, names in zip(records, aliases, strict=True)
-    )
+    if not all(names.keys() <= {"timestamp"} for names in aliases):
+        return False
+    times = (record[names["timestamp"]] for record, names in zip(records, aliases, strict=True) if names)
+    return any(map(resembles_time, times))
 
 
 def aliases_in(record: Mapping[str, Any]) -> dict[str, str]:
-    """Return, for each field that the record has under another name, that name."""
+    """Return the alias under which a record has each field, such as `{"role": "state"}` for `state=LEADER`."""
     aliases: dict[str, str] = {}
     for field, keys in _alias_candidates(tuple(record)).items():
         if field in _OWN_KEYS and record.get(_OWN_KEYS[field]) is not None:
@@ -368,11 +374,11 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
                 return is_number  # Beside `topic` or `partition`, a Kafka client reports the epoch of a broker.
             return is_number and (has_role or normalized(key) not in TERM_ONLY_WITH_ROLE)
         case "timestamp":
-            return key.lower() != "t" or resembles_time(record[key])
+            return key.lower() != "t" or resembles_time(record[key])  # `t=3` may be any variable.
         case "msg":
             return _kind_of(record) in _MESSAGE_KINDS or "msg" in _native_keys(tuple(record), _kind_of(record))
         case "value":
-            is_status = "value" in record and str(record[key]).lower() in ("ok", "success")
+            is_status = "value" in record and str(record[key]).lower() in ("ok", "success")  # `value=3 result=ok`
             return _kind_of(record) == "ok" and "call" not in record and not is_status
     return True
 
@@ -448,8 +454,8 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
 def _is_foreign(key: str, value: Any, record: Mapping[str, Any]) -> bool:
     """Return whether a key has the application's meaning, as in `term=shoes` for a search or `lc=en_US` for a locale.
 
-    That is so if its value does not suit the field, and no other key makes an event of the record. The term of a
-    refused message is its sender's.
+    A key is foreign if its value does not suit the native field and no other key makes the record an event. `term` is
+    also foreign in a line that rejects a message, because it may be the sender's term.
     """
     is_bare_term = key == "term" and "role" not in record
     if is_bare_term and _REFUSED_MESSAGE.search(message_text(record)):  # `rejecting vote request from n2`
@@ -470,9 +476,10 @@ def _untyped_value(text: str) -> Any:
 def conversion_of(
     key: str, value: Any, native: Mapping[str, Any], *, is_untyped: bool
 ) -> tuple[bool, Callable[[str], Any]] | None:
-    """Return whether `native_record` made a native field of a value, and how it converts a string there.
+    """Describe how `native_record` treated a key, so that a plan can repeat it for lines that differ only in digits.
 
-    The answer holds for every value that differs only in its digits. None means that there is no such answer.
+    Return whether the key became a native field, and the function that converts its string. Return None if the
+    treatment may depend on the digits.
     """
     other = native["other"]
     is_name = key in ("peer", "op", "msg") and isinstance(value, str | int)
@@ -494,7 +501,7 @@ def conversion_of(
 
 
 def has_fixed_aliases(record: Mapping[str, Any]) -> bool:
-    """Return whether a record has the same aliases with any other digits in its values."""
+    """Return whether `aliases_in` gives the same result for every record that differs from this one only in digits."""
     candidates = _alias_candidates(tuple(record))
     times = candidates.get("timestamp", [])
     return "term" not in candidates and len(times) <= 1 and "t" not in map(str.lower, times)
@@ -508,7 +515,7 @@ def _has_text_in_message(keys: tuple[str, ...]) -> bool:
 
 
 def layout_of(records: Iterable[Mapping[str, Any]]) -> frozenset[str]:
-    """Return the keys of time, level and text that most records of a log have, which its logger has chosen."""
+    """Return the most frequent set of time, level and text keys, such as `ts`, `level` and `msg`."""
     layouts = (
         frozenset(key for key in record if is_time_key(key) or key in LEVEL_KEYS or key in TEXT_KEYS)
         for record in records

@@ -17,20 +17,22 @@ Records = Sequence[Mapping[str, Any]]
 NODE_KEYS = keys_of(Label.NODE)
 _CLIENT_KEYS = ("client", "clientid", "process")
 POD_KEYS = keys_of(Label.POD)
-MACHINE = "nodename"  # beside a pod
+MACHINE = "nodename"  # Beside a pod, `node_name` is the Kubernetes machine that runs it.
 NAMING_LABELS = (Label.REPLICA, Label.POD, Label.CONTAINER, Label.INSTANCE, Label.MACHINE)
-# A service logs `container` for one that it handles, and `host` for a peer too, so the host of syslog precedes it.
+# In a service's own fields, `container` may be one that it manages, and `host` may be a peer. So `HOST_KEYS` omits
+# `container`, and ranks `host` after the host in a syslog prefix.
 _AMBIGUOUS_KEYS = ("container", "host", Label.MACHINE.value)
-# Nodes may share these, as when they run on one host.
+# Keys that say where a node runs, in order of preference. Several nodes may run in one place.
 HOST_KEYS = (*(key for key in keys_of(*NAMING_LABELS) if key not in _AMBIGUOUS_KEYS), HOST, "host")
 IDENTIFYING_KEYS = frozenset({*NODE_KEYS, *_CLIENT_KEYS})
 LOGGER_KEYS = ("logger", "name", LOGGER)
 SHARED_KEYS = (CONTAINER, FILE, *HOST_KEYS, *LOGGER_KEYS)  # Several threads or processes may write under one of these.
+# Keys whose values may form a series without naming the writer, as in `peer=n2` or `thread=worker-3`.
 _NEVER_THE_NODE = lazy_pattern(
     r"peer|leader|vote|remote|target|\A(?:to|from|key|value|lock|msg|op|ts|caller|@text|@file)\Z|term|time|epoch"
     r"|(?i:thread|request|req_?id|msg_?id|trace|span|duration|latency|took|elapsed|\Apid\Z|message|event)"
 )
-_SERIAL = lazy_pattern(r"\d+|(?<![A-Za-z\d])[A-Za-z]\Z")
+_SERIAL = lazy_pattern(r"\d+|(?<![A-Za-z\d])[A-Za-z]\Z")  # what varies in a series: `1` in `n1`, `a` in `db-a`
 _NOT_A_NAME = lazy_pattern(r" |\d:\d\d:\d\d|\A[\d.]+[nµum]?s\Z|\.(?:go|py|rs|java):\d")  # prose, times, source lines
 _MAX_NAME_LENGTH = 80
 
@@ -44,7 +46,7 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
     """
     spelling = spellings_in(events)
     explicit = [spelling[key] for key in (*NODE_KEYS, CONTAINER) if key in spelling]
-    if Label.NODE in spelling:  # `node` is the object that it comes from.
+    if Label.NODE in spelling:  # The label was lifted from `"node": {"name": "n1"}`, and that object is no name.
         explicit = [key for key in explicit if not isinstance(events[0].get(key), dict)]
     if pod := _pod_on_machine(events, spelling):
         explicit.remove(spelling[MACHINE])
@@ -76,15 +78,15 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
 def has_pod_labels(keys: Collection[str]) -> bool:
     """Return whether normalized keys include machine, pod, namespace and container, as from stern or Promtail.
 
-    An agent on a machine logs fewer of them about the pod that it handles.
+    An agent that only logs about a pod, such as the kubelet, does not write all four.
     """
     return MACHINE in keys and {Label.POD, Label.NAMESPACE, Label.CONTAINER} <= set(map(label_of, keys))
 
 
 def spellings_in(records: Records) -> dict[str, str]:
-    """Return the keys of some records, by their spelling in the table of labels."""
+    """Map the `table_key` of each key in the records to its logged spelling: `{"nodeid": "node_id"}`."""
     spelling = {table_key(key): key for record in records for key in record}
-    # Without a machine, `container_name` is rather one that the service handles, as in Azure's storage.
+    # Without a machine label, `container_name` is probably data, such as a container of Azure Blob Storage.
     has_bare_container = "containername" in spelling and "." not in spelling["containername"]
     if has_bare_container and Label.MACHINE not in map(label_of, spelling):
         del spelling["containername"]
@@ -92,7 +94,10 @@ def spellings_in(records: Records) -> dict[str, str]:
 
 
 def _pod_on_machine(events: Records, spelling: Mapping[str, str]) -> str | None:
-    """Return the key of a pod beside `node_name`. Unless a collector has added it, it must tell the events apart."""
+    """Return the key of the pod if `node_name` is only the machine that runs it, or else None.
+
+    That is the case if a collector has added the labels of a pod, or if the events come from several pods.
+    """
     if MACHINE not in spelling:
         return None
     for key in (spelling[name] for name in POD_KEYS if name in spelling):
@@ -104,7 +109,7 @@ def _pod_on_machine(events: Records, spelling: Mapping[str, str]) -> str | None:
 
 
 def _tells_apart(events: Records, key: str) -> bool:
-    """Return whether all events have a key, and differ in the writer that it names."""
+    """Return whether every event has this key, and its values name more than one writer."""
     names = _names(events, key)
     if len(names) == 1:  # `db-0` may exist in two namespaces.
         return len({_scope(event, key) for event in events}) > 1
@@ -112,7 +117,7 @@ def _tells_apart(events: Records, key: str) -> bool:
 
 
 def _scope(record: Mapping[str, Any], key: str) -> Scope:
-    """Return what tells apart the writers that have one name under a key."""
+    """Return the labels that distinguish writers with the same name under `key`, such as the namespace of a pod."""
     label = label_of(key)
     if normalized(key) == MACHINE:  # Another file may hold another pod of this machine.
         return tuple(pair for pair in labels_in(record).items() if pair[0] is Label.POD)
@@ -120,7 +125,8 @@ def _scope(record: Mapping[str, Any], key: str) -> Scope:
         return scope_of(labels_in(record), Label.INSTANCE, Label.MACHINE)
     if label not in (Label.POD, Label.REPLICA):
         return ()
-    # Agents on two machines may both log about one `pod`, whereas a pod that a collector names may move.
+    # If `pod` is only what a line is about, agents on two machines are two writers. A pod that a collector has
+    # labelled is one writer, even if it moves to another machine.
     may_be_subject = normalized(key).startswith("pod") and not has_pod_labels(set(map(normalized, record)))
     return scope_of(labels_in(record), Label.NODE) if may_be_subject else scope_of(labels_in(record))
 
@@ -134,8 +140,8 @@ class DistinctNames:
         among_others: another file may be that of an agent on another machine, which logs about the same pods.
 
     Attributes:
-        is_needed: the records have labels that could tell two apart.
-        given: the names so far.
+        is_needed: some record has a label, such as a namespace, that could distinguish writers with the same name.
+        given: the node name assigned to each writer so far.
     """
 
     def __init__(self, key: str, first: Records, others: Collection[ScopedName], *, among_others: bool) -> None:
@@ -147,7 +153,7 @@ class DistinctNames:
         distinct = {self._values(record): record for record in named}
         writers = list(map(self._writer, distinct.values()))
         self.is_needed = any(writer.scope for writer in writers)
-        if among_others:
+        if among_others:  # Add a namesake on an unknown machine, in case another file has one.
             writers += [ScopedName(writer.name, ((Label.NODE, ""),)) for writer in writers]
         self._namesakes = Namesakes([*writers, *others])
         self.given = self._namesakes.given
@@ -190,7 +196,8 @@ def node_candidates(events: Records) -> list[str]:
         is_series = len(names) > 1 and len(stems) == 1
         if not is_series or _NEVER_THE_NODE.search(key):
             continue
-        if not is_numeric or normalized(key).endswith(("id", "port", "addr", "server", "member", "replica")):
+        may_be_name = not is_numeric or normalized(key).endswith(("id", "port", "addr", "server", "member", "replica"))
+        if may_be_name:  # `port=7001`, but not `size=7001`
             candidates.append(key)
     return candidates
 
@@ -205,6 +212,11 @@ def _names(events: Records, key: str) -> set[str]:
 
 
 def _divides_machines(events: Records, key: str) -> bool:
-    """Whether a key names several processes of some syslog host. A peer's name would appear on several hosts."""
+    """Return whether a key names several processes per syslog host, as `host=a` and `host=b` on one machine do.
+
+    Each name must appear on only one syslog host. The name of a peer would appear on several.
+    """
     pairs = {(event.get(HOST), str(event.get(key))) for event in events}
-    return len(pairs) == len(_names(events, key)) > len({host for host, _ in pairs})
+    hosts = {host for host, _ in pairs}
+    has_one_host_per_name = len(pairs) == len(_names(events, key))
+    return has_one_host_per_name and len(pairs) > len(hosts)

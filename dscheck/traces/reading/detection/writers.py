@@ -1,6 +1,7 @@
-"""Names the node of each entry of a log, once all are read.
+"""Chooses the node of each entry of a log, after all entries have been read.
 
-A *writer* is all that may name the node of an entry, as pairs of a key and a value. A log has few distinct ones.
+A *writer* is the key-value pairs of an entry that may name its node, such as
+`(("node", "n1"), ("@container", "db-1"))`. A log has few distinct writers.
 """
 
 import re
@@ -31,8 +32,9 @@ FIRST_WORD = "@word"  # replaces `@logger` for a name that may also be the first
 _NAMES = frozenset({*IDENTIFYING_KEYS, *HOST_KEYS, CONTAINER})
 _OF_SCOPE = frozenset(keys_of(*AROUND_WRITER, Label.CONTAINER, Label.MACHINE))
 _OF_CLIENTS = ("f", "lock", "kind")  # In a log of operations or locks, the client is the node.
+# Words in logger names that every process of a service may use, such as `app.worker-1`.
 _WITHIN_PROCESS = lazy_pattern(r"thread|pool|exec|routine|worker|req|task|job|conn|session", re.IGNORECASE)
-# Unlike `worker-1` or `executor-1`, these never name a process.
+# `Thread-1`, `pool-2-worker-1` or `req-17`. Unlike `worker-1` or `executor-1`, these never name a process.
 _THREAD_OR_JOB = lazy_pattern(
     r"thread|routine|pool-\d+-worker|\b(?:exec|req|request|task|job|conn|session)[-_#]?\d", re.IGNORECASE
 )
@@ -61,7 +63,7 @@ def writer_of(record: Mapping[str, Any], keys: Iterable[str]) -> Writer:
     pairs = []
     for key in keys:
         value = record[key]
-        if key in _OF_CLIENTS:
+        if key in _OF_CLIENTS:  # Keep only what `node_key` needs, so that writers stay few.
             pairs.append((key, "ok" if str(value).lower() in OPERATION_KINDS else ""))
         elif key == LOGGER and record[TEXT].startswith(value):
             pairs.append((FIRST_WORD, value))
@@ -87,7 +89,7 @@ def nodes_of(
         of_events: the indices of the writers that the choice rests on.
         others: the writers in the other files of the run.
         among_others: another log belongs to the run, so that the file is likely to be one node.
-        reads_first_word: the first word of a message is data.
+        reads_first_word: the first word of a message is data, and so cannot name the node.
         separates_threads: threads may be nodes, since the built-in checks find conflicts only between nodes.
         has_several_hosts: whether other lines show that a log of the run collects those of several hosts.
     """
@@ -103,7 +105,7 @@ def nodes_of(
     def name_in(record: Mapping[str, str], own: str) -> str:
         return distinct.of(record) if own == key and distinct.is_needed else record.get(own, file_node)
 
-    # A file or a container that names only one node is that node throughout.
+    # If a file or container names only one node, its lines without a name belong to that node too.
     named: dict[tuple[str | None, ...], dict[str, str]] = {}
     for record in deciding:
         if own := _own_name(record, key):
@@ -142,6 +144,7 @@ def _candidates(writer: Writer, among_others: bool, reads_first_word: bool, sepa
 
 
 def _key_of(records: Sequence[Mapping[str, str]]) -> str:
+    """Return the key that names the node, or `FILE` if the file name must do so."""
     key = node_key(records, among_others=True) or FILE
     if key in LOGGER_KEYS and len({record[key] for record in records}) > _MAX_LOGGERS:
         return FILE
@@ -149,20 +152,20 @@ def _key_of(records: Sequence[Mapping[str, str]]) -> str:
 
 
 def _varying_host(records: Sequence[Mapping[str, str]]) -> str:
-    """Return a key that names several hosts, although some records lack it."""
+    """Return a host key with several values, even if some records lack it; `FILE` if there is none."""
     spelling = spellings_in(records)
     keys = (spelling[name] for name in HOST_KEYS if name in spelling)
     return next((key for key in keys if len({record[key] for record in records if key in record}) > 1), FILE)
 
 
 def _own_name(record: Mapping[str, str], chosen: str) -> str:
-    """Return the key under which a record names its node itself, or an empty string."""
+    """Return the key that explicitly names the node of a record, such as `node_id`, or an empty string."""
     if GIVEN in record:
         return GIVEN
     if chosen in record and normalized(chosen) in IDENTIFYING_KEYS:
         return chosen
     keys = [key for key in record if normalized(key) in NODE_KEYS]
     has_pod = any(table_key(key) in POD_KEYS for key in record)
-    if has_pod and table_key(chosen) in (CONTAINER, *POD_KEYS):
+    if has_pod and table_key(chosen) in (CONTAINER, *POD_KEYS):  # `node_name` is then the machine of the pod.
         keys = [key for key in keys if normalized(key) != MACHINE]
     return min(keys, key=lambda key: NODE_KEYS.index(normalized(key)), default="")

@@ -3,9 +3,9 @@
 Each is parsed to a function that computes its value for a logged record. No expression knows the format of the log: a
 value that was logged without a type is a `Text`, and every other value has the type that it would have in JSON.
 
-In a translation, a `Text` that no other line names also matches without padding or quotes, `2.0` as `2`, and `TRUE` as
-`true`. In tables and groups, `null` is text to a concatenation. A concatenation has no type if one of its parts has
-none.
+If no translation matches a `Text` exactly, it is also tried without padding or quotes, `2.0` as `2`, and `TRUE` as
+`true`. A concatenation treats `null` in a table cell or a pattern group as ordinary text. A concatenation is untyped if
+any of its parts is.
 """
 
 import json
@@ -37,7 +37,7 @@ from dscheck.traces.formats.timestamps import (
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import Mapped
 
-ABSENT: Any = object()
+ABSENT: Any = object()  # what a path finds where the record lacks the key
 NULL: Any = object()  # what a path finds where the record has null
 NAME_FIELDS = frozenset({"node", "peer", "msg", "op", "lock", "f", "action", "role"})
 TIME_FIELDS = ("ts", "call", "return")
@@ -47,15 +47,16 @@ _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"), ensure_ascii=
 _LARGEST_ID = 2**64
 _FUNCTION = lazy_pattern(r"(own|date|seconds)\((.*)\)")
 _HEXADECIMAL = lazy_pattern(r"hex\(((?:0[xX])?[0-9a-fA-F]{1,2048})\)")  # Python limits the digits that it prints
-_OBJECT = lazy_pattern(r"""[\s\ufeff\["]*\{(?:\s*\\?["']|[^:(}]*[:(])""")  # of JSON or Python, with any first key
-_LIST = lazy_pattern(r"""\s*[\[(]\s*(?:["'\[{(]|(?:-?[\d.]+|None|True|False),)""")
-_ENCODED = lazy_pattern(r'\s*["\\]*[\[{(]')
-_SEGMENT = lazy_pattern(r'"(?:[^"\\]|\\.)*"|[^.]+')
-_PLUS = lazy_pattern(r'"(?:[^"\\]|\\.)*"|( \+ )')
-_QUOTED_VALUE = lazy_pattern(r'(.*)(->)(\s*"[^"]*")')
-_GROUP = lazy_pattern(r"\\([1-9])(?!\d)|\\g<([1-9])>")
-MAX_VALUES = 10_000  # that a line remembers
-Term = Callable[[Mapping[str, Any], str], Any]
+# The start of a JSON object or a Python dict: `{"a"` or `{1:`.
+_OBJECT = lazy_pattern(r"""[\s\ufeff\["]*\{(?:\s*\\?["']|[^:(}]*[:(])""")
+_LIST = lazy_pattern(r"""\s*[\[(]\s*(?:["'\[{(]|(?:-?[\d.]+|None|True|False),)""")  # `["a"` or `(1,`, not `[INFO]`
+_ENCODED = lazy_pattern(r'\s*["\\]*[\[{(]')  # an opening bracket, possibly after quotes: `"{`
+_SEGMENT = lazy_pattern(r'"(?:[^"\\]|\\.)*"|[^.]+')  # one key of a path: `a` or `"b.c"` in `a."b.c"`
+_PLUS = lazy_pattern(r'"(?:[^"\\]|\\.)*"|( \+ )')  # Group 1 is a ` + ` outside quotes.
+_QUOTED_VALUE = lazy_pattern(r'(.*)(->)(\s*"[^"]*")')  # `x -> "a->b"`, split at the first arrow
+_GROUP = lazy_pattern(r"\\([1-9])(?!\d)|\\g<([1-9])>")  # `\1` or `\g<1>`
+MAX_VALUES = 10_000  # distinct values that a `MappingLine` remembers
+Term = Callable[[Mapping[str, Any], str], Any]  # computes a value from a logged record and its node
 
 
 class Dropped(str):
@@ -103,15 +104,15 @@ class MappingLine:
     Attributes:
         path: the first key of its path, or empty.
         fits: it has matched at least one record.
-        dropped: for a rule, the first distinct values of which it could make nothing.
-        caught: for the last translation of a rule, the first distinct values that it took.
-        drop_count: the number of records with such a value.
-        first_drop: the location of the first.
+        dropped: for a rule, the first distinct values for which it had no result.
+        caught: for the last translation of a rule, the first distinct values that it matched.
+        drop_count: the number of records with a dropped value.
+        first_drop: the location of the first such record.
         retyped: for a rule, the first string that became a number, a Boolean or null although that may change it.
         paths: for a rule, the keys of each of its paths and the function that follows them.
         invalid_json: for a rule, a string that its path enters, and that only begins like JSON or a Python dict.
         times: for a rule, the zone and the year that `date` adds where it returns a number.
-        incomplete_date: the first date that they leave open.
+        incomplete_date: the first date that still lacks its zone, year or day after `times` is applied.
         nodes: for a rule, `header.nodes`, by which `own` finds an entry of a list.
     """
 
@@ -246,7 +247,11 @@ def _joined(terms: list[Term], *, is_id: bool) -> Term:
 
 
 def _other_part(terms: list[Term], of: Mapping[str, Any], node: str) -> Any:
-    """Return a logged value that a concatenation drops because another of its parts has none, else NULL or ABSENT."""
+    """Return the result of a concatenation with a missing part, such as `host + ":" + port` without a port.
+
+    The result is the first logged part, as `Dropped`, so that its loss can be reported. Without one, it is NULL or
+    ABSENT.
+    """
     missing = ABSENT
     for term in terms:
         try:
@@ -290,6 +295,7 @@ def entries_of(vector: Any, nodes: tuple[str, ...]) -> Any:
 
 
 def _own(line: MappingLine, vector: Any, node: str) -> Any:
+    """Evaluate `own(path)`: the entry of a vector clock for the record's own node."""
     entries = entries_of(vector, line.nodes)
     return entries[node] if isinstance(entries, dict) and node in entries else Dropped(as_text(vector))
 
@@ -301,6 +307,7 @@ def _decoded(text: str) -> Any:
     value = constant(text)
     if value is not text:
         return _decoded(value) if isinstance(value, str) else value
+    # `nested_object` parses only objects, so wrap a literal such as `(1, 2)` in one.
     members = nested_object(f"{{'': {text}\n}}") if _OBJECT.match(text) or _LIST.match(text) else None
     if not isinstance(members, LogRecord):
         return text
@@ -310,10 +317,10 @@ def _decoded(text: str) -> Any:
 
 def entered(value: Any) -> Any:
     """Return the object or list that a path can descend into: the value itself, or what its JSON text spells."""
-    if value.__class__ is dict and len(value) != 1:  # A tag is the only key of its object.
+    if value.__class__ is dict and len(value) != 1:  # It cannot be a tagged value such as `{"#tup": [1, 2]}`.
         return value
     value = _decoded(value) if isinstance(value, str) else value
-    match value:  # Python's tuples and its dicts with other keys than strings have tags, unless they were decoded.
+    match value:  # A tuple, or a map with non-string keys, is either decoded already or still tagged.
         case tuple():
             return list(value)
         case Map():
@@ -330,11 +337,12 @@ def _may_have_key(text: str, name: str) -> bool:
     if name.isdecimal() and _LIST.match(text):
         return True
     key = re.escape(name)
+    # The key `id` may appear as `"id"`, as a part of `"a.id"`, or unquoted as in `{id: 1}`.
     return bool(_OBJECT.match(text) and re.search(rf"""["'.]{key}\\?["'.]| {key}: |[{{,]\s*{key}:""", text))
 
 
 def _member(of: Mapping[str, Any], key: str) -> Any:
-    """Return the value of a key of a record. Only here does the format matter: it says which strings have no type."""
+    """Return the value of a key, NULL or ABSENT. A string that was logged without a type becomes a `Text`."""
     found = of.get(key, ABSENT)
     if found.__class__ is not str:
         if found is None:
@@ -359,7 +367,7 @@ def _path(text: str, place: Place, line: MappingLine) -> Term:
 
 
 def index_of(digits: str) -> int:
-    """Return an index of a list. One that is too long to convert lies beyond every list."""
+    """Convert digits to a list index. Only 18 are kept, which is already out of range for any list."""
     return int(digits.lstrip("0")[:18] or 0)
 
 
@@ -374,6 +382,7 @@ def _path_term(names: Sequence[str], line: MappingLine) -> Term:
         return lambda of, _: _member(of, only)
 
     whole = ".".join(names)
+    # Each run of two or more names may be a single key: `a.b`, `b.c` and `a.b.c` for the path `a.b.c`.
     dotted = {".".join(names[start:end]) for end in range(len(names) + 1) for start in range(end - 1)}
 
     def look_up(of: Mapping[str, Any], _: str) -> Any:
@@ -403,7 +412,7 @@ def _path_term(names: Sequence[str], line: MappingLine) -> Term:
 
 
 def _at_dotted_keys(of: Any, names: Sequence[str]) -> Any:
-    """Return the value at a path, several of whose names may form one key, or ABSENT."""
+    """Return the value at a path whose keys may contain dots, as `a.b.c` in `{"a.b": {"c": 1}}`, or ABSENT."""
     if not names:
         return of
     of = entered(of)
@@ -417,7 +426,7 @@ def _at_dotted_keys(of: Any, names: Sequence[str]) -> Any:
 
 
 def expanded(found: re.Match[str], written: str) -> str:
-    """Like `Match.expand`, which parses its template in every call, and so serves only those with other escapes."""
+    """A faster `Match.expand`, which caches the parsed template. Escapes other than groups take the slow path."""
     template = _format_string(written)
     return found.expand(written) if "\\" in template else template.format("", *found.groups(""))
 

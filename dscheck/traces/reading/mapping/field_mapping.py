@@ -45,7 +45,7 @@ from dscheck.traces.reading.mapping.whole_operations import FIELDS_OF_OPERATIONS
 
 _FIELDS_OF_GROUPS = ("role", "term", "group", "lock", "hold", "f", "key", "value")
 _NOT_OTHER = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *OBJECT_FIELDS, "timestamp"})
-_NEEDED = ("node", "call", "f", "key", "op", "value")  # `ok.` rules are the default of these if `return` is missing.
+_NEEDED = ("node", "call", "f", "key", "op", "value")  # An operation without `return` falls back on their `ok.` rules.
 _ELECTION_FIELDS = ("role", f"other.{REPORTED_LEADER}")
 
 
@@ -55,7 +55,7 @@ class FieldMapping:
 
     Attributes:
         fields: the names that have a rule for all kinds of event, and `node` if it has any rule.
-        parts: the rules for the `level` and the `text` of a line, which are no fields of its events.
+        parts: the rules for the `level` and the `text` of a line, which are not event fields.
         settings: the name and line of each setting.
         draft_line: the number of the line that marks it as an unreviewed draft, or 0.
     """
@@ -97,7 +97,7 @@ class FieldMapping:
         return frozenset(rule.name for rule in self.parts)
 
     def part_of(self, name: str, of: Mapping[str, Any]) -> Any:
-        """Return the `level` or the `text` of a record, or None. A value that no line translates stays as it is."""
+        """Return the `level` or the `text` of a record, or None. A value that no translation matches is unchanged."""
         for rule in reversed(self.parts):
             value = self._outcome(rule, of, "", None) if rule.name == name else None
             if value is not None and value is not ABSENT:
@@ -141,11 +141,11 @@ class FieldMapping:
         return bool(self.sort) or any(rule.name == "sort" for rule in self.header_rules)
 
     def keeps(self, of: Mapping[str, Any], place: Place | None = None, node: str = "") -> bool:
-        """Return whether the `keep` rules accept a record. Given its place, account for a dropped value."""
+        """Return whether the `keep` rules accept a record. With `place`, also record the values that they drop."""
         return not self.keep or self._keep_value(of, place, node) is True
 
     def drops_other_kind(self, of: Mapping[str, Any]) -> bool:
-        """Return whether a rule such as `send.keep`, which filters all records, has dropped one of another kind."""
+        """Return whether a rule such as `send.keep` has dropped a record of another kind. It applies to all kinds."""
         if not (kinds := {rule.kind for rule in self.keep} - {None}):
             return False
         if any(rule.kind is None and not replace(self, keep=(rule,)).keeps(of) for rule in self.keep):
@@ -159,7 +159,7 @@ class FieldMapping:
         return self.text_of("kind", of, logged).lower() or logged
 
     def text_of(self, name: str, of: Mapping[str, Any], kind: str = "") -> str:
-        """Return the value that the rules give a field of a record, whose kind may be known, as text; else empty."""
+        """Return the mapped value of a field as text, or an empty string. With `kind`, skip rules for other kinds."""
         rules = (rule for rule in reversed(self.rules) if rule.name == name and (not kind or rule.kind in (None, kind)))
         return _first_text(rules, of)
 
@@ -172,14 +172,17 @@ class FieldMapping:
         return _first_text((rule for rule in rules if self._reaches_operation(rule, of, logged)), of)
 
     def _keep_value(self, of: Mapping[str, Any], place: Place | None = None, node: str = "") -> bool | None:
-        """Return the decision of the last `keep` rule that has a value. In a record, 0 may be the id of a node."""
+        """Return the decision of the last `keep` rule that has a value, or None.
+
+        Zero means false only in a rule with translations: under `keep = node_id`, 0 is an ordinary id.
+        """
         node = self._node_in(of, node)
         for rule in reversed(self.keep):
             value = self._outcome(rule, of, node, place)
             if value.__class__ is Dropped:
-                if place is not None and not rule.table:  # Dropping the rest is what its table is for.
+                if place is not None and not rule.table:  # With translations, unmatched values are dropped on purpose.
                     rule.lines[0].drop(value, place)
-            elif isinstance(value, str):  # tables and text have no other Booleans
+            elif isinstance(value, str):  # In tables and text, a Boolean is a string such as `FALSE`.
                 text = value.strip().lower()
                 read = constant(typed("group", text)) if isinstance(value, Text) else text
                 return "false" not in (text, read) and not (rule.table and read == 0)
@@ -219,6 +222,7 @@ class FieldMapping:
 
     @cached_property
     def _depends_on_layout(self) -> bool:
+        """Whether some rule, such as `ok.value`, applies differently to whole operations and to single events."""
         return any(rule.kind in ("internal", *OPERATION_KINDS) for rule in self.rules)
 
     def _holds_operation(self, of: Mapping[str, Any], node: str, defaults: Mapping[str, Any]) -> bool:
@@ -244,7 +248,7 @@ class FieldMapping:
         return rule.kind == "info" and rule.name != "return" and self._is_open(of, known)
 
     def _is_open(self, of: Mapping[str, Any], native: Mapping[str, Any]) -> bool:
-        """Return whether a whole operation is `info` for lack of a `return`, before the rules for that have run."""
+        """Return whether a whole operation never returned, which makes it `info`. `info.return` rules are ignored."""
         has_return = self.text_of("return", of, "ok") or self.text_of("return", of, "invoke")
         return native.get("kind", "ok") == "ok" and not has_return and native.get("return") in (None, "")
 
@@ -289,13 +293,13 @@ class FieldMapping:
             native["other"] = {name: value for name, value in native["other"].items() if name != ENTRY}
         if "call" in defaults:
             for name in ("call", "f"):
-                if type(of.get(name)) is Mapped:  # Its rule gives it again, with its type.
+                if type(of.get(name)) is Mapped:  # Text from `add_mapped_context`; the rule below gives it its type.
                     native.pop(name, None)
         node = self._node_in(of, str(native.get("node", node)))
         objects = _Objects(native, defaults, of, self.rules[0].lines[0].nodes)
         is_whole = self._depends_on_layout and self._holds_operation(of, node, native)
-        given: dict[str, int] = {}  # the line of the rule that decides each field, and so makes earlier drops harmless
-        kinds: dict[str, str | None] = {}  # the kind to which that rule is restricted
+        given: dict[str, int] = {}  # for each field, the line of the last rule that gave it a value
+        kinds: dict[str, str | None] = {}  # for each field, the kind to which that rule is restricted
         drops: list[tuple[str, Rule, Any]] = []
         of_ends = self._fields_of_ends if is_whole else ()
         values: list[tuple[Rule, Any]] = []
@@ -314,7 +318,8 @@ class FieldMapping:
             is_whole_result = is_whole and rule.name == "value" and rule.gives_result
             name = "result" if is_whole_result else rule.name
             if value is ABSENT or value.__class__ is Dropped:
-                drops.append(("" if rule.name in of_ends else name, rule, value))  # A later one may serve one end.
+                # A later rule cancels a drop by field name. Omit the name if that rule may cover only one end.
+                drops.append(("" if rule.name in of_ends else name, rule, value))
                 continue
             would_erase_value = name in given and _has_null(rule, value)
             if value is None or would_erase_value:
@@ -328,7 +333,7 @@ class FieldMapping:
             elif is_whole_result:
                 native["result"] = value
                 is_missing = "value" not in native or kinds.get("value") in ("ok", rule.kind)
-                if is_missing and not self._maps_argument:  # The completion of a write may repeat it.
+                if is_missing and not self._maps_argument:  # The result of a write may repeat its argument.
                     native["value"] = value
                     kinds["value"] = rule.kind
             else:
@@ -342,7 +347,7 @@ class FieldMapping:
         for name, rule, value in drops:
             if value is ABSENT or given.get(name, 0) > rule.line:
                 continue
-            # Most lines of text are irrelevant, but a sign of life is an event.
+            # Unmatched text is normally irrelevant. With `header.crashes`, any line shows that its node was running.
             is_skipped = rule.lines[0].path == TEXT and EVENT_FIELDS.isdisjoint(native) and not self.allows_crashes
             if not rule.drops_on_purpose and not is_skipped:
                 rule.lines[0].drop(value, place)
@@ -351,7 +356,7 @@ class FieldMapping:
     def _end(
         self, kind: str, values: Iterable[tuple[Rule, Any]], defaults: Mapping[str, Any], of: Mapping[str, Any]
     ) -> dict[str, Any]:
-        """Return the fields of one end of a whole operation, given the values of the rules for both."""
+        """Return the fields of the invocation or the completion of a whole operation, as `kind` selects."""
         own = {key: one for key, one in defaults.items() if key not in self.fields and type(of.get(key)) is not Mapped}
         objects = _Objects(own, defaults, of, self.rules[0].lines[0].nodes)
         for rule, value in values:
@@ -422,7 +427,7 @@ def _first_text(rules: Iterable[Rule], of: Mapping[str, Any]) -> str:
 
 
 def _has_null(rule: Rule, value: Any) -> bool:
-    """Return whether a value would be null or absent in JSON, so that it must not replace that of an earlier rule."""
+    """Return whether a value is or contains the text `null`, which must not replace the value of an earlier rule."""
     return value.__class__ is NullText or (value.__class__ is JoinedWithNull and not rule.table)
 
 
@@ -436,7 +441,7 @@ class _Objects:
         self._native = native
         self._defaults = defaults
         self._logged = logged
-        self._entries: dict[str, dict[str, Any]] = {}  # what rules have given each object, which is then a copy
+        self._entries: dict[str, dict[str, Any]] = {}  # by object, the entries set by rules such as `vars.x = ...`
 
     def set(self, name: str, value: Any) -> None:
         """Set a field, or an entry such as `vars.x`."""
@@ -458,7 +463,7 @@ class _Objects:
         put(self._native, path, value)
 
     def _set_object(self, name: str, value: Any) -> None:
-        """Replace an object, but keep the entries that it lacks if a rule or a key such as `vars.x` gave them."""
+        """Replace an object such as `vars`. Entries given separately, as `vars.x`, stay unless `value` has them too."""
         self._store(name, value)
         default = self._defaults.get(name)
         keys = [key for key in default if f"{name}.{key}" in self._logged] if isinstance(default, dict) else []
@@ -473,5 +478,5 @@ class _Objects:
                 value = entries_of(value, self._nodes)
             elif name == "args" and isinstance(value, list):
                 value = {str(at): element for at, element in enumerate(value)}
-        # The object may be a constant of the mapping, or a part of the logged record.
+        # Copy the object, since it may be a constant of the mapping or a part of the logged record.
         self._native[name] = dict(value) if isinstance(value, dict) else value

@@ -52,8 +52,8 @@ _SETTINGS = {  # with their permitted values; empty for free text
 }
 _TIME_SETTINGS = {"time_zone": "zone", "year": "year", "time_unit": "unit", "time_format": "layout"}
 _PARTS_OF_LINE = ("level", "text")
-_LINE = re.compile(r"(?P<name>[A-Za-z_][^\s=]*)\s*=\s*(?P<value>.*?)\s*")
-_NAME = re.compile(r"[\w-]+")
+_LINE = re.compile(r"(?P<name>[A-Za-z_][^\s=]*)\s*=\s*(?P<value>.*?)\s*")  # `node = event.nid`
+_NAME = re.compile(r"[\w-]+")  # the name of a shipped mapping, as opposed to the text of a mapping file
 
 
 def mapping_of(options: ReadOptions) -> FieldMapping:
@@ -69,7 +69,7 @@ def mapping_of(options: ReadOptions) -> FieldMapping:
         return own
     named = mapping_of(ReadOptions(mapping=options.system))
     added = {name: getattr(own, name) for name in ("unmatched", "sort", "messages", "times", "parts")}
-    file = own.file if own.header_rules else named.file  # their paths are relative to it
+    file = own.file if own.header_rules else named.file  # A path in `header.spec` is relative to this file.
     header_rules = (*named.header_rules, *own.header_rules)
     return replace(named, header_rules=header_rules, mentions=(*named.mentions, *own.mentions), file=file, **added)
 

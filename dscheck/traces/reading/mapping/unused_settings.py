@@ -22,7 +22,7 @@ from dscheck.traces.reading.mapping.whole_operations import FIELDS_OF_OPERATIONS
 
 _EXPORTS = ("journald", "cloudwatch", "export")
 _LOGS = ("log", "ndjson", "text", "csv", *_EXPORTS)
-# The formats that use each setting. The others choose the reader, or apply wherever the input leaves room for them.
+# The formats that use each setting. Settings that are not listed are not tied to a format.
 _USERS = {
     "pattern": ("text", "shiviz", *_EXPORTS),
     "delimiter": ("shiviz",),
@@ -56,6 +56,7 @@ def with_unused_settings(
         doubts.append(Doubt(Cause.SETUP, problem, remedy, Place(mapping.file, mapping.keep[0].line)))
     mixes_units = mapping.has_errors_in_ns and trace.header.unit != "ns"
     if mixes_units and applies_rules:
+        # For example, `send.ts_err = seconds(err)` beside `recv.ts_err = 5`. A constant 0 is right in any unit.
         others = (rule for rule in mapping.rules if rule.name == "ts_err" and not rule.is_in_seconds)
         if other := next((rule for rule in others if rule.paths or rule.value({}, "") != 0), None):
             place = Place(mapping.file, other.line)
