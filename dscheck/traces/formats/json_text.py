@@ -14,8 +14,8 @@ CUT_OFF = "the file ends in the middle of a value; remove the incomplete record 
 _ARRAY_START = re.compile(r"\s*\[\s*[{\]]")
 _SPACE = re.compile(r"[ \t\n\r]*")
 _FAST_FROM = 2_000  # texts. For fewer, importing msgspec takes longer than it saves.
-_LONG = 100_000  # characters of a text that is worth it by itself, such as a batch of an export
-_parsed = count()
+_LONG = 100_000  # characters. A single text this long, such as a batch of an export, justifies the import.
+_parsed = count()  # counts the parsed texts, for `_FAST_FROM`
 
 
 def _refuse_constant(name: str) -> NoReturn:
@@ -68,7 +68,7 @@ def object_or_none(text: str) -> dict[str, Any] | None:
     try:
         value = fast_decode()(text) if is_worth_import else RECORD_DECODER.decode(text)
     except (ValueError, RecursionError):
-        try:
+        try:  # Unlike msgspec, this accepts `NaN`, and the zero bytes that a crash leaves around a line.
             value = RECORD_DECODER.decode(text.strip("\0"))
         except (ValueError, RecursionError):
             return None
@@ -105,7 +105,7 @@ def _has_all_members(text: str, parsed: dict[str, Any]) -> bool:
     """Return whether parsing has certainly dropped no member: encoded again, the object has as many colons."""
     import msgspec
 
-    if "\\u003a" in text or "\\u003A" in text:  # It would be written as a colon.
+    if "\\u003a" in text or "\\u003A" in text:  # An escaped colon would be encoded as a plain one, and skew the count.
         return False
     try:
         return msgspec.json.encode(parsed).count(b":") == text.count(":")

@@ -7,10 +7,10 @@ class _Spellings(NamedTuple):
     """The words for one level, separated by spaces.
 
     Attributes:
-        anywhere: those that are recognized in a line of text, in any case. The first is the most common.
-        in_capitals: those that are recognized there only in capitals.
-        in_fields: those that count only where a level is known to be.
-        letters: those of glog and MongoDB.
+        anywhere: words recognized in a line of text, in any case. The first is the most common.
+        in_capitals: words recognized in a line of text only in capitals, such as `ERRO`.
+        in_fields: words recognized only where a level is expected, as in `level=ftl`.
+        letters: the abbreviations of glog and MongoDB.
     """
 
     anywhere: str
@@ -32,7 +32,7 @@ _TABLE = {
     "emergency": _Spellings("", "emerg", "emergency"),
     "panic": _Spellings("panic", "", "pani pnc"),
 }
-_WITHOUT_RANK = ("log", "fine", "finer", "finest", "success", "verbose")  # in capitals
+_WITHOUT_RANK = ("log", "fine", "finer", "finest", "success", "verbose")  # recognized in capitals, but not in `LEVELS`
 
 LEVELS = tuple(_TABLE)
 ERROR_LEVELS = LEVELS[LEVELS.index("error") :]
@@ -79,6 +79,7 @@ def resembled_error(text: str | None) -> str | None:
 
 
 def _abbreviates(word: str, full: str) -> bool:
+    """Return whether a word is a subsequence of `full` with the same first letter, as `crt` is of `critical`."""
     remaining = iter(full)
     return word[0] == full[0] and all(letter in remaining for letter in word)
 

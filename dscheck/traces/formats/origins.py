@@ -1,4 +1,4 @@
-"""Names writers after their labels, and tells apart those of one name."""
+"""Names writers after their labels, and distinguishes namesakes, such as the pods `db-0` of two namespaces."""
 
 import re
 from collections import defaultdict
@@ -13,7 +13,7 @@ from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.writer_labels import KUBERNETES_NODES, Label, labels_in, table_key
 from dscheck.traces.input_files import working_directory
 
-Scope = tuple[tuple[Label, str], ...]  # the labels that tell a writer from another of its name
+Scope = tuple[tuple[Label, str], ...]  # the labels that distinguish writers with the same name
 Instant = tuple[int, int]  # the nanoseconds of a record, and its position in its export
 
 _SHARED_IDS = ("", "1")  # The first process of every container has the id 1.
@@ -23,7 +23,7 @@ _BEFORE_NAME = (*AROUND_WRITER, Label.MACHINE, Label.SERVICE)
 
 
 class ScopedName(NamedTuple):
-    """A writer, with all that may tell it from another of its name.
+    """The name of a writer, with everything that may distinguish it from a namesake.
 
     Attributes:
         lifetime: the first and the last record of its process in one file, if it has a process id.
@@ -39,8 +39,8 @@ class Origin(NamedTuple):
     """Where a record comes from.
 
     Attributes:
-        file: the log file that was collected, if it may be one of several writers with that name.
-        process: likewise the process id.
+        file: the log file that was collected, if it may distinguish writers with this name.
+        process: the process id, if it may distinguish writers with this name.
         is_service: the name is only that of a service, which all its replicas share.
     """
 
@@ -62,7 +62,10 @@ def scope_of(labels: Mapping[Label, str], *wanted: Label) -> Scope:
 
 @lru_cache(maxsize=1024)
 def origin_of(pairs: tuple[tuple[str, str], ...]) -> Origin:
-    """Return the node that the labels of a collector name; or else the pod, the container, or the machine's program."""
+    """Return the origin that a collector's labels describe.
+
+    Its name is the first available of: node or replica id, pod, container, instance, and machine with service.
+    """
     of_machines = {key: value for key, value in pairs if table_key(key) in KUBERNETES_NODES}
     labels = labels_in({key: value for key, value in pairs if key not in of_machines})
     if explicit := labels.get(Label.NODE) or labels.get(Label.REPLICA):
@@ -85,10 +88,10 @@ class Namesakes:
     """Adds to a name the labels in which its writers differ, as in `east/db-0` and `west/db-0`.
 
     Args:
-        first: the writers that are known in advance. A later one never changes the name of another.
+        first: the writers that are known in advance. A writer that appears later never renames an earlier one.
 
     Attributes:
-        given: the names so far.
+        given: the name assigned to each writer so far.
     """
 
     def __init__(self, first: Collection[ScopedName]) -> None:
@@ -105,7 +108,7 @@ class Namesakes:
         self._concurrent = {name for name, own in processes.items() if _overlap(own.values())}
 
     def distinct(self, writer: ScopedName) -> str:
-        """Return the name of a writer. Processes that overlap are writers, and successive ones are restarts."""
+        """Return the name of a writer. Concurrent processes get distinct names; successive ones count as restarts."""
         if writer not in self.given:
             name = self._by_labels(writer)
             self.given[writer] = joined(name, writer.process) if name in self._concurrent else name
@@ -118,6 +121,7 @@ class Namesakes:
         return joined(*before, writer.name, *differing.values())
 
     def _with_log(self, scope: Scope) -> Scope:
+        """Replace the file in a scope by the name of its log, which `a.log` and `a.log.1` share."""
         return tuple((label, self._log_of.get(one, "") if label is Label.FILE else one) for label, one in scope)
 
 
@@ -133,9 +137,10 @@ def _logs_of(files: Iterable[str]) -> dict[str, str]:
 
 
 def in_export(origin: Origin, path: str, paths: Collection[str]) -> Origin:
-    """Name a process without a host after its export, if that is named after the process: `web` for `web-4711.json`.
+    """Name a writer without a host after its export file, if that has its process id: `web` for `web-4711.json`.
 
-    Any other file is a node of its own, since only its name may tell the machines apart. So may its folder.
+    Other origins are unchanged. If the exports are in different folders, which may stand for machines, the name
+    includes the folder: `east/web`.
 
     Args:
         paths: all files that are read together with the export at `path`.
@@ -143,6 +148,7 @@ def in_export(origin: Origin, path: str, paths: Collection[str]) -> Origin:
     if not origin.is_service or origin.process in _SHARED_IDS:
         return origin
     file_node = node_of_file(path, paths)
+    # Remove the process id where it is a whole word: from `web-4711`, but not from `web-47110`.
     name, count = re.subn(rf"[-_.]?(?<![^\W_]){re.escape(origin.process)}(?![^\W_])", "", file_node)
     if not count:
         return origin
@@ -161,7 +167,7 @@ def _own_folders(paths: frozenset[str], base: str) -> dict[str, str]:
 
 
 def continues_process(writer: ScopedName, others: Iterable[ScopedName]) -> bool:
-    """Return whether another file has the earlier or the later records of a process, like the next page."""
+    """Return whether another file, such as the next page of an export, continues or precedes this process."""
     if not writer.lifetime or writer.process in _SHARED_IDS:
         return False
     process = writer._replace(lifetime=())

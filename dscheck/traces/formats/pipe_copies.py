@@ -11,7 +11,7 @@ _BLOCK = 1 << 20
 
 
 class PipeCopy:
-    """The bytes of one pipe. Those of a long one are in a temporary file."""
+    """A copy of the bytes read from a pipe, in memory or, if it is large, in a temporary file."""
 
     def __init__(self, blocks: Iterator[bytes]) -> None:
         self._unread = blocks
@@ -64,6 +64,6 @@ class PipeCopy:
             self._copy.seek(self._size)
             self._copy.write(block)
             self._copy.flush()
-        except OSError as error:  # Most verifications need no second reading.
+        except OSError as error:  # Reported only on a second reading, which most verifications do not need.
             self._write_error = error
             self.close()

@@ -11,7 +11,7 @@ _DAYS = range(32_874, 54_789)  # 1990 to 2049
 
 
 def with_serial_date_doubt(trace: Trace, *, has_unit: bool) -> Trace:
-    """Add a doubt if fractions were read as seconds only by default, and all have the size of such dates."""
+    """Add a doubt if the times were read as seconds by default, and all lie in the range of serial dates."""
     if has_unit or all(base.scale != SECONDS for base in trace.time_bases.values()):
         return trace
     numbers = times_of(trace.events)[marks_of(trace.events, "time")] // SECOND

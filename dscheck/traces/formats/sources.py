@@ -34,13 +34,13 @@ _PIPE_COPIES: ContextVar[dict[str, PipeCopy] | None] = ContextVar("pipe_copies",
 _MAX_HEAD = 1 << 22  # a header may have the initial values of many variables
 # The first bytes of gzip, Zstandard, xz and bzip2, which `cat app.log*` puts after the text.
 _COMPRESSED = (b"\x1f\x8b\x08", b"\x28\xb5\x2f\xfd", b"\xfd7zXZ\0", b"1AY&SY")
-# A field, or the end of a line of ASCII, without the zero bytes of UTF-16.
+# Signs of UTF-8 in a file that began as UTF-16: a field such as `role=`, or the end of a line, without zero bytes.
 _NARROW_TEXT = re.compile(
     rb'(?:node|role|state|term|hold|kind|action|value|[ "](?:h?lc|vc|vv))(?:=|":)|\n(?<=[\t\r -~]{16}\n)(?!\0)'
 )
 _BYTE_ORDER_MARK = "\ufeff"
 _SWAPPED_MARK = "\ufffe"
-# grep follows each colour with K, which erases the line, and `tput sgr0` also resets the character set.
+# A colour code such as `ESC[31m`. grep adds `ESC[K` (erase line), and `tput sgr0` adds `ESC(B` (reset character set).
 _COLOUR = re.compile(r"\x1b(?:\[[\d;:]*[mK]\x0f?|\(B)", re.ASCII)
 # A line of Compose that was copied from a web page or a mail, where no-break spaces keep its padding.
 _PASTED_LINE = re.compile(r"^[\w.@-]++ *+\xa0[ \xa0]*+\|.*", re.MULTILINE)
@@ -203,7 +203,7 @@ class Source:
 
 
 class NamedText(str):
-    """A name that stands for a text in memory, wherever the path of a file may stand."""
+    """A file name that carries its own content. It is accepted wherever a path is."""
 
     __slots__ = ("text",)
     text: str

@@ -8,8 +8,8 @@ from dscheck.traces.events.packed_events import ABSENT
 from dscheck.traces.formats.timestamps import SECOND
 from dscheck.traces.lazy_pattern import lazy_pattern
 
-_SECONDS = lazy_pattern(r":\d\d:([0-5]\d)(?:[.,](\d{1,9}))?(?![\d:])")
-# The digits of a time within its hour, and a Unix time. The group is what may follow as a zone.
+_SECONDS = lazy_pattern(r":\d\d:([0-5]\d)(?:[.,](\d{1,9}))?(?![\d:])")  # `01` and `25` in `10:00:01.25`
+# `:00:01.25` in `10:00:01.25 CET`, and a Unix time. The group is the possible zone, which is empty for a Unix time.
 _WITHIN_HOUR = lazy_pattern(r":\d\d:\d\d[\d.,]*+( ?(?:[A-Za-z]++|[+-][\d:]++|\d{4}\b))?")
 _UNIX_TIME = lazy_pattern(r"1(?<![\w.-]1)\d{9}[\d.]*+()")
 _UNIX_SECONDS = lazy_pattern(r"(?:1[4-9]|2[01])[0-9]{8}(?:\.[0-9]{1,9})?")  # within `UNIX_SECONDS`
@@ -22,8 +22,8 @@ def parsed_times(
 ) -> Numbers:
     """Return the time of each value, or `ABSENT`.
 
-    Consecutive dates mostly differ only in their seconds. Of each such run, `parse` gets the index of the first date of
-    each clock, in order, and the others are computed from those.
+    Consecutive dates mostly differ only in their seconds. In each such run, only the first date of each clock is
+    parsed, by calling `parse` with its index. The others are computed from the difference in seconds.
 
     Args:
         in_seconds: no other unit is declared, so that `1741946400.25` counts seconds.
@@ -58,13 +58,14 @@ def _fractional_unix_times(values: Sequence[Any]) -> tuple[Numbers, Numbers] | N
 
 
 def runs_of_minutes(values: Sequence[Any]) -> tuple[Marks, Numbers]:
-    """Return whether each value equals the one before except for its seconds, and those in nanoseconds."""
+    """Return whether each value differs from the previous one only in its seconds, and its seconds in nanoseconds."""
     continues = np.zeros(len(values), bool)
     texts = [value if value.__class__ is str else "" for value in values]
     longest = max(texts, key=len, default="")
     found = _SECONDS.search(longest)
     if found is None or len(longest) > _MAX_LENGTH or not "".join(texts).isascii():
         return continues, np.zeros(len(values), np.int64)
+    # One row of bytes per value. The longest value shows which columns hold the seconds and the punctuation.
     characters = np.array(texts, f"S{len(longest)}").view(np.uint8).reshape(len(texts), -1)
     columns = [*range(*found.span(1)), *range(*found.span(2))]
     marks = [at for at in range(*found.span()) if not longest[at].isdigit()]
@@ -84,6 +85,7 @@ def lines_with_extreme_times(lines: Sequence[str], indices: Iterable[int]) -> li
     for at in indices:
         line = lines[at]
         is_dated = False
+        # Times with the same preceding characters and zone form a group, within which they sort as strings.
         for pattern, context in ((_WITHIN_HOUR, len('ts":"2025-03-14T10')), (_UNIX_TIME, len('ts":'))):
             for time in pattern.finditer(line):
                 start = time.start()

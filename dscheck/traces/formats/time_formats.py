@@ -1,6 +1,7 @@
 """Reads timestamps whose layout the user states, in the notation of `strptime`, and proposes such a layout.
 
-Each is rewritten in a layout that `timestamps` knows. Unlike `strptime`, that keeps its resolution and omissions.
+A timestamp is rewritten in a layout that `timestamps` knows. Unlike `strptime`, rewriting preserves the resolution, and
+does not invent a missing year or day.
 """
 
 import re
@@ -35,10 +36,11 @@ _DIRECTIVES = {
 _SHORTHANDS = {"%F": "%Y-%m-%d", "%T": "%H:%M:%S", "%D": "%m/%d/%y"}
 _OF_DAY = frozenset({"year", "month", "day", "ordinal"})
 _PIECE = lazy_pattern(r"%.?|\s+|.")
-# What would change the meaning of a timestamp if its layout omitted it.
+# Refuses a match that stops before more digits, `PM` or an offset: `%H:%M:%S` must not match in `01:02:03 PM`.
 _OMITTED_ENDING = r"(?!\d|[.,:]\d|\s?[AaPp][Mm]\b|Z\b|\s?[+-]\d\d:?\d\d\b)"
 _FIRST_SHORT_YEAR = 1969  # as in POSIX
 _PART = rf"(?:\d{{4}}|\d\d?|{_MONTH_NAME}[a-z]*)"
+# An optional day, a time, and optional AM/PM and offset: `03/04/2025, 11:59:50 PM`. Most groups capture separators.
 _ANY_TIMESTAMP = lazy_pattern(
     rf"(?<![\w.])(?:(?P<day>{_PART}(?P<mark>[\W_]){_PART}(?:,?(?P=mark){_PART})?)(?P<gap>\D{{1,5}}))?"
     r"\d\d?(?P<first>[:h]|(?(day)[.-]|:))\d\d(?P<second>[:.m-])\d\d(?:(?P<point>[.,:])\d+)?"

@@ -1,12 +1,15 @@
 """Parsing of timestamps: integers, fractional seconds, ISO 8601, and the date formats of loggers and spreadsheets.
 
-A timestamp keeps its resolution and its scale, which says what it can be compared with. What a date omits is supplied
-by the user or else by a placeholder: UTC, a leap year, the first day. The scale then names the omission.
+A timestamp keeps its resolution and its *scale*, which says what it can be compared with. If a date omits its zone,
+year or day and the user supplies none, a placeholder is used: UTC, a leap year, or 1 January 1970. The scale then names
+the omission, as in "local time without a year".
 
-In a file that omits the day or the year, a step back of more than half of one passes midnight or New Year. Of ambiguous
-dates such as 03/04/2025, only those of the first day are read, unless an earlier date shows the order. Many loggers
-omit trailing zeros, so the finest timestamp of a node sets the resolution of its others. Digits below a nanosecond are
-rounded away.
+- If dates omit the day, a step back of more than 12 hours means that midnight has passed. Likewise, if they omit the
+  year, a step back of more than half a year means New Year.
+- In `03/04/2025`, the order of day and month is ambiguous. Unless an earlier date such as `25/03/2025` has shown it,
+  only the timestamps of the file's first day are read.
+- Many loggers omit trailing zeros, so the finest timestamp of a node sets the resolution of all its timestamps.
+- Digits below a nanosecond are rounded away.
 """
 
 import re
@@ -47,25 +50,26 @@ _UNIX_RANGES = [
     (unit, UNIX_SECONDS.start * SECOND // NANOSECONDS[unit], UNIX_SECONDS.stop * SECOND // NANOSECONDS[unit])
     for unit in TIME_UNITS
 ]
+# Splits `2025-03-14T10:00:01.25Z` into `2025-03-14T10:00`, `01`, `25` and `Z`.
 _MINUTE_AND_REST = lazy_pattern(r"([^:]++:\d\d):([0-5]\d)(?:[.,](\d{1,9}))?((?:[ Z+-].*)?)", re.ASCII)
-_LEAP_YEAR = 1972
+_LEAP_YEAR = 1972  # the placeholder for a missing year, so that 29 February is valid
 _EPOCH = datetime(1970, 1, 1)
 _AFTER_LEAP_DAY = (datetime(_LEAP_YEAR, 3, 2) - _EPOCH).days * DAY
-_ZONES_AND_LEAP_DAY = 2  # days
+_ZONES_AND_LEAP_DAY = 2  # days by which zones and a placeholder year can shift the day of the year
 _NOON = 12
 _MOSCOW_CHANGES = range(2011, 2015)  # the years in which MSK was UTC+4, at least in part
-_LAST_YEAR = 2261  # 64 bits of nanoseconds end in the next
+_LAST_YEAR = 2261  # Nanoseconds since 1970 overflow a signed 64-bit integer in 2262.
 
 
 @record
 class TimeDefaults:
-    """What the user says about timestamps that omit it.
+    """The user's settings for whatever timestamps do not state themselves.
 
     Attributes:
         zone: the zone of dates without one, such as `Europe/Berlin`, `CET` or `+02:00`.
         year: the year of the first date of each file that has none.
         unit: the unit of numeric timestamps.
-        layout: that of the dates, in the notation of `strptime`.
+        layout: the format of the dates, in the notation of `strptime`.
     """
 
     zone: str | None = None
@@ -156,7 +160,7 @@ def _parse_date(text: str, zone: str | None, year: int | None) -> Timestamp | No
     parts = found.groupdict()
     if unix := parts.get("unix"):
         return Timestamp(int(unix) * SECOND, SECOND, UTC)
-    if millis := parts.get("millis"):  # This is a count without leading zeros, not a fraction.
+    if millis := parts.get("millis"):  # A count without leading zeros, not a fraction: 5 means 0.005 s.
         parts["fraction"] = millis.zfill(3)
     if len(parts.get("year") or "") == len("25"):
         parts["year"] = f"20{parts['year']}"
@@ -180,7 +184,7 @@ def _parse_date(text: str, zone: str | None, year: int | None) -> Timestamp | No
     fraction = parts["fraction"] or ""
     resolution = 10 ** (9 - len(fraction))
     in_minute = int(parts["second"]) * SECOND + int(fraction or 0) * resolution
-    if in_minute > 60 * SECOND:  # It would overlap the next minute. Exactly 60 is in order, and comes from rounding.
+    if in_minute > 60 * SECOND:  # `23:59:60.5` overlaps the next minute. Exactly `:60` may come from rounding.
         scale += IN_LEAP_SECOND
     return Timestamp(seconds * SECOND + in_minute, resolution, scale, period)
 
@@ -198,11 +202,12 @@ def _start_of_minute(
     local += timedelta(minutes=minutes)
     seconds = int((local - _EPOCH).total_seconds())
     name = written_zone or default_zone
-    folds = []  # An abbreviation may tell the two passes through the repeated hour apart.
+    folds = []  # `02:30` occurs twice when summer time ends. `CEST` or `CET` then says which one is meant.
     if written_zone and default_zone:
         folds = [fold for fold in (0, 1) if may_abbreviate(written_zone, default_zone, local.replace(fold=fold))]
     if folds:
-        name, local = default_zone, local.replace(fold=folds[0])
+        name = default_zone
+        local = local.replace(fold=folds[0])
     if name in ("MSK", "(MSK)") and local.year in _MOSCOW_CHANGES:
         name = "Europe/Moscow"
     zone = zone_named(name) if name else None
@@ -249,11 +254,13 @@ def parse_time(text: str, given: TimeDefaults = NO_DEFAULTS) -> Timestamp | None
         return None
 
 
-_NUMBER = lazy_pattern(r"([+-]?\d+)(?:([.,])(\d*))?(?:[eE]([+-]?\d{1,3}))?", re.ASCII)
+_NUMBER = lazy_pattern(r"([+-]?\d+)(?:([.,])(\d*))?(?:[eE]([+-]?\d{1,3}))?", re.ASCII)  # `1500`, `1,5` or `1.5e3`
 _SHOWN = "2024-02-01 10:00:00.5, which is yyyy-mm-dd hh:mm:ss.000 in a spreadsheet"
-_LOCAL_DATE = lazy_pattern(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII)
+_LOCAL_DATE = lazy_pattern(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII)  # `25/03/2025 10:00:01`
 _LAST_OFFSET = lazy_pattern(r"(?<=[\d ])(Z|UTC|GMT|[+-]\d\d:?\d\d)\]?\Z", re.ASCII)
-_DAY_AND_MONTH = lazy_pattern(r"(\d\d)(?:[./]|-(?!.*\.))(\d\d) (.*)", re.ASCII)  # With a fraction, `03-04` is logcat's.
+# `25/03 10:00:01`. This excludes logcat's `03-04 10:00:01.250`, in which the month is known to be first.
+_DAY_AND_MONTH = lazy_pattern(r"(\d\d)(?:[./]|-(?!.*\.))(\d\d) (.*)", re.ASCII)
+# A day in any notation before the time, or a numeric day after it: `17/06/09 10:00:01` and `10:00:01 03/04/25`.
 _DAY_AND_TIME = lazy_pattern(r"(?P<day>[^:]{3,30}?)[\s,;|\]\[T_:@-]++(?P<time>\d\d?:\d\d.*)", re.ASCII)
 _TIME_AND_DAY = lazy_pattern(r"(?P<time>.*\d),? (?P<day>\d\d?[/-]\d\d?[/-]\d{2,4})", re.ASCII)
 _SHORT_DAY = lazy_pattern(r"(\d\d)[/-]\d\d[/-](\d\d)", re.ASCII)
@@ -265,7 +272,7 @@ _MAX_SECONDS = SECOND * 10
 
 
 def are_close(one: str, other: str) -> bool:
-    """Return whether two dates may be the same moment in different zones. An unread date may be any."""
+    """Return whether two dates may be the same moment in different zones. Return True if either does not parse."""
     first = parse_time(one)
     second = parse_time(other)
     if first is None or second is None:
@@ -275,9 +282,9 @@ def are_close(one: str, other: str) -> bool:
 
 
 def with_finer_time(date: str, time_of_day: str) -> str:
-    """Give a date the seconds and the fraction of a time of day that its message starts with, if it has no fraction.
+    """Refine syslog's date by the time in its message: `Mar 14 10:00:02` and `10:00:01.75` give `03-14 10:00:01.75`.
 
-    Syslog dates a line when it receives it, in whole seconds. The zone of the service may be another.
+    Syslog dates a line when it receives it, in whole seconds, and possibly in another zone than the service.
     """
     outer = parse_time(date)
     inner = parse_time(time_of_day)
@@ -339,7 +346,7 @@ class TimestampParser:
     Attributes:
         spellings: for each node and each scale and period that it uses, the finest resolution. It is the finest because
             many loggers omit trailing zeros. Integers are not included.
-        offsets: those that the dates end in, such as `Z` and `+02:00`; an empty string for a date with none.
+        offsets: the UTC offsets of the dates, such as `Z` and `+02:00`; an empty string for a date without one.
     """
 
     def __init__(self, point: str | None = None, defaults: TimeDefaults = NO_DEFAULTS) -> None:
@@ -348,15 +355,15 @@ class TimestampParser:
         self.offsets: set[str] = set()
         self._first_wrap = ""  # the first date that was moved to a later day or year
         self._point = point
-        self._style: str | None = None
+        self._style: str | None = None  # "integers", "seconds" or "dates", once a timestamp has shown it
         self._is_unix_time = True
         self._last_dates: dict[int, int] = {}  # by period
         self._year = defaults.year
         self._day_first: bool | None = None
-        self._open_day = ""
+        self._open_day = ""  # the first day that could not be read, such as `03/04/2025`
         self._is_year_first = False
         self._first_unread = ""
-        self._minutes: dict[tuple[str, str, int, str], tuple[int, int]] = {}  # the start and resolution of recent ones
+        self._minutes: dict[tuple[str, str, int, str], tuple[int, int]] = {}  # start and resolution of recent minutes
 
     @property
     def are_whole(self) -> bool:
@@ -380,9 +387,10 @@ class TimestampParser:
         return parsed if isinstance(parsed, int) else self._counted(parsed, node)
 
     def _in_minute(self, date: re.Match[str], node: object) -> int:
-        """Parse a further date. Of those that a node writes alike in one minute, only the first needs examining."""
+        """Parse a date after the first. Its minute is cached, so that later dates only add their seconds."""
         minute, second, fraction, rest = date.groups("")
-        spelling, ticks = (minute, rest, len(fraction), str(node)), int(second + fraction)
+        spelling = (minute, rest, len(fraction), str(node))
+        ticks = int(second + fraction)
         if known := self._minutes.get(spelling):
             return known[0] + ticks * known[1]
         parsed = self._date(date.string.strip())
@@ -485,13 +493,14 @@ class TimestampParser:
         return Timestamp(time, max(1, size // 10 ** len((number[3] or "")[:9])), scale)
 
     def _is_integer(self, number: re.Match[str]) -> bool:
-        """Return whether a number is left as it is. pandas writes the integer 1500 as `1500.0`."""
+        """Return whether a number counts as an integer timestamp. pandas writes the integer 1500 as `1500.0`."""
         if number[2] is None:
             return self._style in (None, "integers") or (self._style == "dates" and not unix_unit(int(number[1])))
         is_large = self._style is None and abs(int(number[1])) > _MAX_SECONDS
         return not number[3].strip("0") and (self._style == "integers" or is_large)
 
     def _must_be(self, written: str, *, is_unix_time: bool) -> None:
+        """Record the style of a timestamp. Raise `TimestampError` if styles are mixed, unless all are Unix times."""
         self._is_unix_time &= is_unix_time
         if self._style not in (None, written) and not self._is_unix_time:
             raise TimestampError(
@@ -560,6 +569,7 @@ class TimestampParser:
         return f"{other}-{one} {time}" if self._day_first else f"{one}-{other} {time}"
 
     def _learn_point(self, number: re.Match[str]) -> None:
+        """Record the decimal separator of a number. Raise `TimestampError` if it may separate thousands instead."""
         before = number[1]
         sign = number[2]
         after = number[3]

@@ -12,7 +12,7 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 
 
 class Label(StrEnum):
-    """What a key says about a writer. The value is the key under which a record gets it from a nested object."""
+    """What a key says about a writer. The value, such as `@pod`, is the key for a label lifted from a nested object."""
 
     NODE = "@member"
     REPLICA = "@replica"
@@ -30,8 +30,8 @@ class Label(StrEnum):
     PROCESS = "@process"
 
 
-# By rank. The labels from `SERVICE` on mostly tell apart writers of the same name. The nested labels of a collector
-# precede `cluster` and `namespace`, which an operator also logs for the object that it reconciles.
+# The keys of each label, in order of preference. The labels from `SERVICE` on mostly distinguish writers of the same
+# name. A collector's keys precede a bare `cluster` or `namespace`, which an operator also logs for objects it manages.
 _TABLE = {
     Label.NODE: "node node_id node_name local_member_id member_id server_id replica_id myid",
     Label.REPLICA: "service.instance.id service.node.name",
@@ -51,7 +51,7 @@ _TABLE = {
     Label.CONTAINER_ID: "container.id",
     Label.PROCESS: "process.pid",
 }
-# What OpenTelemetry, Cloud Logging and Kibana put around the name of a label.
+# What OpenTelemetry, Cloud Logging and Kibana put around a label: `resource.labels.pod_name`, `host.name.keyword`.
 _AROUND_NAME = lazy_pattern(r"\A(?:resource\.)?(?:labels\.|attributes\.)?|\.keyword\Z")
 _MAX_DEPTH = 4
 

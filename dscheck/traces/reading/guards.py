@@ -118,7 +118,7 @@ _Leadership = tuple[str | None, str | None, str | None]  # a node, a term and a 
 
 # Unread times
 _DATA_KEYS = frozenset({"key", "value", "result", "node", FILE, CONTAINER})
-# `10:00:01.5`, `10.00.01` or `10h00m01`, but not the address `10.20.30.40`
+# `10:00:01.5`, `10.00.01` or `10h00m01`
 _TIME_OF_DAY = lazy_pattern(r"(?<![\d.])(\d\d?)[:.h](\d\d)[:.m](\d\d(?:[.,]\d{1,9})?)(?![\d.]*\.\d)")
 _UNIX_TIME = re.compile(r"(?<![\w.])([12]\d{9,18}(?:\.\d{1,9})?)(?![\w.-])")  # `1741946400`, also in ms, µs or ns
 _DECIMAL = lazy_pattern(r"(\d{1,30}(?:\.\d{1,30})?)")

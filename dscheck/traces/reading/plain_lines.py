@@ -252,7 +252,7 @@ def _head_of(line: str, *, needs_date: bool) -> tuple[Head, int] | None:
     record = parse_prose(text)
     time = record.get(TIME, "")
     lacks_date = needs_date and not time
-    has_split_date = time not in text  # `[2025-03-14] [10:00:01]`
+    has_split_date = time not in text  # `2025-03-14 INFO 10:00:01`
     begins_entry = bool(text) and not StackTraces().continues(text)
     if lacks_date or has_split_date or not begins_entry:
         return None

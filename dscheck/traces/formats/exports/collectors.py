@@ -205,7 +205,7 @@ class Export(Source):
         return self._rejoined(self._parts()) if self._has_parts else self._parts()
 
     def undated_records(self) -> Iterator[Record]:
-        """Like `records`, for a caller that reads no times. Correcting them is most of the work on an envelope."""
+        """Like `records`, but without times. This saves correcting them, which is most of the work on an envelope."""
         return (record._replace(time=None) for record in self.records())
 
     def _parts(self) -> Iterator[Record]:

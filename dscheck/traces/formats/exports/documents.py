@@ -16,20 +16,23 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 Lines = dict[int, int]  # the line of each element of a batch, by its `id`
 
 PRETTY_PRINTED = lazy_pattern(r"\s*+\{ *+\n")
-FLUENT_FILE = lazy_pattern(r"([\w.-]++): \[(\d{10}\.\d++), (\{.*\})\]")  # the default format of the `file` output
+# The default format of Fluent Bit's `file` output: `app.log: [1741946400.25, {"log": "ready"}]`.
+FLUENT_FILE = lazy_pattern(r"([\w.-]++): \[(\d{10}\.\d++), (\{.*\})\]")
+# The sign of a response with many records, such as `"hits": [{`.
 BATCH = lazy_pattern(r'"(?:resourceLogs|resource_logs|hits|streams|entries)"\s*+:\s*+\[\s*+\{|"resultType"')
 _RECORD_ARRAYS = frozenset({"hits", "values", "entries", "logRecords", "log_records", "logs"})
-_MAX_DEPTH = 6  # of the records of OTLP
+_MAX_DEPTH = 6  # levels of nesting around an OTLP log record, the deepest kind
 
 
 def documents(source: Source) -> Iterator[tuple[int, Any, Lines]]:
-    """Yield each JSON value of a file with its line, and those of its records. A line that is no object is text."""
+    """Yield the line number, the value and the `Lines` of each JSON document. Other text is yielded as a string."""
     may_span_lines = starts_array_of_objects(source.head) or PRETTY_PRINTED.match(source.head)  # as after `jq .`
     if may_span_lines:
         cursor = source.json_cursor()
         depth = _MAX_DEPTH if BATCH.search(source.head) else 0
         while not cursor.at_end():
-            for number in cursor.positions() if cursor.at("[") else [cursor.line]:
+            numbers = cursor.positions() if cursor.at("[") else [cursor.line]
+            for number in numbers:
                 lines: Lines = {}
                 yield number, _located(cursor, lines, depth), lines
         return

@@ -32,9 +32,10 @@ NAME = "journald"
 KEYS = re.compile(r"_*[A-Z][A-Z0-9_]*")  # the names of journal fields
 
 IS_OMITTED = "has a field that journalctl omits without --all"
-OMITTED = "@omitted"  # in an envelope, the custom fields without their value
+OMITTED = "@omitted"  # in an envelope, the names of the custom fields whose values journalctl has omitted
 JOURNAL_MARKS = (OMITTED, "__REALTIME_TIMESTAMP")
 
+# An object with `"__CURSOR": "` or `"__REALTIME_TIMESTAMP": "`, other than the header of a native trace.
 _JSON = lazy_pattern(r'\s*\{(?!\s*"format")(?s:.*?)(?<!\\)"__(?:CURSOR|REALTIME_TIMESTAMP)" ?: ?"')
 _EXPORT = lazy_pattern(r"__(?:CURSOR|REALTIME_TIMESTAMP)=")
 # The fields of systemd.journal-fields(7), and those that Docker's driver adds.
@@ -49,8 +50,8 @@ _DOCUMENTED = lazy_pattern(
 )
 _RESERVED = ("_", "@", "SYSLOG_", "CODE_", "CONTAINER_")  # No custom field starts like this.
 _TYPE_ID = lazy_pattern(r"[0-9a-fA-F]{32}")  # a `MESSAGE_ID` as the journal defines it, for a type of log message
-_CURSOR = lazy_pattern(r"s=(\w+);i=([0-9a-f]{1,16})\b")  # the id of a sequence, and the number of the entry in it
-_RECORD_SEPARATOR = "\x1e"
+_CURSOR = lazy_pattern(r"s=(\w+);i=([0-9a-f]{1,16})\b")  # `s=ab12;i=1f`: entry 0x1f of the sequence `ab12`
+_RECORD_SEPARATOR = "\x1e"  # precedes each entry of `json-seq`
 _SHOWN_CURSOR = "-- cursor: "  # starts the line that `--show-cursor` appends
 _SIZE_BYTES = 8
 
@@ -93,7 +94,7 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
 
 
 class _Direction:
-    """Compares the entries of each writer or node by their cursors, or else by when the journal received them.
+    """Detects whether a journal is listed oldest or newest first, from its cursors or else its times of reception.
 
     Attributes:
         rises: some entry is newer than the previous one of its writer.
@@ -103,15 +104,15 @@ class _Direction:
     def __init__(self) -> None:
         self.rises = False
         self.misplaced = 0
-        self._numbers: dict[object, int] = {}  # the last of each writer and node in each sequence
-        self._last: dict[object, tuple[str | None, int, int]] = {}  # the sequence, the number and the time
+        self._numbers: dict[object, int] = {}  # the last entry number of each writer and node in each sequence
+        self._last: dict[object, tuple[str | None, int, int]] = {}  # by writer, the last sequence, number and time
         self._time: int | None = None
         self._steps: set[bool] = set()  # whether the time fell, for each change from one entry to the next
-        self._falling: set[object] = set()
+        self._falling: set[object] = set()  # the writers with an entry that is older than their previous one
 
     @property
     def is_reversed(self) -> bool:
-        """Whether the newest entry is first. One writer whose times fall may rather have had its clock set back."""
+        """Whether the newest entry is first. A step back at only one writer may just be a clock adjustment."""
         has_falling_times = self._steps == {True} or len(self._falling) > 1  # `journalctl --reverse`
         return not self.rises and (bool(self.misplaced) or has_falling_times)
 
@@ -127,7 +128,8 @@ class _Direction:
         writer = envelope.get(CONTAINER)
         if cursor:
             node = named_node(message)
-            for owner in [("writer", writer), ("node", node)] if node else [("writer", writer)]:
+            owners = [("writer", writer), ("node", node)] if node else [("writer", writer)]
+            for owner in owners:
                 step = number - self._numbers.get((sequence, owner), number)
                 self._numbers[sequence, owner] = number
                 self.rises |= step > 0
@@ -138,7 +140,8 @@ class _Direction:
         self.rises |= step > 0
         if step < 0:
             self._falling.add(writer)
-        self._last[writer], self._time = (sequence, number, time), time
+        self._last[writer] = (sequence, number, time)
+        self._time = time
 
 
 def _messages(source: Source, skipped: SkippedLines) -> _Messages:
@@ -197,6 +200,7 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
         is_split = first.get("_LINE_BREAK") in ("line-max", "pid-change")
         is_partial = first.get("CONTAINER_PARTIAL_MESSAGE") == "true" or first.get("CONTAINER_PARTIAL_LAST") == "false"
         envelope[IS_PART] = is_split or is_partial
+        # Docker's driver distinguishes stdout from stderr by the priority.
         envelope[CHANNEL] = first.get("PRIORITY" if "CONTAINER_NAME" in first else "_STREAM_ID")
         yield (line, envelope, text), first
 
@@ -210,7 +214,7 @@ def _undocumented_names(names: tuple[str, ...]) -> tuple[list[str], list[str]]:
 
 
 def omitted_fields(record: dict[str, Any]) -> tuple[str, ...]:
-    """Return the fields without their value, of a record with one of `JOURNAL_MARKS`.
+    """Return the fields whose values journalctl has omitted from a record that has one of the `JOURNAL_MARKS`.
 
     If a mapping file reads the entries themselves, this also decodes the values that are written as bytes.
     """
@@ -225,7 +229,7 @@ def omitted_fields(record: dict[str, Any]) -> tuple[str, ...]:
 
 
 def _origin(entry: Mapping[str, str], file: str, line: int) -> dict[str, Any]:
-    """Return the writer and the time of an entry. The host alone would confuse two nodes that share it."""
+    """Return the time and the writer of an entry, such as `host-1/etcd`. Several nodes may share a host."""
     unit = "_SYSTEMD_USER_UNIT" if "_SYSTEMD_USER_UNIT" in entry else "_SYSTEMD_UNIT"
     service = unit if entry.get(unit, "").endswith(".service") else "SYSLOG_IDENTIFIER"
     keys = [key for key in ("_HOSTNAME", "CONTAINER_NAME" if "CONTAINER_NAME" in entry else service) if key in entry]

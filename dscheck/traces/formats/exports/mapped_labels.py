@@ -12,7 +12,7 @@ from dscheck.traces.reading.mapping.expressions import ABSENT
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.signals import may_hold_event
 
-_DETAILS = ("term", "lock", "seq")  # of an event. In contrast, a label with a role may be the whole event.
+_DETAILS = ("term", "lock", "seq")  # These only qualify an event, whereas a `role` label can be an event on its own.
 
 
 def mapped_labels(
@@ -52,6 +52,7 @@ def _is_field_of_lines(
     key: str, records: Iterable[Record], is_event: Callable[[str], bool], *, is_detail: bool
 ) -> bool:
     """Return whether the lines log a key, so that they do not depend on the label of that name."""
+    # `epoch=2` or `"epoch": "2"`. The group is the value.
     pair = re.compile(rf"""(?<![\w.-]){re.escape(key)}(?:=|["']\s*:\s*)["']?([^\s"',}}]*)""")
     events_with_key = events_without_key = 0
     is_contradicted = False  # A line says `epoch=2` under the label `epoch=1`.
@@ -62,7 +63,7 @@ def _is_field_of_lines(
             events_with_key += is_event(text)
         elif key in record.labels:
             events_without_key += is_event(text)
-    if events_with_key + events_without_key == 0:  # A `pattern` finds them.
+    if events_with_key + events_without_key == 0:  # The events may be recognizable only by the user's pattern.
         return is_contradicted
     # One line such as `ignoring a vote of epoch=1` does not outweigh the events that need the label.
     if is_contradicted:

@@ -1,4 +1,4 @@
-"""Tells what a service wrote from the labels that a shipper has put beside it."""
+"""Separates what a service wrote from the labels added by a shipper, such as Fluent Bit or Filebeat."""
 
 from collections.abc import Mapping
 from functools import lru_cache
@@ -20,7 +20,7 @@ from dscheck.traces.reading.detection.log_fields import (
 from dscheck.traces.reading.detection.node_keys import IDENTIFYING_KEYS, LOGGER_KEYS, MACHINE
 from dscheck.traces.reading.signals import SIGNALS, may_hold_event
 
-# What Fluent Bit and Filebeat add to every line of a source, and to a single line.
+# The keys that Fluent Bit and Filebeat add: `_OF_SOURCE` describe the writer, and `_OF_LINE` a single line.
 _OF_SOURCE = frozenset({
     "source", "tag", "kubernetes", "docker", "container", "container_id", "container_name", "host", "hostname", "agent",
     "cloud",
@@ -31,11 +31,13 @@ _OF_LINE = frozenset(
 _METADATA = _OF_SOURCE | _OF_LINE
 _LABEL_OBJECTS = ("service", "resource", "orchestrator", "systemd", "k8s", "labels")
 _WITHOUT_EVENT = frozenset({"other", "node", "group", "timestamp", "src", "role"})
-_DIGITS_AS_ONES = str.maketrans("23456789", "1" * 8)  # so that the cache of signals serves many records
-_REST_OF_ID = lazy_pattern(r"(?<=[\da-f])[\da-f-]{15,}+\b")  # likewise
+# These two erase most of the variation in numbers and hexadecimal ids, so that `_has_signal` hits its cache.
+_DIGITS_AS_ONES = str.maketrans("23456789", "1" * 8)
+_REST_OF_ID = lazy_pattern(r"(?<=[\da-f])[\da-f-]{15,}+\b")
 _RECORD_START = lazy_pattern(r'\{\s*"|(?:time|ts|level)=')
-_WORD = lazy_pattern(r"[A-Z]?[a-z\d]++|[A-Z]+(?![a-z])")
-# The labels that vary among the lines of one writer, as words with a space after each. `runtime` is no `time`.
+_WORD = lazy_pattern(r"[A-Z]?[a-z\d]++|[A-Z]+(?![a-z])")  # splits `traceID` into `trace` and `ID`
+# The labels that vary among the lines of one writer. A key is matched as lower-case words, each followed by a space, so
+# that `log_time` matches but `runtime` does not.
 _WITHIN_WRITER = lazy_pattern(
     r"(?:\w++ )*(?:(?:log)?(?:level|lvl)(?: ?name)?|severity(?: ?text| ?number)?|logger(?: ?name)?) "  # detected_level
     r"|(?:\w++ )*(?:\w*timestamp|time stamp|(?:asc|date|log|event|local)?time) "  # observed_timestamp
@@ -68,7 +70,7 @@ def is_whole_line(text: str) -> bool:
 
 def holds_event(members: Mapping[str, Any], text: str) -> bool:
     """Return whether the members beside a text may be fields of an event. `role: web` and `kind: Job` are labels."""
-    if isinstance(members.get("event"), str):  # structlog; that of the Elastic Common Schema is an object
+    if isinstance(members.get("event"), str):  # structlog's message. In the Elastic Common Schema, it is an object.
         return True
     if any(map(field_of_key, members)):
         record = LogRecord(members)
@@ -89,7 +91,7 @@ def _has_signal(text: str) -> bool:
 
 
 def writer_fields(members: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the members beside a line by which its service names the node or the election."""
+    """Return the members beside a line that name its writer or its election, such as `node`, `pid` and `group`."""
     if has_nested_fields(members):  # Filebeat's `fields`
         members = LogRecord(members)
         lift_nested_fields(members)
@@ -164,7 +166,11 @@ def may_be_parsed(key: str, labels: Mapping[str, str]) -> bool:
 
 @lru_cache(maxsize=1024)
 def source_keys(keys: tuple[str, ...], *, wraps_text: bool) -> list[str]:
-    """Return the keys of a shipper's record that describe its source. Beside parsed fields, only known ones do."""
+    """Return the keys of a shipper's record that describe its source.
+
+    Around plain text, any added key may do so. If the shipper has parsed the line, its fields are mixed with the
+    labels, and only well-known label keys count.
+    """
     if wraps_text:
         return [key for key in keys if key not in (*_OF_LINE, "message") and may_name_writer(key)]
     labels = {Label.REPLICA, Label.POD}

@@ -12,10 +12,11 @@ from dscheck.traces.formats.timestamps import parse_time
 def oldest_first(records: Sequence[Record], writers: Sequence[object]) -> tuple[Sequence[Record], list[list[int]]]:
     """Sort records by time, if all have one. Also return the lines of each tie whose order is not known.
 
-    Ties have the direction of the export, but Elasticsearch lists them as they were indexed, whichever way it sorts.
+    A tie is a group of records with the same time. Most stores list ties in the direction of the export, but
+    Elasticsearch lists them in indexing order, whichever way it sorts.
 
     Args:
-        writers: that of each stream.
+        writers: the writer of each stream.
     """
     times = [found.time for record in records if (found := parse_time(str(record.time)))]
     if len(times) < len(records):
@@ -39,7 +40,7 @@ def oldest_first(records: Sequence[Record], writers: Sequence[object]) -> tuple[
 
 
 def _ties(times: Sequence[int], writers: Sequence[object]) -> Iterator[list[int]]:
-    """Yield the positions that share one of some sorted times, and a writer."""
+    """Yield each group of two or more positions with the same time and writer. `times` must be sorted."""
     tied = {time for time, later in pairwise(times) if time == later}
     for _, positions in groupby((at for at, time in enumerate(times) if time in tied), times.__getitem__):
         by_writer = defaultdict(list)
@@ -49,7 +50,7 @@ def _ties(times: Sequence[int], writers: Sequence[object]) -> Iterator[list[int]
 
 
 def _as_written(tie: list[Record]) -> list[Record] | None:
-    """Order a tie by the offsets in its file, or by finer timestamps in its lines. Return None if neither tells."""
+    """Order a tie by file offsets, or by finer timestamps in its lines. Return None if neither gives a full order."""
     ranked = {record.offset: record for record in tie if record.offset is not None}
     if len(ranked) < len(tie):
         ranked = {own.time: record for record in tie if (own := parse_time(written_time(record.text) or ""))}

@@ -24,7 +24,8 @@ from dscheck.traces.formats.origins import Origin, origin_of
 from dscheck.traces.formats.writer_labels import Label, flattened, label_of
 from dscheck.traces.lazy_pattern import lazy_pattern
 
-_FLUENT_DATE = lazy_pattern(r"\d{10}\.\d++|[\d-]{10}T[\d:]{8}\.\d{6}Z")  # the first member of each record
+# Fluent Bit's `date`, the first member of each record: `1741946400.25` or `2025-03-14T10:00:00.250000Z`.
+_FLUENT_DATE = lazy_pattern(r"\d{10}\.\d++|[\d-]{10}T[\d:]{8}\.\d{6}Z")
 _LOKI_KEYS = frozenset({"line", "timestamp", "labels", "fields", "date", "structuredMetadata", "parsed"})
 _TIME_KEYS = ("time", "@timestamp", "timestamp", "ts", "date")
 _NUMBERS_PER_LEVEL = 4  # in OTLP
@@ -45,7 +46,7 @@ class Record(NamedTuple):
         payload: a line, or an object.
         stream: an index into `RecordParser.streams`.
         labels: all other members of the record and of its stream.
-        fields: those of them that count as fields of the line, such as `node`.
+        fields: the labels that count as fields of the line, such as `node`.
         is_stored: it comes from a store, which does not keep the order of the lines.
         channel: tells apart the outputs of one writer.
         is_part: the next record of its writer and channel continues its line.
@@ -117,20 +118,21 @@ class RecordParser:
     def _unwrapped(self, document: Any) -> Iterable[Record] | None:
         """Return the records in a batch or a wrapper, or None if a value is neither. A batch is read lazily."""
         match document:
-            case {"_source": dict()}:
+            case {"_source": dict()}:  # a hit of Elasticsearch
                 return self._hit(document)
             case {"resourceLogs": list()} | {"resource_logs": list()}:
                 return self._otlp_records(document)
+            # Loki's query response, or its push request
             case {"data": {"resultType": "streams", "result": list(batch)}} | {"streams": list(batch)}:
                 pass
-            case {"entries": list(batch)}:
+            case {"entries": list(batch)}:  # a page of Cloud Logging
                 self._has_next = bool(document.get("nextPageToken"))
-            case {"hits": {"hits": list(batch)} as hits}:
+            case {"hits": {"hits": list(batch)} as hits}:  # a response of Elasticsearch
                 total = _object(hits, "total").get("value", hits.get("total"))
                 is_lower_bound = _object(hits, "total").get("relation") == "gte"
                 self._total = max(self._total, total + is_lower_bound if isinstance(total, int) else 0)
                 self._has_failed |= bool(document.get("timed_out") or _object(document, "_shards").get("failed"))
-            case {"stream": dict(labels), "values": list(values)}:
+            case {"stream": dict(labels), "values": list(values)}:  # a stream of Loki
                 stream = self._stream(labels)
                 return [self._loki_value(value, stream, labels) for value in values]
             case {"line": str(text), "timestamp": time} if document.keys() <= _LOKI_KEYS:
@@ -146,7 +148,7 @@ class RecordParser:
         return (record for element in batch for record in self._records(element))
 
     def _line_of(self, written: Any) -> int:
-        """Return the location of the next record, which no other one has."""
+        """Return a unique line number for the next record."""
         line = self._lines.get(id(written), self._place.line)
         if line <= self._last_line:  # A compact response has all its records in one line.
             self.counts_records = True
@@ -155,14 +157,17 @@ class RecordParser:
         return line
 
     def _stream(self, labels: Mapping[str, Any], *, is_shipped: bool = False) -> int:
-        """Return the number of the stream with some labels. Of a shipper's, not all decide its origin."""
+        """Return the index of the stream with these labels, adding it if it is new.
+
+        With `is_shipped`, labels that a shipper may have parsed from the line do not name the writer.
+        """
         number = self._stream_numbers.setdefault(_fingerprint(labels), len(self.streams))
         if number == len(self.streams):
             self.streams.append(_stream_of(labels, is_shipped=is_shipped))
         return number
 
     def _is_new(self, *identity: Any) -> bool:
-        """Return whether a record has not occurred before. Pages may overlap."""
+        """Return whether a record is new, since pages may overlap. `identity` starts with its id; no id means new."""
         count = len(self._ids)
         self._ids.add(_fingerprint(identity) if identity[0] else count)
         return len(self._ids) > count

@@ -45,7 +45,7 @@ class Reader:
     Attributes:
         name: the value of `--from`.
         module: the module that reads it, relative to the package of formats.
-        suffix: ends the names of its functions `read` and `looks_like`, if that module has several formats.
+        suffix: selects the functions of a module with several formats: `_edn` for `read_edn` and `looks_like_edn`.
         is_detected: the format can be recognized without options.
     """
 
@@ -93,7 +93,7 @@ SPANS = ("otlp", "jaeger")
 _MAPPED = frozenset({*EXPORTS, "shiviz", "csv", "log", "ndjson", "text"})  # These apply a whole mapping file.
 _CONTROL = re.compile(r"[\x01-\x06\x0e-\x1a]")
 _MAX_CONTROL_SHARE = 0.01  # of the characters of a text file
-_MULTILINE_JSON = re.compile(r'\s*\{ *\n\s*"|\s*\[\s*[\[\]]')
+_MULTILINE_JSON = re.compile(r'\s*\{ *\n\s*"|\s*\[\s*[\[\]]')  # a pretty-printed object, `[[` or `[]`
 _BY_NAME = {reader.name: reader for reader in READERS}
 
 
@@ -140,7 +140,7 @@ def choose(source: Source, name: str | None = None, options: ReadOptions = NO_OP
 def _require_lines_of_text(source: Source, *, allows_any_json: bool = False) -> None:
     """Refuse a file of unknown format that cannot be a service log either."""
     head = source.head
-    if head.startswith("PK\x03\x04"):
+    if head.startswith("PK\x03\x04"):  # a ZIP file, such as `.xlsx`
         content = "a workbook or an archive"
         remedy = "save the sheet with the events as CSV, or unpack the archive"
     elif len(_CONTROL.findall(head)) > len(head) * _MAX_CONTROL_SHARE:
@@ -188,7 +188,7 @@ def _implied_by_options(source: Source, options: ReadOptions) -> tuple[Reader, s
             if (evidence := _BY_NAME[name].looks_like(source.head, source.name)) is not None:
                 return _BY_NAME[name], f"{name}, since {evidence}"
     if mapping.detect is not None:
-        _require_lines_of_text(source, allows_any_json=True)  # Its pattern matches any line.
+        _require_lines_of_text(source, allows_any_json=True)  # The mapping's pattern would match even binary data.
         return _BY_NAME["text"], f"text, as {mapping.file} says"
     if pattern is not None:
         groups = compiled(pattern, Place(source.name, 0), ()).groupindex
@@ -242,7 +242,7 @@ def _read_unsplit(source: Source, name: str | None, options: ReadOptions) -> tup
 def _read_with(reader: Reader, why: str, source: Source, name: str | None, options: ReadOptions) -> tuple[Trace, ...]:
     note = ""
     is_log = reader.name in EXPORTS or (name is None and reader.name == "log")
-    has_own_head = not options.omitted_writers  # Otherwise it may show another system of the same export.
+    has_own_head = not options.omitted_writers  # Otherwise `source.head` may show the lines of an omitted system.
     has_stated_layout = mapping_of(options).describes_layout or options.pattern is not None
     if is_log and has_own_head and not has_stated_layout:
         options, note = _with_recognized_mapping(source, options, is_export=reader.name in EXPORTS)

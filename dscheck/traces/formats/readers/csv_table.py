@@ -37,19 +37,22 @@ from dscheck.traces.reading.signals import STEP_KEY, resembles_event
 from dscheck.traces.reading.skipped_lines import SkippedLines
 
 _SEPARATORS = (",", "\t", ";", "|")
-_FOR_EXCEL = lazy_pattern(r'"?sep=(.)"?[,;\t]*', re.IGNORECASE)
+_FOR_EXCEL = lazy_pattern(r'"?sep=(.)"?[,;\t]*', re.IGNORECASE)  # `sep=;`
 _MAX_TITLE_LINES = 20  # lines of title and comments above the header row
 _UNIT = lazy_pattern(r"\s*(\([^()]*\)|\[[^\[\]]*\])\Z")  # Start (ms)
+# `(ms)` or `[in seconds]`
 _TIME_UNIT = lazy_pattern(r"[(\[](?:in )?([nuµμm]?|nano|micro|milli)(?:s|secs?|seconds?)[)\]]\Z", re.IGNORECASE)
+# `(min)`, `(hours)` or `[d]`
 _LONG_UNIT = lazy_pattern(r"[(\[](?:in )?(?:(min)(?:ute)?s?|(h)(?:(?:ou)?rs?)?|(d)(?:ays?)?)[)\]]\Z", re.IGNORECASE)
-_DAY = lazy_pattern(r"\d{1,4}([-/.])\d\d?\1\d{2,4}(?![\d.])|[345]\d{4}[.,]\d++\Z")  # or the serial number of one
+# `2025-03-14`, `14.3.25`, or a spreadsheet's serial date such as `45730.41668`
+_DAY = lazy_pattern(r"\d{1,4}([-/.])\d\d?\1\d{2,4}(?![\d.])|[345]\d{4}[.,]\d++\Z")
 _BASIC_DAY = lazy_pattern(r"20\d\d[01]\d[0-3]\d\Z")  # 20250314, the basic format of ISO 8601
 _MONTH = rf"(?i:{'|'.join(MONTH_NAMES)})[a-z]*"
 _NAMED_DAY = lazy_pattern(rf"(?:\d\d?[ -]{_MONTH}|{_MONTH} \d\d?),?[ -]\d\d")  # 14-Mar-25 or March 14, 2025
 _PREFIXES = {"nano": "n", "micro": "u", "µ": "u", "μ": "u", "milli": "m"}  # with the micro sign, and the Greek letter
 _PARTS = ("vars", "vars_before", "args", "vc", "vv", "other")
 _TIMES = ("ts", "call", "return")
-_ENDING = lazy_pattern(r"(?<=[a-z])_?(time(stamp)?|ts|at|id|name)\Z")
+_ENDING = lazy_pattern(r"(?<=[a-z])_?(time(stamp)?|ts|at|id|name)\Z")  # as in `start_time` and `client_id`
 
 # The aliases of each field, in order of preference.
 _Words = Mapping[str, tuple[str, ...]]
@@ -118,7 +121,7 @@ def table_in(lines: Sequence[str]) -> Table:
 
 
 def unless_headerless(table: Table, lines: Sequence[str]) -> Table:
-    """Take the header row for data if it has a date where a later row has one. The columns are then `column1`, …"""
+    """Treat the supposed header as data if it has a date in a column of dates. The names are then `column1`, …"""
     dated = {at for at, cell in enumerate(table.names) if _is_date(cell)}
     below = (_at(lines, at, table.separator) for at in range(table.above, len(lines)) if lines[at].strip())
     if dated and (rows := list(islice(filter(None, below), _MAX_TITLE_LINES))):
@@ -153,6 +156,7 @@ def _fullness(table: Table) -> tuple[bool, int]:
 
 
 def _at(lines: Sequence[str], at: int, separator: str) -> Table | None:
+    """Return the table that has its header at line index `at`, or None if that row does not parse."""
     reader = csv.reader((line + "\n" for line in islice(lines, at, None)), delimiter=separator, skipinitialspace=True)
     try:
         cells = next(reader, None)
@@ -165,7 +169,7 @@ def _at(lines: Sequence[str], at: int, separator: str) -> Table | None:
 def fields_of(names: Sequence[str]) -> tuple[str, ...]:
     """Map column names to native fields."""
     fields = tuple(map(_field, names))
-    if fields.count("result") > 1:  # Only the exact name is the field.
+    if fields.count("result") > 1:  # Of `result` and `Result (raw)`, only the exact name is the field.
         fields = tuple(name if field == "result" else field for name, field in zip(names, fields, strict=True))
     of_operations = _translated(fields, _OPERATION_ALIASES)
     if "kind" not in fields and {"node", "call", "return", "f"} <= set(of_operations):
@@ -195,11 +199,12 @@ def _translated(names: Sequence[str], words: _Words) -> tuple[str, ...]:
     free = {at: (name, _ENDING.sub("", name)) for at, name in enumerate(map(_plain, names))}
     fields = list(names)
     for field, known in words.items():
-        matches = [
-            (name != stem and name.endswith(("id", "name")) == (field in _TIMES), known.index(stem), name != stem, at)
-            for at, (name, stem) in free.items()
-            if stem in known
-        ]
+        matches = []
+        for at, (name, stem) in free.items():
+            if stem in known:
+                has_ending = name != stem
+                has_wrong_ending = has_ending and name.endswith(("id", "name")) == (field in _TIMES)
+                matches.append((has_wrong_ending, known.index(stem), has_ending, at))
         if matches:
             *_, at = min(matches)
             fields[at] = field
@@ -212,7 +217,7 @@ _Rows = Iterator[tuple[int, TextRecord]]
 _NUMBER = lazy_pattern(r"(\d{1,19})(?:[.,](\d*))?")
 
 _RULE = lazy_pattern(r"[:|,;\s]*+[-=][-=:+|,;\s]*+")  # the line that Markdown and SQL clients put below the header
-_COUNTER = lazy_pattern(r"(?<!\S)(?:term|h?lc|v[cv](?:\.\S+?)?)=(?:[\[{]|\d++(?!\S))")
+_COUNTER = lazy_pattern(r"(?<!\S)(?:term|h?lc|v[cv](?:\.\S+?)?)=(?:[\[{]|\d++(?!\S))")  # `term=2`, `vc.n1=3`, `vc={`
 
 _TRUE = ("WAHR", "VRAI", "VERDADERO", "VERDADEIRO", "VERO", "WAAR", "PRAWDA")  # localized spreadsheet Booleans
 _FALSE = ("FALSCH", "FAUX", "FALSO", "ONWAAR", "FAŁSZ")
@@ -300,20 +305,19 @@ def _time_columns(table: Table, mapping: FieldMapping) -> list[tuple[str, str]]:
 def _time_units(columns: Sequence[tuple[str, str]], given: str | None) -> list[str]:
     """Return the distinct units in the names of these columns, as in `start (ms)`.
 
-    The unit that the user has `given` replaces that of the timestamps, but must agree with that of their errors.
+    The `given` unit overrides a timestamp column's. If `ts_err` names a unit, `given` is added to expose a mismatch.
     """
     prefixes = {unit[1].lower() for name, _ in columns if (unit := _TIME_UNIT.search(name))}
     units = {f"{_PREFIXES.get(prefix, prefix)}s" for prefix in prefixes}
     units |= {"".join(unit.groups("")).lower() for name, _ in columns if (unit := _LONG_UNIT.search(name))}
-    if given and any(
-        _TIME_UNIT.search(name) or _LONG_UNIT.search(name) for name, field in columns if field == "ts_err"
-    ):
+    error_columns = (name for name, field in columns if field == "ts_err")
+    if given and any(_TIME_UNIT.search(name) or _LONG_UNIT.search(name) for name in error_columns):
         units.add(given)
     return sorted(units)
 
 
 def _with_shown_units(rows: _Rows, column: str, units: list[str]) -> _Rows:
-    """Yield the rows, and add to `units` those that the numbers of a column show by their size or their fraction."""
+    """Yield the rows, and add to `units` the units that a column implies: `ms` for 1741946400000, `s` for 1.5."""
     for line, row in rows:
         if number := _NUMBER.fullmatch(row.get(column, "")):
             unit = unix_unit(int(number[1])) or ("s" if (number[2] or "").strip("0") else units[0])
@@ -323,7 +327,7 @@ def _with_shown_units(rows: _Rows, column: str, units: list[str]) -> _Rows:
 
 
 def _with_entries(rows: _Rows, table: Table, name: str, field: str, skipped: SkippedLines) -> _Rows:
-    """Yield the rows, and report those in which the column of an entry changes the vector in the column `name`."""
+    """Yield the rows, and doubt those in which a column such as `vc.n1` contradicts the vector in column `name`."""
     for line, row in rows:
         whole = text_fields({field: row.get(name)}).get(field)
         if isinstance(whole, dict) and not whole.items() <= table.native_record(row)[field].items():
@@ -389,7 +393,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, *, is_native: boo
 
 
 def _cells(source: Source, table: Table, skipped: SkippedLines) -> Iterator[tuple[int, list[str]]]:
-    """Yield the first line and the cells of each row that is neither empty nor a rule."""
+    """Yield the line number and the cells of each row, except empty rows and rulers such as `---|---`."""
     # The header is read again, strictly: a stray quote may have joined rows to it.
     above = table.line - 1 if table.above > table.line else table.above
     lines = (text + "\n" for _, text in islice(source.lines(), above, None))
@@ -429,7 +433,10 @@ def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozen
 
 
 def _repeats(cells: Sequence[str], names: Sequence[str]) -> bool:
-    """Return whether a row repeats the header. Case matters in an entry's name, and where it tells columns apart."""
+    """Return whether a row repeats the header.
+
+    Case is ignored, except after a dot (`vars.X` is not `vars.x`) and between columns that differ only in case.
+    """
     return len(cells) == len(names) and all(
         cell == name
         or (cell.lower() == name.lower() and cell not in names and cell.partition(".")[2] == name.partition(".")[2])

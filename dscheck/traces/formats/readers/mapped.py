@@ -137,11 +137,11 @@ class MappedReader:
         self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self._times = TimestampParser(point, options.times)
         self._spellings = Spellings((*self.mapping.sources, *columns))
-        # If all fields are known and none is a result, one holds the arguments of writes and the results of reads.
+        # A table or pattern without a `result` uses `value` both for the arguments of writes and the results of reads.
         named = {*groups, *(field for _, field in columns)} if self.mapping.is_partial else self.mapping.fields
         has_result = "result" in named or self.mapping.maps_result
         self._value_is_result = bool(named) and not has_result
-        self._may_lack_results = not (named or has_result or options.among_others)  # Only all records can tell.
+        self._may_lack_results = not (named or has_result or options.among_others)  # decided after the last record
         self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.unread
         self._guards = Guards(self.mapping, self.skipped, self._spellings, is_service_log=has_chatter)
         self._reading = ReadingSummary(self.mapping)
@@ -172,7 +172,7 @@ class MappedReader:
         self._is_sorted = False
         self._node_key = "node"
         self._file_node = ""
-        self._constants: dict[str, Any] = {}
+        self._constants: dict[str, Any] = {}  # the host and logger keys that have one value throughout the file
         self._role_count = 0
         self._has_operations = False
         self._maps_other = any(name.partition(".")[0] == "other" for name in self.mapping.names)
@@ -209,7 +209,8 @@ class MappedReader:
         claims = self._guards.settle_claims(self._node_key, unrelated)
         order = "total" if self._is_sorted else options.order or "per-node"
         timing = self._timing(events)
-        may_carry_backwards = self._carried_among_several and format_name not in (JOURNAL, CLOUDWATCH)  # These sort.
+        # The readers of journald and CloudWatch have already put the oldest line first.
+        may_carry_backwards = self._carried_among_several and format_name not in (JOURNAL, CLOUDWATCH)
         if may_carry_backwards and newest_first(sorted(timing.events, key=lambda event: event.place.line)):
             for place in self._carried_among_several:
                 problem = "has no node, and `carry` cannot choose one if the newest line is first"
@@ -265,7 +266,10 @@ class MappedReader:
             yield QuietSource(self._file, service)
 
     def needs_next_line(self) -> bool:
-        """Return whether any line may continue a split one, end the log of a node, or be read by `header.` rules."""
+        """Return whether the prefilter must pass on the next line, whatever it contains.
+
+        That line may continue a split line, be the last of its node, or be read by `header.` rules.
+        """
         awaits_header = self._header_record is None and bool(self.mapping.keep and self.mapping.header_rules)
         return self.needs_last_lines or awaits_header or self.skipped.awaits_part()
 
@@ -273,6 +277,7 @@ class MappedReader:
         return self.mapping.header(known, self._header_record, self._options.order)
 
     def _edges(self, events: Sequence[Event]) -> FileOrigins:
+        """Return what is needed to join this file with the others of its run, and to report how it was read."""
         texts = map(str, self._skipped_times if self._options.among_others else ())
         times = [(found.time, found.scale) for text in texts if (found := parse_time(text, self._options.times))]
         is_mapped = bool(self.mapping.rules or self.mapping.pattern or self._options.pattern)
@@ -303,7 +308,7 @@ class MappedReader:
             keys = shortened(", ".join(self._keys()), 200)
             remedy = f"write `node = NAME` in the mapping file, with one of {keys}"
             raise TraceError(self._first_without_node, "the event has no `node`", remedy)
-        # A quiet node, or one rotation of its log, may have no events. Mere text is a log only by its name.
+        # A quiet node, or one rotation of its log, may have no events. Unstructured text must be named `*.log`.
         is_log = have_structure(self._sample.records)
         is_log |= self._has_chatter and ".log" in Path(self._file).suffixes
         may_be_quiet = is_log or self.skipped.permitted
@@ -339,7 +344,7 @@ class MappedReader:
             if maps_context:
                 add_mapped_context(logged, mapping.context_of, mapping.source_keys)
             native = self._defaults(logged, plan) if uses_defaults else {}
-            if not (plan and plan.is_event):  # The sample has enough lines of such a shape.
+            if not (plan and plan.is_event):  # A plan with cached results means that this shape was sampled already.
                 self._sample.add(logged)
             if mapping.detect is not None:
                 self._check_line_of_system(line, str(logged.get(LINE, "")))
@@ -362,6 +367,7 @@ class MappedReader:
             whole = mapping.detect and whole_id(str(native.get("node")), str(logged.get(LINE, "")))
             if whole and (problem := self._spellings.problem("id", native["node"], whole, place)):
                 self.skipped.doubt(line, problem, Cause.AMBIGUOUS)
+            # The key under which a plan caches the decisions about this line.
             fields = (str(native.get("role")), str(native.get("kind")), self._has_operations, *native)
             if self._has_chatter and not self._is_event(entry, plan, fields):
                 self._node_logs.add_line(place, logged, native)
@@ -412,6 +418,7 @@ class MappedReader:
         """Like `_holds_event`, but cached for the lines of one plan. Also count a record that is no event."""
         place, _, native = entry
         self._role_count += "role" in native
+        # `plan.is_event` is the cache. A line with a signal is never cached, so that each one is reported.
         known = {} if plan is None or self._maps_other else plan.is_event
         if (is_event := known.get(fields)) is None:
             is_event = self._holds_event(entry)
@@ -440,7 +447,7 @@ class MappedReader:
         return ENTRY in native and ENTRY in self.mapping.names
 
     def _is_passing_mention(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> bool:
-        """Return whether the only event field of a message is a `lock` or a `kind=info` that no check could use."""
+        """Return whether the only event field is a `lock` or `kind=info` that no check can use: `waiting lock=a`."""
         field, *others = EVENT_FIELDS.intersection(native)
         may_be_checked = others or self.skipped.has_spec or field in self.mapping.names
         if may_be_checked or not message_text(logged):
@@ -452,7 +459,7 @@ class MappedReader:
         return native.get("kind") == "info" and not is_completion
 
     def _is_checked(self, entry: Entry) -> bool:
-        """Return whether a record is a step of a spec, or another check reads more of it than its `seq`."""
+        """Return whether a record is a step of a spec, or has a field other than `seq` that a check reads."""
         fields = {name: value for name, value in entry.native.items() if name != "seq"}
         is_step = self.skipped.has_spec and not fields.keys().isdisjoint(("action", "vars", "vars_before"))
         return is_step or is_checked_event(fields, has_spec=False, is_mapped="role" in self.mapping.fields)
@@ -516,17 +523,22 @@ class MappedReader:
             return True
         fields = native.keys() & EVENT_FIELDS
         if not self._is_table:
-            # Only conformance reads an action, and audit lines have one too, beside the role of a user.
+            # An audit line such as `action=login role=admin` needs no node, unless a spec may read its action.
             role = str(native.get("role"))
             is_of_user = not (
                 "role" in self.mapping.fields or "term" in native or is_role(role) or is_member_role(role)
             )
-            ignored = {"term", *(["role"] if is_of_user else []), *([] if self.skipped.has_spec else ["action"])}
+            ignored = {"term"}
+            if is_of_user:
+                ignored.add("role")
+            if not self.skipped.has_spec:
+                ignored.add("action")
             return bool(fields - ignored)
         has_values = self.skipped.has_spec and native.keys() - {"node", "ts", "timestamp"}
         return bool(fields or has_values or "call" in native or resembles_event(uninterpreted_text(logged, (FILE,))))
 
     def _with_detected_nodes(self, entries: Iterator[Entry]) -> Iterator[Entry]:
+        """Choose the key of the node from the first entries, and give every entry its node from that key."""
         first = list(islice(entries, _NODE_SAMPLE))
         if all(isinstance(entry.native.get("node"), str | int) for entry in first):
             yield from chain(first, entries)
@@ -555,6 +567,7 @@ class MappedReader:
         self.skipped.writer_names.append(distinct.given)
         keeps_streams = self._options.keeps_streams and normalized(key) not in NODE_KEYS
         hosts = [name for name in sample[0] if table_key(name) in HOST_KEYS]
+        # If the file name is the node, a later event with another `node` or `host` puts that choice in doubt.
         identity = {name: sample[0].get(name) for name in ("node", *HOST_KEYS, *hosts)} if key == FILE else {}
         for name, value in identity.items():  # Recorded, since the next rotation may name another host.
             if value is not None:

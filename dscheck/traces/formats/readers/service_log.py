@@ -60,7 +60,8 @@ from dscheck.traces.reading.signals import (
 NAME = "log"
 JSON = "ndjson"
 
-# The end of a line that was cut inside an object, after a key, or inside a key or value that matters.
+# The end of a line that was cut inside an object (`{"ro`), after a key (`term=`), inside `term` (`role=leader te`), or
+# inside a value that matters (`hold=tr`, `role=lead`).
 _CUT_ENDING = re.compile(
     r'\{"[^}]*\Z|\b(?:node|role|term|lock|hold|kind|f|key|value)=\Z'
     r"|=\S+ (?:t|te|ter|term)\Z|\bhold=(?:t|tr|tru|f|fa|fal|fals)\Z|\brole=(?i:le|lea|lead|leade)\Z"
@@ -68,7 +69,7 @@ _CUT_ENDING = re.compile(
 _ENDING_LENGTH = 1000
 _STEP_NAME = re.compile(r"\b(?:action|f)=")
 _NODE_MEMBER = re.compile(r"""node["']:""")
-_MEMBER_VALUE = r"""((?<=")[^"\\]*+|(?<=')[^']*+|[\w.-]++|[\[{])"""
+_MEMBER_VALUE = r"""((?<=")[^"\\]*+|(?<=')[^']*+|[\w.-]++|[\[{])"""  # a string's content, a word or a bracket
 
 
 def has_logger_records(head: str) -> bool:
@@ -178,7 +179,7 @@ def _is_event(text: str, mapping: FieldMapping, custom: CustomFields) -> bool:
 
 
 def _has_overwritten_event(record: LogRecord, text: str, mapping: FieldMapping, custom: CustomFields) -> bool:
-    """Return whether a record with repeated keys is no event, but may be one with their other values."""
+    """Return whether a repeated key may have overwritten an event, as in `state=LEADER state=ok`."""
     if custom.is_event(record):
         return False
     if custom.is_event(type(record)(record | {key: values[0] for key, values in record.conflicts.items()})):
@@ -198,7 +199,7 @@ def _may_need_decoding(text: str) -> bool:
 def _is_read_as_logged(
     text: str, record: LogRecord, keys: tuple[str, ...], mapped: _MappedMembers, mapped_keys: frozenset[str]
 ) -> bool:
-    """Return whether the lines of one shape, which have these keys, hold nothing to copy, lift, decode or search."""
+    """Return whether lines of this shape can skip `_GuardedRecords._record`, since it would find nothing to do."""
     has_keys_to_copy = other_spellings(keys, mapped_keys) or has_nested_fields(keys)  # `Lock`, or `extra`
     if has_keys_to_copy or _may_need_decoding(text):
         return False
@@ -210,7 +211,7 @@ def _is_read_as_logged(
 
 
 class _GuardedRecords:
-    """The records of the entries of one log."""
+    """Iterates over the records of one log, and doubts the lines that are damaged or may hide an event."""
 
     def __init__(self, source: Source, entries: EntryReader, events: MappedReader) -> None:
         self._source = source
@@ -237,7 +238,7 @@ class _GuardedRecords:
         for number, envelope, written, _, is_exception in entries.lines(prefilter.lines):
             container = envelope.get(CONTAINER, "")
             text = written
-            if is_exception:  # It may quote any pairs.
+            if is_exception:  # `ValueError: bad role=leader` only quotes its pairs.
                 entries.skip_stack_trace(number, text, container)
                 if not has_own_fields(envelope):
                     continue
@@ -336,7 +337,7 @@ class _GuardedRecords:
         record = entry.record
         envelope = self._custom.envelope_of(entry.line, record, envelope)
         if has_own_fields(envelope):
-            record.plan = None  # It describes only the message.
+            record.plan = None  # The plan does not cover the custom fields.
             if self._mapping.is_partial and any(isinstance(value, dict | list) for value in envelope.values()):
                 envelope = _decoded(dict(envelope), Place(self._source.name, entry.line))
             entry.add_envelope({key: value for key, value in envelope.items() if key.startswith("@")})
@@ -345,6 +346,6 @@ class _GuardedRecords:
             self._custom.check_merged(entry.line, record, envelope)
         else:
             entry.add_envelope(envelope)
-        may_lack_variable = OMITTED in envelope and self._skipped.has_spec  # With a spec, any field may be one.
+        may_lack_variable = OMITTED in envelope and self._skipped.has_spec  # Any field may be a variable of the spec.
         if may_lack_variable and self._custom.event_fields(record):
             self._skipped.doubt(entry.line, IS_OMITTED, Cause.INCOMPLETE)

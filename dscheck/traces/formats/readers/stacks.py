@@ -1,7 +1,7 @@
-"""Reads the log of a whole stack, in which each service may need another named mapping.
+"""Reads the combined log of a stack, such as an application with its etcd, whose services need different mappings.
 
-A container may first appear anywhere, so the log is set aside while the first lines of each are collected. It is then
-read once for each known system and once for all other containers, each time without the other lines.
+A container may first appear anywhere, so the log is copied to a temporary file while the first lines of each container
+are collected. The copy is then read once for each known system, and once for all remaining containers.
 """
 
 import re
@@ -58,7 +58,7 @@ def read_stack(source: Source, options: ReadOptions, read: _Read, *, is_export: 
                 raise
         is_only_system = application is not None and len(systems) == 1 and not _has_checked_events(application, options)
         if application is None or is_only_system:
-            # Any container may be a further member. The mapping doubts each line with an event that it does not know.
+            # Any other container may be a member of the system too. The mapping doubts events that it does not know.
             return read(stack.whole(), replace(options, system=next(iter(systems))))
         # The header that a mapping file gives is that of the application.
         options = replace(with_mapped_settings(options), mapping=None, may_lack_events=True)
@@ -92,10 +92,10 @@ class _Stack(ABC):
 
     @abstractmethod
     def without(self, containers: Collection[str], options: ReadOptions) -> _Part:
-        """Return the lines of all other containers, and those of none."""
+        """Return all lines except those of these containers. Lines without a container are included."""
 
     def systems(self) -> dict[str, list[str]]:
-        """Return the containers of each named mapping that would lose none of their events."""
+        """Return the containers of each known system whose named mapping covers all events in their first lines."""
         services = defaultdict(list)
         for container in self._heads:
             if name := self._name_of(container):
@@ -159,6 +159,7 @@ class _PrefixedStack(_Stack):
         return split_prefix(self._heads[container])[0].get(CONTAINER)
 
     def _blanked(self, start: str, kept: Collection[str]) -> Source:
+        """Return the log with the lines that match `start` made blank, which preserves the line numbers."""
         dropped = re.compile(f"\n{start}.+".encode())
         blocks = (dropped.sub(b"\n", b"\n" + block)[1:] for block in self._blocks())
         return self._as_source(blocks, "".join(self._heads[prefix] for prefix in kept))

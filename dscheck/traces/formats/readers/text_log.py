@@ -122,7 +122,7 @@ def _records(
     custom = CustomFields(reader.mapping, skipped, expression.groupindex)
     matched = expression.search if searches else partial(_full_match, expression)
     skipped.is_event = lambda text: bool((match := matched(text)) and custom.is_event(_with_aliases(match)))
-    # Other readers correct all times.
+    # A collector's time is corrected for buffering. For exports and named mappings, `_lines` has already done that.
     needs_correction = not exported and detect is None and TIME in reader.mapping.source_keys
     prefilter = Prefilter(
         lambda: relevance_of_matches(expression, reader.mapping, searches=searches, skips_unmatched=skipped.permitted),
@@ -161,7 +161,7 @@ def _records(
             record = TextRecord(labels | groups | added)
             if has_custom:
                 custom.check_merged(number, record, added)
-            may_lack_variable = OMITTED in added and skipped.has_spec  # With a spec, any field may be one.
+            may_lack_variable = OMITTED in added and skipped.has_spec  # Any field may be a variable of the spec.
             if may_lack_variable and reader.mapping.is_partial:
                 skipped.doubt(number, IS_OMITTED, Cause.INCOMPLETE)
             yield number, record

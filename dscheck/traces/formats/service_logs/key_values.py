@@ -15,9 +15,10 @@ SPEC_VALUES = ("vars.", "vars_before.", "args.")  # keys for which null is a val
 # In logfmt, `key= word` is an empty value. After these keys the spaces are padding, as from `term=%3d`.
 _AFTER_PADDED_KEY = "|".join(rf"(?<=\b{key})" for key in ("node", "role", "state", "term", "epoch"))
 _EQUALS = rf"(?:=(?! )|(?= ?= )(?:{_AFTER_PADDED_KEY}) ?= ++(?=[\w.-]++(?!=))|=)"
+# An unquoted value, up to a space, a bracket or the next pair: all of `a,b`, but only `a` of `a,b=1`.
 _WORD = lazy_pattern(rf"(?:[^\s,;()\[\]{{}}<]++|[,;](?![A-Za-z_]\w*+{_EQUALS}))*+")
 _QUOTED = r""""(?:[^"\\]++|\\.)*+"|'(?:[^'\\]++|\\.)*+'"""
-_OPEN_QUOTE = lazy_pattern(r"""=(?:"(?:[^"\\]++|\\.)*+(?!")|'(?:[^'\\]++|\\.)*+(?!'))""")
+_OPEN_QUOTE = lazy_pattern(r"""=(?:"(?:[^"\\]++|\\.)*+(?!")|'(?:[^'\\]++|\\.)*+(?!'))""")  # `msg="cut of`
 _KEY = r"[A-Za-z_@][\w.@/-]*+|vars\.(?:[\w.]|\[\w++\])++"  # An observation has variables such as `Client[0].mode`.
 _PAIR = lazy_pattern(rf"(?<![^\s,;(\[{{])({_KEY}){_EQUALS}(?:({_QUOTED})|({_WORD.pattern}))")
 # A string counts only where a value can start, so that the apostrophe in "can't" opens none. The length is bounded
@@ -32,12 +33,13 @@ _BRACKET = lazy_pattern(
 _OPENING = ("(", "[", "{")
 _REPR = lazy_pattern(r"<[A-Za-z_](?:[^<>]|<[^<>]{0,200}+>){0,200}+>|<")  # <Mode.LEADER: 2>, <Order id=7 qty=1>
 _STRUCT = lazy_pattern(r" \{ \w++: ")  # Rust's Debug format: Order { id: 7 }
-_SPANS = lazy_pattern(r"(?:[\w.-]++(?:\{(?:[^{}]++|\{[^{}]*+\})*+\})?:)++(?= )")
-_NO_STRING = lazy_pattern(r"-?\d[\d.eE+-]*|true|false|null")
+_SPANS = lazy_pattern(r"(?:[\w.-]++(?:\{(?:[^{}]++|\{[^{}]*+\})*+\})?:)++(?= )")  # `job{lock=a}:run:`
+_NO_STRING = lazy_pattern(r"-?\d[\d.eE+-]*|true|false|null")  # Without quotes, these would not be strings.
 _ESCAPE = lazy_pattern(r"""\\(?:x[\da-f]{2}|u[\da-f]{4}|U000[\da-f]{5}|[abfnrtv\\'"])""")
 # A pair that has one reading: a quoted value is no literal, and an unquoted one ends in no punctuation.
 _PLAIN_PAIR = r"""([A-Za-z_][\w.-]*+)=(?:"((?!true"|false"|null")[A-Za-z][^"\\]*+)"|([\w/][\w./:+-]*+(?<![.:])))"""
 _PLAIN_WORDS = lazy_pattern(r"(?:[\w.,:/%#-]++(?: ++|\Z))*+")
+# A plain pair with the words after it. The last group takes any other text, which `plain_pairs` then rejects.
 _PLAIN_PAIRS = lazy_pattern(rf"{_PLAIN_PAIR}(?: |\Z)({_PLAIN_WORDS.pattern})|(.+)", re.DOTALL)
 _AFTER_QUOTE = " \t,;:.)]}>"
 _MAX_BRACKETED = 2000  # characters
@@ -76,9 +78,9 @@ def plain_pairs(text: str) -> tuple[dict[str, str], dict[str, str]] | None:
 def pairs_in(text: str, written: dict[str, str] | None = None) -> Iterator[tuple[str, str | None, bool, str]]:
     """Yield the pairs of a text from left to right.
 
-    After the key and the value come whether the pair is in a span at the start of the text, and the text after the
-    value that may be the rest of it, such as the words before the next key. `written` gets the text of each value
-    that was trimmed, respelled or has escapes.
+    Each item is `(key, value, in_span, following)`. `in_span` is true inside a leading span such as `job{lock=a}:`.
+    `following` is text that may be the rest of the value, such as the words before the next key. `written` receives
+    the original text of each value that was trimmed, respelled or has escapes.
 
     >>> [pair[:2] for pair in pairs_in('job{lock=a}: put value=Order(id=7, qty=1) by="b c"')]
     [('lock', 'a'), ('value', 'Order(id=7, qty=1)'), ('by', 'b c')]
@@ -92,11 +94,12 @@ def pairs_in(text: str, written: dict[str, str] | None = None) -> Iterator[tuple
     first = pair = _PAIR.search(text)
     written = {} if written is None else written
     while pair is not None:
-        key_start, is_first = pair.start(), pair is first
+        key_start = pair.start()
+        is_first = pair is first
         key, quoted, word = pair.groups()
         end = pair.end()
         in_span = end < spans_end
-        if key in written:  # by a span, whose value this one replaces
+        if key in written:  # In `job{lock=a.}: lock=b`, the second value replaces the first.
             del written[key]
         following = ""
         if quoted:
@@ -104,7 +107,7 @@ def pairs_in(text: str, written: dict[str, str] | None = None) -> Iterator[tuple
             if text[end : end + 1].strip(_AFTER_QUOTE):  # a quote that was not escaped: "{"id": 7}"
                 following = text[end : pair.start() if pair else None].strip()
             elif key.lower() in ("value", "result") and _NO_STRING.fullmatch(quoted[1:-1]):
-                following = "(in quotes)"  # It is read like the unquoted one, since some loggers quote every value.
+                following = "(in quotes)"  # `value="1"` is read like `value=1`, since some loggers quote every value.
             if "\\" in quoted:
                 written[key] = quoted[1:-1]
             yield key, _unquoted(quoted), in_span, following
@@ -134,7 +137,10 @@ def pairs_in(text: str, written: dict[str, str] | None = None) -> Iterator[tuple
 
 
 def _trimmed(key: str, word: str, following: str, *, is_last: bool) -> tuple[str, str]:
-    """Remove the punctuation after an unquoted value. What may be a part of it is put before the following text."""
+    """Remove the punctuation after an unquoted value, as in `node=n1:`. Return the value and the following text.
+
+    Punctuation that may belong to the value moves to the following text, where the guards can compare it.
+    """
     if word.endswith(":") or (is_last and word.endswith((",", ";"))):
         following = f"{word[-1]} {following}".strip()
     word = word.rstrip(",;:")
@@ -170,6 +176,7 @@ class _Brackets:
                 end = self._closed_at.get(end, end) + 1
             elif bracketed := _REPR.match(text, end):
                 end = bracketed.end()
+            # An unmatched bracket inside a word, as in `value=a)b`, belongs to the value.
             elif character in ")]}" and end not in self._closing and text[end + 1 : end + 2].isalnum():
                 end += 1
             else:
@@ -184,12 +191,12 @@ class _Brackets:
         return self._text[position : position + 1] in (")", "]", "}") and position not in self._closing
 
     def end_of_words(self, next_key: int) -> int:
-        """Return where the words before a key end. They include a bracket that it begins: `value=Order (id=7)`."""
+        """Return where the words before a key end. In `value=Order (id=7)`, they include the bracketed part."""
         return min(self._closed_at.get(next_key - 1, next_key - 1) + 1, next_key + _MAX_BRACKETED)
 
 
 def unescaped(text: str) -> str:
-    """Decode the escapes of Python and Go. A value is not read in this way, since a logger may escape nothing."""
+    """Decode the escapes of Python and Go. This serves only for comparisons, since a logger may escape nothing."""
     return _ESCAPE.sub(lambda escape: escape[0].encode().decode("unicode_escape"), text)
 
 

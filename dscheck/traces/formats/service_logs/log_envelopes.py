@@ -1,7 +1,7 @@
 """Separates the text that a service wrote from what a container runtime or a log collector wrapped around it.
 
-The timestamp of an envelope says when a line was collected, so an earlier one at the start of the line corrects it; by
-up to 14 minutes if a zone or date is missing.
+That wrapping is the *envelope*. Its timestamp says when the line was collected, so an earlier timestamp at the start of
+the line corrects it. If the line omits its zone or date, the correction is at most 14 minutes.
 """
 
 import re
@@ -47,12 +47,12 @@ from dscheck.traces.reading.skipped_lines import SkippedLines
 LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of the envelope, and the text
 LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]
 
-IS_PART = "@is_part"  # marks an envelope whose writer's next message continues its line
-IS_SPLIT = "@is_split"  # marks the custom fields of any part of a line
+IS_PART = "@is_part"  # the line continues in the next message of the same writer
+IS_SPLIT = "@is_split"  # the custom fields of this envelope belong to a part of a split line
 WRAPPER = "@wrapper"  # the other fields of an exported record, which only rules can read
-MAPPED_LABELS = "@labels"  # those of them that a mapping reads
-STREAM = "@stream"  # the labels of its stream, as pairs
-CHANNEL = "@channel"  # tells apart the outputs of one writer, whose parts may be interleaved
+MAPPED_LABELS = "@labels"  # the labels of an exported record that a mapping reads
+STREAM = "@stream"  # the labels of the record's stream, as pairs
+CHANNEL = "@channel"  # separates a writer's stdout from its stderr, whose split lines may be interleaved
 
 COLLECTED = Assumption(
     AssumptionKind.CLOCKS,
@@ -62,6 +62,7 @@ COLLECTED = Assumption(
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and the `short` formats of journalctl put before a message. Without a process
 # id they resemble the start of any line, so the server's own timestamp must follow.
+# Example: `Mar 14 10:00:01 host-1 etcd[7]: `. The groups are the host, the program and the process id.
 _SYSLOG_HEADER = (
     r"(?:(?:[A-Z][a-z]{2} [ \d]\d |\d{4}-\d\d-\d\dT)\d\d:\d\d:|[A-Z][a-z]{2} \d{4}-\d\d-\d\d [\d:]{8} )\S++ (\S++) "
     r"([^\s\[]+)(?:\[(\d++)\])?: "
@@ -69,12 +70,12 @@ _SYSLOG_HEADER = (
 _SYSLOG_PREFIX = lazy_pattern(rf"{_SYSLOG_HEADER}(?(3)|(?=\d{{4}}-\d\d-\d\d \d|[IWEF]\d{{4}} \d|\d++:X ))")
 SYSLOG_ESCAPE = "#033["  # how rsyslog writes the start of a colour code
 NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but the envelope alone may be an event
-_ERRORS = ("stderr P ", "stderr F ")
+_ERRORS = ("stderr P ", "stderr F ")  # CRI's marks of a partial and a full line on stderr
 _DOCKER_ERRORS = '"stream":"stderr"'
-_NODE = lazy_pattern(r"""\bnode(?:_id|_name)?(?:=|["']: ?)["']?([^\s"',}]+)""")
-_WITH_EXPONENT = lazy_pattern(r"1\.(\d{9})(\d{0,9})\d*+e\+09\s")
+_NODE = lazy_pattern(r"""\bnode(?:_id|_name)?(?:=|["']: ?)["']?([^\s"',}]+)""")  # `node=n1` or `"node_id": "n1"`
+_WITH_EXPONENT = lazy_pattern(r"1\.(\d{9})(\d{0,9})\d*+e\+09\s")  # zap's `1.7419464002e+09`
 _DOCKER_PART = 4096  # characters; Docker splits a line after 16 KiB
-_MEAN_YEAR = 146_097 * DAY // 400
+_MEAN_YEAR = 146_097 * DAY // 400  # The Gregorian calendar has this many days in 400 years.
 
 
 class FurtherLine(dict[str, Any]):
@@ -105,7 +106,7 @@ def unwrapped_lines(lines: Iterable[tuple[int, str]], skipped: SkippedLines) -> 
         prefix, text = split_prefix(line)
         start = ""
         if TIME in prefix:
-            # Custom fields beside a part are reported instead.
+            # A part with custom fields is not joined. `_unwrapped` examines it instead.
             if _is_part(line, text) and not has_own_fields(prefix):
                 open_lines.setdefault(_stream({}, prefix, line, text), []).append((number, line))
                 continue
@@ -128,7 +129,7 @@ def _stream(envelope: dict[str, Any], prefix: dict[str, Any], line: str, text: s
 
 
 def text_in_plain_envelope(line: str) -> str | None:
-    """Return the text of a line, unless its envelope has a custom field, a flaw or only a part of the text."""
+    """Return the text of a line; None if its envelope has custom fields, a repeated key, an empty time or a part."""
     prefix, text = split_prefix(line)
     if TIME not in prefix:
         return text
@@ -175,7 +176,7 @@ def _unwrapped(
 
 
 def contradicted_keys(envelope: dict[str, Any], inner: dict[str, Any]) -> list[str]:
-    """Return the custom fields of an envelope to which another one within it gives a different value."""
+    """Return the custom fields of an envelope to which `inner` gives a different value, ignoring case."""
     given = (key for key in inner if not key.startswith("@") and envelope.get(key) not in (None, ""))
     return [key for key in given if str(envelope[key]).lower() != str(inner[key]).lower()]
 
@@ -202,13 +203,13 @@ def without_syslog_headers(lines: Iterable[LoggedLine], *, is_export: bool) -> I
             continue
         if syslog[3]:
             writer = f"{syslog[1]}/{syslog[2]}"
-            # A stream may relay hosts, and hosts may share a name.
+            # One stream may relay several hosts, and two streams may have hosts of the same name, so use both names.
             if is_export and CONTAINER in prefix:
                 prefix.update({CONTAINER: f"{prefix[CONTAINER]}/{writer}", PID: syslog[3], INVOCATION: None})
             prefix.setdefault(CONTAINER, writer)
             prefix.setdefault(PID, syslog[3])
         message = text[syslog.end() :]
-        if TIME in prefix:  # Syslog too only says when it received the line.
+        if TIME in prefix:  # The header's time is also one of collection, so correct by the message's own.
             prefix.update(without_delay(prefix, written_time(message)))
         yield number, prefix, message
 
@@ -219,7 +220,7 @@ def has_own_fields(envelope: dict[str, Any]) -> bool:
 
 
 def named_node(message: LoggedLine) -> str:
-    """Return the node that a collected message names plainly, or an empty string."""
+    """Return the node that a message names in a field such as `node=n1`, or an empty string."""
     _, envelope, text = message
     return str(envelope.get("node") or (named[1] if (named := _NODE.search(plain_text(text))) else ""))
 
@@ -263,7 +264,7 @@ def _further_times(envelope: dict[str, Any], lines: list[str]) -> Iterator[dict[
     time = envelope.get(TIME, "")
     written = written_time(lines[0]) if time and len(lines) > 1 else None
     latest = collected = _correctable(time) if written else None
-    year = _EPOCH.year + (collected.time if collected else 0) // _MEAN_YEAR  # It only decides on the leap day.
+    year = _EPOCH.year + (collected.time if collected else 0) // _MEAN_YEAR  # approximate; needed only for 29 February
     first = _parsed(written, year)
     start = first and _parsed(without_delay({TIME: time}, written)[TIME])
     if not (first and start and latest):  # The first line or the message has no usable time.
@@ -292,12 +293,16 @@ def written_time(line: str) -> str | None:
 
 @lru_cache(maxsize=16)  # A collector often repeats the timestamp of the line.
 def _parsed(text: str | None, year: int | None = None) -> Timestamp | None:
+    """Parse a timestamp. If its day cannot be read, fall back on its time of day."""
     given = TimeDefaults(year=year) if year else NO_DEFAULTS
     return parse_time(text, given) or parse_time(text.partition(" ")[2]) if text else None
 
 
 def _delay(collected: Timestamp, own: Timestamp) -> int:
-    """Return the nanoseconds from writing to collection. If the scales differ, the shortest that a zone allows."""
+    """Return the nanoseconds from writing to collection.
+
+    If the zones may differ, the delay is known only modulo 15 minutes, and is taken to be from -1 to 14 minutes.
+    """
     delay = collected.time - own.time
     has_one_scale = collected.scale.removesuffix(IN_LEAP_SECOND) == own.scale.removesuffix(IN_LEAP_SECOND)
     return delay if has_one_scale else (delay + MAX_LEAD) % ZONE_STEP - MAX_LEAD
@@ -306,8 +311,8 @@ def _delay(collected: Timestamp, own: Timestamp) -> int:
 def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, Any]:
     """Move the time of an envelope back to the timestamp of its text, which is earlier if the output was buffered.
 
-    The envelope still supplies the date and the zone, which the text may omit or leave open, and the digits that it
-    lacks. A later timestamp only restores the digits that the collector has dropped.
+    The envelope still supplies whatever the text omits: the date, the zone and finer digits. A timestamp that is later
+    than the envelope's is used only to restore digits that the collector has dropped.
     """
     own = _parsed(written)
     collected = _correctable(envelope.get(TIME))
@@ -327,14 +332,15 @@ def time_of_writing(time: str, written: str | None) -> str:
 
 
 def _corrected(collected: Timestamp, own: Timestamp) -> str | None:
-    """Return the date that replaces the one of a collector, if any."""
+    """Return the collector's time as corrected by the line's own timestamp, or None if it needs no correction."""
     delay = _delay(collected, own)
     scale = collected.scale.removesuffix(IN_LEAP_SECOND)
     is_finer = own.resolution < collected.resolution and -delay < collected.resolution  # Runtimes omit zeros.
     try:
-        if own.scale.endswith(IN_LEAP_SECOND) and delay > -SECOND:  # It precedes the second that has its number.
+        if own.scale.endswith(IN_LEAP_SECOND) and delay > -SECOND:  # `23:59:60.5` must not become `00:00:00.5`.
             return date_text(Timestamp(collected.time - delay, own.resolution, scale), is_leap=True)
         if delay >= own.resolution or is_finer:
+            # Take the latest instant that the line's timestamp allows: `10:00:01.999` for `10:00:01`.
             last = collected.time - delay + own.resolution - 1
             return date_text(Timestamp(last, min(own.resolution, collected.resolution), scale))
         lacks_fraction = collected.time % SECOND == 0 and collected.resolution <= -delay < SECOND  # 10:00:01.000
@@ -372,7 +378,7 @@ def date_text(timestamp: Timestamp, *, is_leap: bool = False) -> str:
 
 @lru_cache(maxsize=256)
 def _parts_of_date(seconds: int, resolution: int, full_scale: str, is_leap: bool) -> tuple[str, int, str]:
-    """Return the text before the fraction, the length of that with its point, and the zone."""
+    """Return the text before the fraction, the length of the fraction including its point, and the zone."""
     digits = len(str(SECOND // resolution)) - 1
     scale, _, name = full_scale.removesuffix(IN_LEAP_SECOND).partition(" (")
     zone = name.partition(")")[0].lstrip("(") if scale == LOCAL else "Z"

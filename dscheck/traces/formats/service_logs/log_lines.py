@@ -45,9 +45,11 @@ _PARTS_WITHOUT_TYPE = frozenset({CONTAINER, HOST, PID, TIME, LOGGER, TEXT})
 
 SYSLOG_TAG = lazy_pattern(r"(?:\S++ )?[\w./-]++(?:\[(\d++)\]:| (\d++) \S++ [-\[])")  # host app[12]:, or host app 12 - -
 # The system logs of supercomputers begin with an alert or `-`, the Unix time, the day and the node.
+# Example: `- 1741946400 2025.03.14 R02-M1 `.
 _MACHINE_PREFIX = lazy_pattern(r"\S++ \d{10} \d{4}\.\d\d\.\d\d (?P<node>\S++) ")
 # The time, host and program of RFC 3164, RFC 5424, rsyslog and journalctl. Without a process id, the two words could
 # also begin a message, so the time must be syslog's own.
+# Examples: `Mar 14 10:00:01 host-1 app[7]: ` and `<14>1 2025-03-14T10:00:01Z host-1 app 7 - - `.
 SYSLOG_HEADER = lazy_pattern(
     rf"(?:<\d{{1,3}}>(?P<version>1 )?|{_MACHINE_PREFIX.pattern})?"
     r"(?:(?P<classic>[A-Z][a-z]{2} [ \d]?\d [\d:]{8})|(?P<precise>[\d-]{10}T[\d:]{8}(?:\.\d{6})?[+-][\d:]{4,5})"
@@ -60,6 +62,7 @@ SYSLOG_HEADER = lazy_pattern(
 TIME_OF_DAY = lazy_pattern(r"\d\d?:\d\d")
 _DAY_NEARBY = lazy_pattern(DAY_NEARBY, re.ASCII)
 _CLOCK_DIGITS = lazy_pattern(r":\d\d")
+# A pair that may date the line, such as `ts=` or `asctime=`, but not the duration in `time=3ms`.
 _TIME_PAIR = lazy_pattern(r"(?<![\w.-])@?(?:ts?|\w{0,4}time(?:_?stamp|_?millis)?)=(?![\d.]++[nµum]?s\b)", re.IGNORECASE)
 # The time of a line whose preamble is unusual: after `[` or `|`, as in an access log; before any word; or beside a
 # level. Any other date is part of the message, as in `next run at …`.
@@ -69,14 +72,15 @@ _LATE_DATE = lazy_pattern(
     re.ASCII,
 )
 _MAX_PREAMBLE = 400  # characters
-_COMPOSE_PREFIX = lazy_pattern(r"([A-Za-z][\w.@-]*+) ++\|(?: |\Z)")  # Swarm adds `@host`.
-_KUBECTL_PREFIX = lazy_pattern(r"\[pod/([^/\]\s]+)/[^/\]\s]+\] ?")
+_COMPOSE_PREFIX = lazy_pattern(r"([A-Za-z][\w.@-]*+) ++\|(?: |\Z)")  # `db-1  | `, or Swarm's `db.1.x7@host | `
+_KUBECTL_PREFIX = lazy_pattern(r"\[pod/([^/\]\s]+)/[^/\]\s]+\] ?")  # `[pod/db-0/postgres] `
 # `aws logs tail` writes the time and the stream, which names a task of ECS, an instance of Lambda, or one of EC2.
 _AWS_TAIL_PREFIX = lazy_pattern(
     r"(\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d{3}000)?\+00:00) "
     r"([\w.-]++/[\w.-]++/[\w-]++|\d{4}/\d\d/\d\d/\S*\[\S+\]\w++|i-[0-9a-f]{8,17}) "
 )
 # Written by `--timestamps`, and with the stream by CRI runtimes, which may omit the zeros at the end.
+# Examples: `2025-03-14T10:00:01.250000000Z ` and `2025-03-14T10:00:01.25Z stdout F `.
 _RUNTIME_TIME = lazy_pattern(
     r"(\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d{7,9}|[.\d]*+(?=\S++ std(?:out|err) [FP] ))(?:Z|[+-]\d\d:\d\d))"
     r" (?:std(?:out|err) [FP] )?"
@@ -84,29 +88,34 @@ _RUNTIME_TIME = lazy_pattern(
 LEVEL = lazy_pattern(rf"(?:\[ *(?:{LEVEL_WORDS}) *\]:?|(?:{LEVEL_WORDS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
 _FIRST_KEY = lazy_pattern(r"[a-z_]++=")
 _SEPARATOR = lazy_pattern(r"[-|>:]++\s+")
+# The name of a logger: `[raft]`, `raft:`, `raft[7]:` or a bare word.
 _NAME = lazy_pattern(r"[\[(<]([^\s\])>=]++)[\])>]:?\s*|(\w[\w./-]*+)(?::\s*|\s+|\[\d+\]:\s*)")
-# A field that would be taken for the name of a logger. The value decides for the keys in the group.
+# A field that would be mistaken for a logger's name: `role: leader`, `is_leader: true`, `lc: 4` or `vc: [1, 2]`.
+# If group 1 matches, the caller also checks the value, since `state: loading` is no event.
 _FIELD_WITH_COLON = lazy_pattern(
     r"(_?(?:role|state|hold|kind):)\s*+\w++(?!=)|(?:is_?)?(?:leader|master|primary):\s*+true\b|lc:\s*+\d++(?!\S)"
     r"""|(?:vc|vv|hlc):\s*+[\[{](?:(?:["'][\w.-]++["']: ?)?\d++,? ?)++[\]}]""",
     re.IGNORECASE,
 )
-_LABEL = lazy_pattern(r"(?<![\w.-])([\w.]++) ?(?:=>|[=:]) *+\Z")
-_OBJECT_START = lazy_pattern(r"""(?<![^\s:])\{\s*+["']""")
+_LABEL = lazy_pattern(r"(?<![\w.-])([\w.]++) ?(?:=>|[=:]) *+\Z")  # `vc:` before an object
+_OBJECT_START = lazy_pattern(r"""(?<![^\s:])\{\s*+["']""")  # `{"` at the start, or after a space or a colon
 _PAIR_SEPARATOR = lazy_pattern(r"[,;(\[]")
 _DATA_KEY = lazy_pattern(r"key|value|result|(?:vars|vars_before|args)\.[^\s=]++", re.IGNORECASE)
 _OBJECT_MEMBER = lazy_pattern(r'[{,] ?"\w+" ?:')
+# The group is a `#` comment outside strings, which Python's parser would silently drop.
 _PYTHON_COMMENT = lazy_pattern(r""""(?:[^"\\]++|\\.)*+"?|'(?:[^'\\]++|\\.)*+'?|(#[^\r\n]*+)""")
-_MAY_BE_ROUNDED = lazy_pattern(r"[\d._]{16}|[\d.][eE][+-]?[\d_]{3}|0[xX]\w{16}")
+_MAY_BE_ROUNDED = lazy_pattern(r"[\d._]{16}|[\d.][eE][+-]?[\d_]{3}|0[xX]\w{16}")  # 16 digits, or `1e400`
 TRACEBACK_START = "Traceback (most recent call last):"
-_EXCEPTION = lazy_pattern(r"(?:\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")
+_EXCEPTION = lazy_pattern(r"(?:\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")  # `KeyError: 7`
 _MARGIN = " \t+|│"  # Exception groups and Rich draw lines beside a traceback.
+# `  at Main.run`, `  ... 3 more`, `java.io.IOException`, and the lines that link chained exceptions.
 _STACK_LINE = lazy_pattern(
     r"\s++(?:at \S|\.\.\. \d+ )|Caused by: |(?:\w++\.)++\w*(?:Exception|Error)\b"
     r"|During handling of the above exception|The above exception was the direct cause"
 )
 _STARTS_OF_ENTRY = frozenset("{[0123456789")  # No line of a stack trace begins with one of these.
 _NEVER_DATES = frozenset({"node", "lock", "key", "value", "result", "group"})
+# The keys whose values are compared without case: `role=LEADER role=leader` is no conflict.
 _CASELESS_KEY = lazy_pattern(r"(?:new|raft)?[_.-]?(?:role|state)|kind|hold|f|action|level", re.IGNORECASE)
 _FORMER = lazy_pattern(r"(?i)(?<![\w-])(?:previous|prev|old)\Z")  # as in `term=2 previous term=1`
 _STREAMS = ("stdout", "stderr")
@@ -122,11 +131,11 @@ class LogRecord(dict[str, Any]):
         following: for each key of a `key=value` pair, the words that may be the rest of its value. Other keys whose
             values were logged without a type are here too.
         with_type: the keys whose strings stay strings, although the other values of the record may have no type.
-        written: the text of each value of a pair that may have been changed by reading it.
-        repeated: the keys of several pairs, even if their values are equal.
-        unparsed: the rest of that text from the start of an object that could not be parsed.
-        label: the word with `=` or `:` before the object that ends the line, which may be the value of that word.
-        is_dated_by_collector: it has `@time` only from its envelope.
+        written: the original text of each value that parsing may have changed.
+        repeated: the keys that occur in several pairs, even if their values are equal.
+        unparsed: the rest of the line, from the start of an object that could not be parsed.
+        label: `vc` for a line that ends in `vc: {"a": 1}`. The object may be the value of that word.
+        is_dated_by_collector: `@time` comes from the envelope, since the line has no timestamp.
         stream: the labels of its stream, if it comes from an export.
         plan: the `Plan` for the shape of its line, if there is one.
     """
@@ -161,12 +170,13 @@ class LogRecord(dict[str, Any]):
         """Like `add_default`, for a value from another part of the line. The value that is kept decides the type.
 
         Args:
-            is_text: it was logged without a type. Otherwise `1` is not `"1"`.
-            has_type: it keeps its type even in a `TextRecord`.
+            is_text: the value was logged without a type, so that `"1"` does not conflict with the number 1.
+            has_type: the value keeps its type even in a `TextRecord`.
         """
         own = self.get(key)
         if own is not None and value is not None:
-            one, other = _meaning(own, is_text=key in self.following), _meaning(value, is_text=is_text)
+            one = _meaning(own, is_text=key in self.following)
+            other = _meaning(value, is_text=is_text)
             if frozen(one) != frozen(other) and _DATA_KEY.fullmatch(key):
                 self.conflicts = {**self.conflicts, key: (one, other)}
         elif is_text:
@@ -180,7 +190,7 @@ class LogRecord(dict[str, Any]):
         self.add_default(key, value)
 
     def copy_key(self, key: str, known: str) -> None:
-        """Give another spelling of a key its value, and all that is known about how it was written."""
+        """Copy a value and its parsing details from a key such as `Lock` to its `known` spelling, `lock`."""
         self.add_member(known, self[key], is_text=key in self.following, has_type=key in self.with_type)
         if key in self.following and self.keeps(known, self[key]):
             self.following = {**self.following, known: self.following.get(known) or self.following[key]}
@@ -242,7 +252,7 @@ class StackTraces:
     """Recognizes the lines of Python tracebacks and JVM stack traces, whose source code may look like fields."""
 
     def __init__(self) -> None:
-        self._margins: dict[str | None, int] = {}  # of the first line of each container's open traceback
+        self._margins: dict[str | None, int] = {}  # by container, the indentation of its open traceback's first line
 
     def is_open(self) -> bool:
         """Return whether the next line of some container may continue a traceback."""
@@ -378,7 +388,7 @@ def _split_head(line: str) -> tuple[Mapping[str, Any], str]:
     if may_have_late_time and not _TIME_PAIR.search(text):  # `10.0.0.1 - bob [14/Mar/2025:10:00:01 +0000]`
         date = _LATE_DATE.search(line[:_MAX_PREAMBLE].partition('{"')[0])
         time = date[1] if date else None
-    if time and TIME_OF_DAY.match(time):
+    if time and TIME_OF_DAY.match(time):  # The day may be apart, as in `2025-03-14 INFO 10:00:01`.
         before, _, after = line.partition(time)
         if day := _DAY_NEARBY.search(before) or _DAY_NEARBY.match(after.lstrip(" ,|[]")):
             time = f"{day[0]} {time}"
@@ -396,7 +406,7 @@ def syslog_header(line: str) -> re.Match[str] | None:
 
 
 def may_be_damaged(text: str) -> bool:
-    """Return whether a line that is no object has an open quote or brace. `parse_line` accepts every other one."""
+    """Return whether a line of text has an unclosed quote or brace. If it has none, `parse_line` accepts it."""
     if "{" not in text:
         return "}" in text or may_have_open_quote(text)
     start = _OBJECT_START.search(text)
@@ -405,7 +415,7 @@ def may_be_damaged(text: str) -> bool:
 
 
 def _ends_in_data(text: str) -> bool:
-    """Return whether a text ends within the value of a key such as `value`, as before the object of `value=v1:{}`."""
+    """Return whether a text ends inside a data value. In `value=v1:{"a": 1}`, the object belongs to that value."""
     word = text.replace("\t", " ").rpartition(" ")[2]
     keys = [part.partition("=")[0] for part in _PAIR_SEPARATOR.split(word) if "=" in part]
     return any(_DATA_KEY.fullmatch(key) for key in keys[:1] + keys[-1:])
@@ -426,7 +436,8 @@ def parse_body(preamble: Mapping[str, Any], text: str) -> LogRecord:
         for key, value in before.items():
             record.add_member(key, value, is_text=key in before.following)
         record.following = {key: words for key, words in before.following.items() if record.keeps(key, before[key])}
-        record.repeated, record.written = before.repeated, before.written
+        record.repeated = before.repeated
+        record.written = before.written
         return record
     if text.count("{") != text.count("}") and _OBJECT_MEMBER.search(text):
         raise DamagedLine
@@ -472,7 +483,7 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
         if in_span:
             spans.append((key, value))
         elif key in record:
-            if key.startswith(SPEC_VALUES):  # A null conflicts with another value.
+            if key.startswith(SPEC_VALUES):  # In `vars.x=null vars.x=1`, null is a value, so the two conflict.
                 record[key] = record[key] or "null"
                 record.add(key, value or "null")
             else:
@@ -498,7 +509,7 @@ def _complete_date(record: LogRecord, key: str, words: str) -> None:
 
 @lru_cache(maxsize=1)  # The line of a collector is split for its time, and then for its record.
 def _split_syslog(line: str) -> tuple[Mapping[str, Any], str]:
-    """Like `_split_preamble`, but with syslog's host. The service's own timestamp refines that of receipt."""
+    """Like `_split_preamble`, but also find syslog's host, and prefer the service's timestamp to syslog's."""
     preamble, text = _split_preamble(line)
     tag = SYSLOG_TAG.match(text) if "]: " in text else None
     if tag and (own := _split_preamble(text[tag.end() :].strip())[0].get(TIME)):
@@ -567,7 +578,7 @@ def _object(text: str) -> LogRecord | None:
 
 
 def _python_dict(text: str) -> LogRecord | None:
-    """Parse the `repr` of a dict. Return None for another literal whose digits or keys Python would lose."""
+    """Parse the `repr` of a dict. Return None for any other text, or if parsing would lose digits or repeated keys."""
     try:
         with warnings.catch_warnings(action="ignore"):
             tree = ast.parse(text, mode="eval").body

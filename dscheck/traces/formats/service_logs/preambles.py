@@ -9,8 +9,8 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 _LETTERS = {letter: level.upper() for letter, level in BY_LETTER.items()} | {"V": "VERBOSE", "C": "CRITICAL"}
 _OF_DOTNET = {"trce": "TRACE", "dbug": "DEBUG", "fail": "ERROR"}  # before the category, as in `fail: Shop.Pay[0]`
 _SPELLED_OUT = _LETTERS | _OF_DOTNET
-_BRACKETED = r"\[(?:[^\[\]]|\[[^\[\]]*+\])*+\]|\([^()]*+\)"
-# A part of a preamble that is no word of prose.
+_BRACKETED = r"\[(?:[^\[\]]|\[[^\[\]]*+\])*+\]|\([^()]*+\)"  # `[main]`, `[a[0]]` or `(main)`
+# A token of a preamble that cannot be an ordinary word, such as `[main]`, `app[7]:` or `web-1`.
 _PART = (
     rf"(?:{_BRACKETED}|[-|:>,\]]++|Main(?:Thread|Process)\b"
     r"|[\w.-]++\[[\w.-]++\]:?(?=\s)"  # a program and its process
@@ -21,27 +21,28 @@ _PART = (
 _PARTS = rf"(?>{_PART}){{0,8}}?"
 _LEVEL = lazy_pattern(
     rf"[-|:>,\]\s]*+(?P<first>(?i:{LEVEL_WORDS}))(?![^\s:|\]])"  # ` - info: ready`
-    r"|\s*+(?:\d++ ++\d++ (?=. )|(?=./[^\s(:]++ *+[(:]))(?P<letter>[VDIWEF])[ /]"  # logcat
-    rf"| \[(?!(?i:{CAPITALS})\])[\w.-]++\] (?P<labelled>{LEVEL_WORDS})(?=: )"  # winston
+    r"|\s*+(?:\d++ ++\d++ (?=. )|(?=./[^\s(:]++ *+[(:]))(?P<letter>[VDIWEF])[ /]"  # logcat: ` 71 72 E `, ` E/Tag:`
+    rf"| \[(?!(?i:{CAPITALS})\])[\w.-]++\] (?P<labelled>{LEVEL_WORDS})(?=: )"  # winston: ` [shop] info: ready`
     rf"|[\]\s]*+(?P<dotnet>{'|'.join(_OF_DOTNET)})(?=: \S+\[\d++\])"
-    rf"| pid=\d++(?: \w++=\S++)++ (?P<after_pairs>{CAPITALS})(?=: )"  # Sidekiq
+    rf"| pid=\d++(?: \w++=\S++)++ (?P<after_pairs>{CAPITALS})(?=: )"  # Sidekiq: ` pid=7 tid=x INFO: ready`
     # After other parts, a level needs capitals or brackets: `[main] INFO ready`, `web-1 [info] ready`.
     rf"|\s*+{_PARTS}(?:[A-Za-z]++[\s|]++{_PARTS})??(?:(?:\w++\.)?(?P<capitals>{CAPITALS})(?![^\s:|/\[\]])"
     rf"|[\[<] *+(?:\w++:)?(?P<bracketed>(?i:{LEVEL_WORDS}|information)|{CAPITALS}) *+[\]>])"
 )
+# `INFO` before the timestamp, or Tornado's `[I `.
 _LEVEL_BEFORE_TIME = lazy_pattern(rf"\b(?P<word>{CAPITALS}|{LEVEL_WORDS})\b|\A\[(?P<letter>[DIWEC]) \Z")
-_KLOG = lazy_pattern(r"(?P<letter>[IWEF])\d")
+_KLOG = lazy_pattern(r"(?P<letter>[IWEF])\d")  # `I0314 10:00:01.250000`
 _REST_OF_BRACKET = lazy_pattern(r"[^\[\]]{0,200}+\]")
-_COLUMNS = lazy_pattern(r"(?:\|[^\s|]*+(?=\|))*+|")
+_COLUMNS = lazy_pattern(r"(?:\|[^\s|]*+(?=\|))*+|")  # `|shop|7` in `|shop|7|ready`, or nothing
 _JOINED_LOGGER = lazy_pattern(r"(?::[A-Za-z_][\w.]*+(?=:\S))?(?:[:|,]|\s++(?:-++|\|)(?=\s))?\s*+")  # INFO:root:done
-_LOGGER = r"[A-Za-z_][\w$/-]*+(?:(?:\.|::?)[\w$<>]++)++(?<!Error)(?<!Exception)"
-_CONTEXT = r" \[(?:-|[^\s\]]++ [^\]]*+)\]"  # of a request, as OpenStack writes it
+_LOGGER = r"[A-Za-z_][\w$/-]*+(?:(?:\.|::?)[\w$<>]++)++(?<!Error)(?<!Exception)"  # `shop.Pay`, not `shop.PayError`
+_CONTEXT = r" \[(?:-|[^\s\]]++ [^\]]*+)\]"  # OpenStack's request context: ` [-]` or ` [req-1 admin]`
 # The thread and the logger before a message, as in `[main] shop.Pay - `. It also matches the empty string.
 _SOURCE = lazy_pattern(
     rf"(?:(?:{_BRACKETED}|\d++ ---)\s*+){{0,4}}(?:{_LOGGER}(?: *+:| ++[-|]|{_CONTEXT}|(?= \[|\t))|[-|:]++)\s++"
     r"|[\w.]++\s{3,}|"
 )
-_LABEL = lazy_pattern(r"\w[\w./-]*+:\s++|")
+_LABEL = lazy_pattern(r"\w[\w./-]*+:\s++|")  # `raft: `, or nothing
 _MAX_LENGTH = 400  # characters before the level
 
 
@@ -60,11 +61,11 @@ def preamble_of(line: str, time: str | None) -> Preamble:
     """
     end = header.end() if (header := syslog_header(line)) else 0
     found = klog = None
-    if time and time not in line:  # Its day is elsewhere.
+    if time and time not in line:  # It was joined from two parts, as in `2025-03-14 INFO 10:00:01`.
         time = time.rpartition(" ")[2]
     if time and header:
         is_time_of_header = time in header[0] and not line.startswith(time, end)
-        if is_time_of_header:  # If the message has it too, that is a quotation.
+        if is_time_of_header:  # The same timestamp later in the message does not extend the preamble.
             time = None
     if time and (start := line.find(time, end)) >= 0:
         klog = _KLOG.match(time)

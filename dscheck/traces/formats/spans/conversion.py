@@ -59,7 +59,7 @@ _OF_REPLICA = (
 _DROPPED = ("droppedEventsCount", "dropped_events_count", "droppedAttributesCount", "dropped_attributes_count")
 _STARTS = ("startTimeUnixNano", "start_time_unix_nano", "startTime", "start_time")
 _ENDS = ("endTimeUnixNano", "end_time_unix_nano")
-_PARTS = frozenset({"attributes", "events", "tags", "logs"})  # of a span, which are read
+_PARTS = frozenset({"attributes", "events", "tags", "logs"})  # members of a span that hold data, not further spans
 
 
 def span_lines(text: str, documents: list[Any]) -> dict[int, int]:
@@ -68,7 +68,7 @@ def span_lines(text: str, documents: list[Any]) -> dict[int, int]:
     stack: list[Any] = list(reversed(documents))
     while stack:
         value = stack.pop()
-        if isinstance(value, tuple):
+        if isinstance(value, tuple):  # marks the position of a span id among the members of its owner
             owners.append(value[0])
         elif isinstance(value, list):
             stack.extend(child for child in reversed(value) if isinstance(child, list | dict))
@@ -89,7 +89,7 @@ def span_lines(text: str, documents: list[Any]) -> dict[int, int]:
 
 
 def doubt_other_spans(source: Source, documents: list[Any], read: list[Any], lines: Mapping[int, int]) -> None:
-    """Report each object that looks like a span, wherever it is, unless it was read or its resource has a copy."""
+    """Doubt each object that looks like a span but was not read, unless an equal span of its resource was."""
     known = set(map(id, read))
     found: dict[bool, list[tuple[Any, Any]]] = {True: [], False: []}  # resources and spans, by whether they were read
     stack: list[tuple[Any, Any]] = [(None, documents)]
@@ -112,7 +112,9 @@ def doubt_other_spans(source: Source, documents: list[Any], read: list[Any], lin
 
 def _looks_like_span(of: Mapping[str, Any]) -> bool:
     names = {name for name, value in of.items() if value is not None}
-    return not names.isdisjoint(_ENDS) or not (names.isdisjoint(_SPAN_ID_NAMES) or names.isdisjoint(_STARTS))
+    if not names.isdisjoint(_ENDS):
+        return True
+    return not names.isdisjoint(_SPAN_ID_NAMES) and not names.isdisjoint(_STARTS)
 
 
 def spans_of(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -> Iterator[tuple[Any, Span]]:
@@ -172,7 +174,7 @@ def _span(span: Mapping[str, Any], node: str, host: str, repeated: list[str], pl
         kind=kind_of_span(span.get("kind", 0), place),
         node=node,
         start=start,
-        end=end or (None if start else 0),
+        end=end or (None if start else 0),  # Protobuf omits 0, so it is a real time only if the start is 0 too.
         place=place,
         attributes=attributes,
         status=span.get("status") or None,
@@ -296,14 +298,16 @@ def trace_of_spans(
     if mapping.rules and maps_attributes(mapping):
         # `with_mapped_header` applies the header rules, and `with_unused_settings` names the other ones.
         mapping = replace(mapping, rules=tuple(rule for rule in mapping.rules if rule.kind is None), header_rules=())
-        paths, stem = mapping.source_paths, node_of_file(file, options.files)
+        paths = mapping.source_paths
+        stem = node_of_file(file, options.files)
         spans = [_with_mapped_attributes(span, mapping, paths, stem) for span in spans]
         edges = FileOrigins(file_names=((file, stem, True),) if FILE in paths else ())
     read = tuple(spans)
     spans = deduplicate(spans)
     states = SpanStates(spans)
     if states.fields and (renamed := with_replicas_as_nodes(spans)) != spans:
-        spans, states = renamed, SpanStates(renamed)
+        spans = renamed
+        states = SpanStates(renamed)
     invalid = SkippedLines(file, permitted=options.unmatched == "skip")
     for problem in mapping_doubts(mapping):
         invalid.doubt(0, problem, Cause.SETUP)
@@ -429,6 +433,7 @@ def _span_events(
     for position, span in enumerate(spans):
         depth = depths.get(span.key, 0)
         end = span.start if span.end is None else span.end
+        # A sort key is the time, a rank and the depth. The ranks are: 0 end, 1 start, 2 end of a zero-length span.
         begins = (span.start, 1, depth)
         ends = (end, 0 if span.start < end else 2, -depth)
         known = {"span": span.span_id, "trace": span.trace_id, **({"parent": span.parent} if span.parent else {})}
@@ -455,8 +460,9 @@ def _span_events(
 
 
 def _alternate_tied_steps(moments: Iterable[dict[str, Any]]) -> None:
-    """Exchange the acquires and releases of a node that share a timestamp, if all of them then alternate.
+    """Swap a node's acquires and releases that share a timestamp, if its steps on that lock then alternate.
 
+    For example, acquire at 1, acquire at 2, release at 2 and release at 3 become two consecutive critical sections.
     Span events keep their recorded order.
     """
     uses: dict[tuple[str, str], list[dict[str, Any]]] = {}
@@ -465,7 +471,7 @@ def _alternate_tied_steps(moments: Iterable[dict[str, Any]]) -> None:
     for steps in uses.values():
         misplaced = [step for at, step in enumerate(steps) if step["hold"] != (at % 2 == 0)]
         acquires, releases = ([step["ts"] for step in misplaced if step["hold"] == hold] for hold in (True, False))
-        # An acquire must not move to the end, where it would hold the lock for good. It may have renewed a lease.
+        # With an odd count, a swap could leave an acquire last, so that a lease renewal would hold the lock forever.
         can_alternate = acquires == releases and len(steps) % 2 == 0
         if can_alternate and all(step["phase"] != "event" for step in misplaced):
             for step in misplaced:
@@ -506,7 +512,7 @@ def _messages(spans: list[Span]) -> _Messages:
 
 
 def _shared_id(spans: list[Span], messages: _Messages) -> Iterator[SpanDoubt]:
-    """Describe the first two spans that have one id and a message, which may belong to either."""
+    """Yield a doubt for the first two spans that share an id and have a message, which may belong to either."""
     owners: dict[str, Span] = {}
     for span in (span for span in spans if (span.key, "start") in messages or (span.key, "end") in messages):
         if (first := owners.setdefault(span.key, span)) is not span:
