@@ -3,9 +3,13 @@
 Even without clocks, it checks that messages form no cycle, that no sequence number is missing or repeated, and
 that the file has the order that its header declares.
 
-A vector clock may know more than its deliveries explain only with `gaps` or `--sends-only`, if no delivery is recorded,
-or at an invocation, a completion or a delivery without a known send. Only then, or after an ambiguous delivery, may
-clocks disagree about an event without one. A hybrid clock may differ from its `ts` only as much as two clocks can.
+A vector clock may count remote events that no recorded delivery explains only in these cases:
+
+- `gaps` or `--sends-only` is given, or the trace records no delivery;
+- its event is an invocation, a completion, or a delivery without a known send.
+
+Only in these cases, or after an ambiguous delivery, may clocks disagree about an event that has no clock.
+A hybrid clock may differ from the `ts` of its event only as much as two physical clocks can differ.
 """
 
 from collections.abc import Callable, Mapping
@@ -70,7 +74,7 @@ _CLOCKS = "clocks"
 _AMBIGUOUS = "ambiguous send"
 _DOUBTS = (UNRECORDED, _CLOCKS, _AMBIGUOUS)  # the kinds of fault whose reason is a `Doubt`
 _OWN_IDS = "Give each send its own id."
-_MAX_EVENTS_FOR_CULPRIT = 50_000  # It takes one check per suspect, and changes only the explanation.
+_MAX_EVENTS_FOR_CULPRIT = 50_000  # Finding the culprit takes one check per suspect, and cannot change the verdict.
 _SUBJECTS = ("vector clocks", "Lamport clocks", "hybrid clocks", "versions", "messages")
 _CAUSAL_FIELDS = ("msg", "vector", "lamport", "hybrid", *VERSION_FIELDS)
 _NOTHING_RECORDED = "the trace records neither logical clocks nor messages"
@@ -97,7 +101,10 @@ def _check(trace: Trace) -> TraceFinding:
 
 
 def _against_timestamps(trace: Trace, finding: TraceFinding) -> TraceFinding:
-    """Reject an effect that is timestamped before a cause at another node. Without a declared error, it is unknown."""
+    """Reject an effect that is timestamped before its cause at another node.
+
+    Without a declared bound on the error of the clocks, such as `--skew`, the result is unknown instead.
+    """
     if (fault := _timestamp_fault(trace, assumed=False)) is not None:
         return rejected(CHECK, fault, finding.counts, {"by_timestamps": True})
     if finding.outcome is not TraceOutcome.ACCEPTED:
@@ -113,7 +120,7 @@ def _against_timestamps(trace: Trace, finding: TraceFinding) -> TraceFinding:
 
 
 def _doubtful(fault: Fault, kind: str, cause: Cause, clause: str, remedy: str) -> Fault:
-    """Qualify a fault with the condition under which it is one."""
+    """Turn a fault into a doubt by appending a condition, such as "if the lines are in real-time order"."""
     return Fault(kind, Doubt(cause, f"{fault.reason}, {clause}.", remedy), fault.core)
 
 
@@ -217,7 +224,13 @@ def _clock_fault(
     unchecked: list[str],
     data: dict[str, Any],
 ) -> Fault | None:
-    """Return the first invalid clock of any kind, and count what was verified. Add a clause for what was not."""
+    """Return the first invalid clock of any kind.
+
+    Args:
+        counts: receives the number of verified clocks of each kind.
+        unchecked: receives a clause for everything that could not be verified.
+        data: receives the details of those clauses for the JSON report.
+    """
     vectors = int(marks_of(trace.events, "vector").sum())
     if vectors:
         counts["vector clocks"] = vectors
@@ -270,7 +283,10 @@ def _clock_fault(
 
 
 def _versions_without_key(trace: Trace) -> int:
-    """Count the versions that take no key from a send or from their operation, if others have one."""
+    """Count the versions without a `key`, provided that other versions have one.
+
+    A delivery inherits the key of its send, and the two events of an operation share their key.
+    """
     versioned = np.logical_or.reduce([marks_of(trace.events, name) for name in VERSION_FIELDS])
     has_key = marks_of(trace.events, "key")
     if not (versioned & has_key).any() or not (versioned & ~has_key).any():
@@ -292,7 +308,10 @@ def logical_clocks_allow(trace: Trace, copies: SendOf, *, assumed: bool) -> bool
 
 
 def _versions_of_any_copy(trace: Trace) -> VersionResult:
-    """Check the versions with the first copies that can have arrived. Doubt a fault that later ones explain."""
+    """Check the versions, assuming that the earliest possible copy of each retransmitted message arrived.
+
+    A fault becomes a doubt if it disappears when later copies arrive instead.
+    """
     result = _versions(trace, {})
     if (fault := result.fault) is None or fault.kind in _DOUBTS:
         return result
@@ -306,7 +325,7 @@ def _versions_of_any_copy(trace: Trace) -> VersionResult:
 
 
 def _copy_shown_by(trace: Trace, delivery: int) -> int:
-    """Return the last possible copy whose version a delivery shows, or else the first."""
+    """Return the last possible send whose version the delivery records, or else the first possible send."""
     got = trace.events[delivery]
     sends = possible_sends(trace).by_times(delivery, assumed=False)
     if got.siblings is None:
@@ -319,10 +338,12 @@ def _copy_shown_by(trace: Trace, delivery: int) -> int:
 
 
 def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
+    """Check the versions. `arrived` maps deliveries to chosen copies; the default is the earliest possible copy."""
     if not any(marks_of(trace.events, name).any() for name in VERSION_FIELDS):
         return VersionResult(None, 0)
     columns, matching = columns_of(trace), matching_of(trace)
-    copies, alike = {}, {}
+    copies = {}  # the chosen send of each delivery whose id one node sends repeatedly
+    alike = {}  # the same for an id that several nodes send, all with equal versions
     differ: dict[int, bool] = {}  # by the identity of the candidates, which many deliveries may share
     for got, sends in matching.candidates.items():
         if matching.ambiguous[got] is not None:
@@ -332,7 +353,7 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
             first = _payload(trace.events[sends[0]])
             differ[id(sends)] = any(_payload(trace.events[send]) != first for send in sends[1:])
         if not differ[id(sends)]:
-            alike[got] = sends[0]  # It does not matter whose arrived.
+            alike[got] = sends[0]  # The sender does not matter.
     edges = matching.send_of.followed_by(SendOf.of(copies | alike))
     invocations = paired_operations(trace)
     before = partial(_before, trace, SendOf.of(copies), invocations)
@@ -389,7 +410,8 @@ def _sequence_fault(trace: Trace, columns: Columns) -> Fault | None:
     number = sequence_numbers(trace.events)[columns.index]
     first_of_node = np.diff(columns.node, prepend=-1) != 0
     expected = np.where(first_of_node, 0, np.roll(number, 1)) + 1
-    wrong = (number == expected - 1) & ~first_of_node if trace.header.gaps else number != expected
+    is_repeated = (number == expected - 1) & ~first_of_node
+    wrong = is_repeated if trace.header.gaps else number != expected
     if not wrong.any():
         return None
     row = int(wrong.argmax())
@@ -410,10 +432,10 @@ def _sequence_fault(trace: Trace, columns: Columns) -> Fault | None:
 def _order_fault(trace: Trace, columns: Columns, matching: Matching, counts: dict[str, int]) -> Fault | None:
     """Find a cycle of messages, or an effect that precedes its cause in a file that declares an order."""
     edges = matching.edges()
-    whole = counts.get("vector clocks") == len(trace.events)
+    all_have_vectors = counts.get("vector clocks") == len(trace.events)
     if edges:
         counts["messages"] = len(edges)
-    if not whole:
+    if not all_have_vectors:
         cyclic: HappensBefore | NoOrder | None = message_cycle(columns, edges)
         mixes_clocks_and_messages = edges and "vector clocks" in counts
         if cyclic is None and mixes_clocks_and_messages:

@@ -1,6 +1,9 @@
 """The delivery check: each message is received after it is sent, at most once, and optionally in order.
 
-A rule that some events lack the data for is never reported as kept. If it is required, the result is unknown.
+If some events lack the data for a guarantee, it is never reported as kept, and requiring it makes the result unknown.
+
+The *copies* of a message are the sends that share its id, as after a retransmission. The argument `assumed` means that
+clocks without a declared error are assumed to agree. A violation that needs this assumption is only a doubt.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -96,7 +99,8 @@ class _Messages:
     """The messages of a trace.
 
     Attributes:
-        anonymous_sends: the sends without an id, like `anonymous_deliveries`.
+        anonymous_sends: the indices of the sends without an id.
+        anonymous_deliveries: the indices of the deliveries without an id.
     """
 
     trace: Trace
@@ -176,10 +180,13 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, reason, counts=counts)
     messages = _Messages(trace, matching, *(np.flatnonzero(kind & ~identified) for kind in (is_send, is_delivery)))
     orders = _orders(trace, once=once, assumed=False)
-    window = unsent_deliveries(trace, () if trace.header.gaps or not is_send.any() else matching.unsent)
+    may_lack_sends = trace.header.gaps or not is_send.any()
+    window = unsent_deliveries(trace, () if may_lack_sends else matching.unsent)
     unsent = window.unexplained
     multicast = _second_consumer(trace, matching)
-    lost = (matching.unreceived or (_surplus_sends(trace) if once else ())) if lossless else ()
+    lost: Sequence[int] = matching.unreceived if lossless else ()
+    if lossless and once and not lost:
+        lost = _surplus_sends(trace)
     certainly_lost = () if trace.header.gaps else _without_partner(trace, lost, messages.anonymous_deliveries)
     if cut_off := set(sent_before_receiver_begins(trace, certainly_lost)):
         certainly_lost = [at for at in certainly_lost if at not in cut_off]
@@ -240,7 +247,7 @@ def _unless_clocks_differ(fault: Fault) -> Omission:
 
 
 def _orders(trace: Trace, *, once: bool, assumed: bool) -> _Orders:
-    """Check the order of the deliveries, with the copies that can have arrived; if `assumed`, by clocks that agree."""
+    """Check FIFO and causal order. A delivery may belong to any copy of its message that can have arrived."""
     columns = columns_of(trace)
     order = _with_timely_copies(trace, assumed=assumed)
     matching = matching_of(trace)
@@ -300,14 +307,14 @@ def _late_copy_may_overtake(trace: Trace) -> bool:
 
 
 def _can_arrive(trace: Trace, copies: SendOf, *, assumed: bool, or_later: bool = False) -> bool:
-    """Whether clocks, versions and delays allow all these copies together; if `assumed`, by clocks that agree."""
+    """Whether clocks, versions and delays allow all these copies together."""
     copies = possible_sends(trace).earliest(copies, assumed=assumed)
     if not logical_clocks_allow(trace, copies, assumed=assumed):
         return False
-    # Bounds that no copies fit are for clock-bounds to report.
-    return _fits_bounds(trace, copies, assumed=assumed, or_later=or_later) or not _fits_bounds(
-        trace, {}, assumed=assumed
-    )
+    if _fits_bounds(trace, copies, assumed=assumed, or_later=or_later):
+        return True
+    # If the bounds fail whichever copies arrive, the clock-bounds check reports that.
+    return not _fits_bounds(trace, {}, assumed=assumed)
 
 
 def _fits_bounds(trace: Trace, copies: Mapping[int, int], *, assumed: bool, or_later: bool = False) -> bool:
@@ -331,7 +338,10 @@ def _surplus_sends(trace: Trace) -> Sequence[int]:
 
 
 def _unexplained_copies(trace: Trace, matching: Matching, *, fifo: bool, causal: bool) -> Iterator[Omission]:
-    """Yield an omission unless each of the sends that share an id gets a delivery, and all rules hold with those."""
+    """Pair each of the sends that share an id with its own delivery.
+
+    Yield an omission if a send is left over, or if the pairing violates the clocks or a required order.
+    """
     columns = columns_of(trace)
     earliest = fifo_fault(columns, matching, matching.edges())[1] if fifo else matching.edges()
     is_broadcast = addressed_to_all(columns.events)
@@ -357,7 +367,7 @@ def _unexplained_copies(trace: Trace, matching: Matching, *, fifo: bool, causal:
 
 
 def _without_partner(trace: Trace, ends: Sequence[int], anonymous: Numbers) -> Sequence[int]:
-    """Return those of some unmatched sends or deliveries whose other end cannot be one of the events without an id."""
+    """Return the unmatched sends or deliveries in `ends` that no event without an id could be paired with."""
     if not len(anonymous):
         return ends
     nodes = Ends.of(packed(trace.events))
@@ -368,7 +378,7 @@ def _without_partner(trace: Trace, ends: Sequence[int], anonymous: Numbers) -> S
 def _unmatched(
     messages: _Messages, unsent: Sequence[int], lost: Sequence[int], *, lossless: bool
 ) -> Iterator[Omission]:
-    """Yield the reasons why it is open whether the two ends of each message belong together."""
+    """Yield the reasons why some sends and deliveries cannot be paired with certainty."""
     events = messages.trace.events
     for event in (events[at] for at in messages.matching.unconfirmed[:1]):
         reason = f"{placed(event)}, but `{event.peer}` has no events, so another node may have taken its place."

@@ -1,11 +1,16 @@
 """Recognises the roles of leaders, divides a trace into one election per group, and finds the leaderships in each.
 
-A term without a role is the node's own, unless the event names another node or a log index. A term without a group
-applies to the groups in which its node records none.
+An event with a term but no role gives the node's own term. The exception is a *heard* term: the event names another
+node or a log index, as in `term=3 peer=n2`, so the term belongs to a message or an entry. A term without a group
+applies to all groups in which its node records no term.
 
-With `crashes`, a leadership lasts until `resigned`; or, if another role follows, until the last event with the leader's
-role; or else until the node's last event. Silence counts as a crash only if both the leader and its successor record
-their role more than once.
+With `crashes`, a leadership ends at:
+
+1. the role `resigned`, if that follows;
+2. the last event with the leader's role, if another role follows;
+3. the node's last event otherwise.
+
+Silence counts as a crash only if both the leader and its successor record their role more than once.
 """
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
@@ -32,14 +37,15 @@ from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.reading.detection.log_fields import is_role
 from dscheck.traces.reading.mapping.expressions import as_text
 
-SERVICE = "service"  # the synonym of a group that is named after the containers of its nodes
+SERVICE = "service"  # the `Status.synonym` of a group that comes from container names, as `db` does from `db-1`
 _MAX_VARYING_WORDS = 2  # One statement may print a different name or reason in each of two lines.
-_OF_LOGGER = ("src", "source", "target")  # If lines with a role have them too, they name a stream or a module.
+# These keys usually name a peer. If lines with a role have them too, they come from the logger, as in `source=stdout`.
+_OF_LOGGER = ("src", "source", "target")
 _NOBODY = frozenset({"none", "None", "null", "nil", "false", "False"})
 
 
 def meaning_of(role: str, words: Mapping[str, str]) -> str:
-    """Rename a role, or the last one of a transition. `words` has the new names by the recorded ones in lower case."""
+    """Translate a role by `words`, whose keys are in lower case. `follower -> leader` counts as `leader`."""
     whole, last = (text.strip().lstrip(":") for text in (role, ARROW.split(role)[-1]))
     return words.get(whole.lower(), words.get(last.lower(), last))
 
@@ -83,7 +89,7 @@ class Status(NamedTuple):
 
 @record
 class Roles:
-    """The recorded roles that denote a leader, those that denote its resignation, and those that may do the first."""
+    """The recorded roles, by meaning. An `unclear` role may or may not denote a leader."""
 
     leading: Collection[str]
     resigning: Collection[str]
@@ -122,7 +128,7 @@ class Election:
         reports: the first event that names each leader of each term.
         falls: pairs of consecutive terms of a node, of which the second is smaller.
         infers_terms: a leader's role without a term was given the last term of its node.
-        hears_earlier_terms: a term is before its node's, but is taken for that of a message or an entry.
+        hears_earlier_terms: some heard term is lower than the node's own term. That does not count as a fall.
         resigning: the nodes that resign at a time when they are not known to lead.
     """
 
@@ -170,7 +176,7 @@ def _is_heard(event: Event, peer_keys: Sequence[str]) -> bool:
 
 
 def _may_be_node(value: object) -> bool:
-    """Tell a name from a previous role in `from` and a flag in `leader`."""
+    """True for the value in `from=n2`, but not for those in `from=follower` and `leader=true`."""
     return isinstance(value, str | int) and str(value) not in (*_NOBODY, "", "true", "True") and not is_role(value)
 
 
@@ -211,7 +217,8 @@ def _has_election_per_service(
     led = set()
     for status in statuses:
         service = services.get(status.node)
-        if not service or status.group is not None or services.get(status.reported or "", service) != service:
+        follows_other_service = services.get(status.reported or "", service) != service
+        if not service or status.group is not None or follows_other_service:
             return False
         replicas = members.setdefault(service, set())
         if status.role is not None:
@@ -237,7 +244,7 @@ def by_program(trace: Trace, statuses: Sequence[Status]) -> list[Status]:
 
 
 def _may_be_one_program(first: frozenset[str], second: frozenset[str]) -> bool:
-    """Whether two lines are nearly equal, or have the same keys and any words, as two statements of a program do."""
+    """Whether two lines, given as sets of words and `key=` parts, are nearly equal or have the same keys."""
     differences = first ^ second
     return len(differences) <= _MAX_VARYING_WORDS or not any(part.endswith("=") for part in differences)
 
@@ -266,7 +273,7 @@ def _reported(event: Event, nobody: Collection[str]) -> str | None:
 def group_of(event: Event) -> tuple[str | None, str]:
     """Return the group of an event, and the synonym of `group` that it was taken from."""
     group = event.group
-    lists_members = isinstance(group, list) and event.node in group
+    lists_members = isinstance(group, list) and event.node in group  # `"group": ["n1", "n2"]`
     if group not in (None, "") and not isinstance(group, bool) and not lists_members:
         return _as_name(group), ""
     for name in GROUP_SYNONYMS if event.other else ():
@@ -333,7 +340,7 @@ class _Node:
         self._roles = roles
         self._terms: dict[str | None, Status] = {}
         self._leaderships: dict[str | None, Leadership] = {}
-        self._shared_terms: dict[str | None, Status | None] = {}  # the last one with which it led each group
+        self._shared_terms: dict[str | None, Status | None] = {}  # the term of the latest leadership of each group
         self._heard: dict[str | None, Status] = {}  # the highest term of a message since the node's own, by group
 
     def record(self, status: Status, election: Election) -> None:
@@ -342,7 +349,8 @@ class _Node:
         leads = status.role in self._roles.leading
         resigns = status.role in self._roles.resigning
         election.nodes.add(self.name)
-        if resigns and not (self._leaderships if group is None else group in self._leaderships):
+        was_leading = bool(self._leaderships) if group is None else group in self._leaderships
+        if resigns and not was_leading:
             election.resigning.add(self.name)
         if status.reported is not None:
             election.reports.setdefault((status.reported, status.term), status)

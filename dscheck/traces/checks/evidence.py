@@ -203,8 +203,8 @@ def _reviewed(trace: Trace, finding: TraceFinding, *, is_required: bool) -> Trac
     if finding.outcome is TraceOutcome.ACCEPTED:
         omissions += _misreadings(trace, finding)
     omissions = omissions or list(_unexamined(trace, finding, evidence))
-    only_allows = set(header_value(trace.header, "delivery") or ()) == {"duplicates"}  # That demands nothing.
-    needs_comparison = is_required and not only_allows
+    only_allows_duplicates = set(header_value(trace.header, "delivery") or ()) == {"duplicates"}
+    needs_comparison = is_required and not only_allows_duplicates
     if needs_comparison and not omissions and (lack := _lack_of(trace, finding)):
         remedy = "Pass the logs of all nodes together, or those of a longer run."
         omissions.append(Omission(_NOTHING_CHECKED, f"There is nothing to compare: {lack}.", remedy, Cause.VACUOUS))
@@ -311,7 +311,7 @@ def skipped_field_notes(trace: Trace) -> Iterator[Assumption]:
 
 
 def tied_operation_notes(trace: Trace) -> tuple[str, ...]:
-    """Return a note if only their lines order operations of different nodes, because their times are too coarse."""
+    """Return a note if operations of different nodes have equal, coarse timestamps, so that line order decides."""
     resolutions = [base.resolution for base in trace.time_bases.values() if base.scale]
     if trace.header.unit == "s":
         resolutions.append(1)
@@ -329,7 +329,7 @@ def tied_operation_notes(trace: Trace) -> tuple[str, ...]:
 
 
 def _noting_missing_order(trace: Trace, finding: TraceFinding) -> TraceFinding:
-    """Say that an acceptance did without happens-before, if times or the choice of a copy need it."""
+    """Add an assumption to an acceptance that needed happens-before, if that relation was too large to compute."""
     if finding.outcome is not TraceOutcome.ACCEPTED or finding.check not in MESSAGE_CHECKS:
         return finding
     # The constraints of clock-bounds follow all chains themselves.
@@ -368,6 +368,7 @@ def _doubts_of_order(trace: Trace, finding: TraceFinding) -> Iterator[tuple[str,
 
 
 def _compares_times(trace: Trace, finding: TraceFinding) -> bool:
+    """Whether a finding depends on comparing the timestamps of different nodes."""
     if "by_timestamps" in finding.data:
         return bool(finding.data["by_timestamps"])
     # The reader of a table of operations derives their total order from the columns of times.
@@ -407,7 +408,7 @@ def _needs_order_of_nodes(trace: Trace, finding: TraceFinding) -> bool:
 
 
 def _text_of_two_types(trace: Trace, field: Literal["key", "value"]) -> str | None:
-    """Return a key or value that is both a string and another type, if a log or a table leaves types to a guess."""
+    """Return a key or value that occurs with two types, such as 1 and "1", in a format whose types are guessed."""
     if not guesses_types(trace):
         return None
     events = packed(trace.events)
@@ -445,6 +446,7 @@ def _misreadings(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
 
 
 def _unexamined(trace: Trace, finding: TraceFinding, evidence: Evidence) -> Iterator[Omission]:
+    """Yield an omission if a check skipped events that it should examine, or saw no competing nodes."""
     is_unpaired = finding.check == delivery.CHECK and finding.counts.get("sends") and not finding.counts["receipts"]
     if is_unpaired and kinds_of(trace.events, ("recv",)).any():
         reason = "No receipt has a message id, so none was compared with a send."

@@ -2,9 +2,10 @@
 
 With a lease, a lock also expires without a release, so the check uses the real-time bounds of the trace.
 
-Sections that only touch do not overlap. A `fail` event with `hold: false` releases nothing; an invocation with it does,
-whatever its outcome. An observation neither acquires nor releases. A release later than the lease allows is rejected,
-or unknown with `gaps`.
+- A section that begins at the instant when another ends does not overlap it.
+- An invocation with `hold: false` releases the lock, whatever its outcome. A `fail` event with `hold: false` does not.
+- An observation neither acquires nor releases.
+- A release later than the lease allows is rejected, or unknown with `gaps`.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -82,7 +83,7 @@ def _first_of_each_use(trace: Trace, indices: Sequence[int]) -> list[Event]:
 
 
 def _outlasts_lease(trace: Trace) -> bool:
-    """Whether a release is late. The timestamps of other events can show that even if it has none."""
+    """Whether a release comes after its lease expired. Neighbouring events can show that for an untimed release."""
     released = released_sections(trace, leases_by_lock(trace)) if marks_of(trace.events, "time").any() else []
     return bool(released and events_beyond_lease(trace, released))
 
@@ -126,6 +127,7 @@ def _acquires_without_hold(trace: Trace, locks: set[str | None], words: Mapping[
         for one in history
         if one.function.lower() in ACQUIRE | RELEASE and one.returned is not None and not was_refused(one)
     ]
+    # After an operation with `key=7 lock=orders`, an operation with only `key=7` is about that lock too.
     by_key = {key: lock for _, _, key, lock in uses if lock in locks and key is not None and key not in locks}
     for operation, returned, key, named in uses:
         lock = named or (None if key is None else by_key.get(key, key))
@@ -149,7 +151,7 @@ def _unmatched_return(trace: Trace, steps: Mapping[int, tuple[str | None, int | 
     """Find an acquiring operation without a `hold: true` of its own between its call and the next step of its lock.
 
     Args:
-        steps: the returns of such operations with their lock and call, and the calls of releases with their lock.
+        steps: by event index, `(lock, call)` for the return of an acquire, and `(lock, None)` for a call of release.
     """
     row = columns_of(trace).row
     acquires = {at for at in acquires_and_releases(trace) if trace.events[at].holds}
@@ -206,7 +208,11 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
 
 
 def _exclusion_of(trace: Trace, sections: list[Section]) -> tuple[list[Section], Exclusion]:
-    """Check one lock, and return its sections as they were checked. Those that fit a complete log need no times."""
+    """Check one lock, and return the sections as they were checked, with the result.
+
+    A release without an acquire first counts as a hold since before the trace. If that is not accepted, the hold
+    counts only from the first line of its node.
+    """
     result = exclusion(trace, sections)
     if result.outcome is TraceOutcome.ACCEPTED or (cut := with_cut_holds(trace, sections)) == sections:
         return sections, result

@@ -11,7 +11,7 @@ from dscheck.traces.unordered_lines import UnorderedLines, tied_events
 
 
 def dependent_ties(trace: Trace, doubt: UnorderedLines, check: str) -> set[Place]:
-    """Return the unordered lines whose order a check may read."""
+    """Return the unordered lines whose order may change the result of a check."""
     lacks_terms = marks_of(trace.events, "role") & ~marks_of(trace.events, "term")
     compares_terms = check == single_leader.CHECK and not lacks_terms.any()
     commute = _are_of_one_term if compares_terms else _are_of_different_locks
@@ -39,7 +39,7 @@ def unless_tie_decides(trace: Trace, finding: TraceFinding) -> TraceFinding:
 
 
 def with_layout_remedy(trace: Trace, finding: TraceFinding) -> TraceFinding:
-    """Show how to state the time or the node, if a finding is unknown for want of one."""
+    """Show how to state the time or the node, if a finding is unknown because the log lacks it."""
     if finding.outcome is not TraceOutcome.UNKNOWN:
         return finding
     from dscheck.traces.reading.layout_advice import layout_remedy

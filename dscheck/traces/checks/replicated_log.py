@@ -219,7 +219,7 @@ def _unequal_ends(
 
 
 def _faults(trace: Trace, options: VerifyOptions) -> defaultdict[str, list[Event]]:
-    """Return the crashes and recoveries of each node in its order, under those names."""
+    """Return the crashes and recoveries of each node in order, with `action` translated by `--word`."""
     events = packed(trace.events)
     words = words_of(trace, options)
     is_fault = events.map_rows(lambda row: _translated(row.action, words) in (CRASH, _RECOVER), bool)
@@ -258,7 +258,10 @@ def _translated(action: str | None, words: Mapping[str, str]) -> str | None:
 
 
 def _may_be_cut(trace: Trace, log: _Log, violation: _Violation) -> bool:
-    """Whether entries are counted, and the service log of one replica begins with a later entry of the other."""
+    """Whether a log that begins late may explain a difference in the first entry.
+
+    For example, no entry has an `index`, n1 applies a, b and c, and the log of n2 shows only b and c.
+    """
     if log.has_indices or violation.slot > 1:
         return False
     later = [
@@ -355,6 +358,7 @@ def _fault(trace: Trace, log: _Log, violation: _Violation) -> Fault:
     events = (trace.events[offending.event], trace.events[other.event])
     core = tuple(Witness(event.place, f"{event.node} {applying(event)}") for event in events)
     of_others = (one for name, own in log.replicas.items() if name != node for one in own if one.slot == slot)
+    # If a node conflicts with itself, as by repeating an index, show another replica at that index.
     beside = other if other.node != node or kind == DIFFERENT else next(of_others, None)
     table = _side_by_side(log, [offending] if beside is None else [offending, beside])
     return Fault(kind, "\n".join(filter(None, (reason, *table, advice))), core)

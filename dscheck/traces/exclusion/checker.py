@@ -1,7 +1,7 @@
 """Decides whether the critical sections of one lock or role overlap, by the known order of the trace.
 
-If communication is recorded, happens-before must order the sections. Otherwise only the timing of this execution kept
-them apart. Without communication, a declared total order or the timestamps decide.
+If communication is recorded, happens-before must order the sections: if it does not, only the timing of this execution
+kept them apart. Without communication, a declared total order or the timestamps decide.
 """
 
 from collections.abc import Sequence
@@ -183,7 +183,7 @@ class _Checker:
 
     @cached_property
     def _steps_back(self) -> dict[str, int]:
-        """The largest amount by which a cause contradicts a timestamp of each node. Its clock is no better."""
+        """For each node, the most by which an event is timestamped before its cause: a lower bound on clock error."""
         order = self._order
         steps: dict[str, int] = {}
         if order.recorded is not None:
@@ -219,6 +219,7 @@ class _Checker:
                 acceptance = _excluded_by_time(trace)
         if not overlaps:
             return self._against_timestamps(trace, sections, basis) or acceptance
+        # Prefer an overlap without a doubt, and then an observed overlap to a possible one.
         overlap, doubt = min(overlaps, key=lambda pair: (bool(pair[1]), pair[0].kind != "overlap seen"))
         certain = certain_order(trace) if doubt else None
         if doubt is _CRASH_IS_UNORDERED:
@@ -305,7 +306,10 @@ class _Checker:
 
     @staticmethod
     def _unclear_touch(trace: Trace, periods: Sequence[Period]) -> tuple[Section, Section] | None:
-        """Find two sections that touch, and have no duration to tell their order, or whose lines are interleaved."""
+        """Find a section that begins exactly when another ends, where their order is still unclear.
+
+        It is unclear if all four events have one timestamp, or if both acquires are logged before both releases.
+        """
         ending: dict[float, dict[str, list[Period]]] = {}  # by time and node
         for second in sorted(periods, key=itemgetter(0, 1)):
             for node, touching in ending.get(second.begins, {}).items():
@@ -321,7 +325,8 @@ class _Checker:
 def hands_over(trace: Trace, first: Section, second: Section) -> bool:
     """Whether a lock is released and then acquired in one log, with one timestamp of a millisecond or finer.
 
-    A contended lock passes on faster than that. Within a second, the lines may be those of concatenated logs.
+    A contended lock often changes hands within a millisecond, so line order is trusted there. With timestamps in
+    whole seconds it is not, because the file may be a concatenation of the logs of several nodes.
     """
     header = trace.header
     clocks_may_differ = header.skew or header.drift_ppm is not None
@@ -342,7 +347,7 @@ def lines_overlap(trace: Trace, first: Section, second: Section) -> bool:
 
 
 def _lines_ascend(trace: Trace, first: Section, second: Section, ends: Sequence[tuple[int | None, int | None]]) -> bool:
-    """Whether one log has these pairs of ends of two sections in order. Pairs with a missing end do not count."""
+    """Whether all `ends` are in one log, with the first event of each pair before the second. Skip pairs with None."""
     pairs = [
         (trace.events[one].place, trace.events[two].place) for one, two in ends if one is not None and two is not None
     ]

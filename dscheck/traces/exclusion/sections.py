@@ -110,7 +110,8 @@ def crossing(periods: Sequence[Period]) -> tuple[Section, Section] | None:
             if earlier.section.node != period.section.node and period.begins < earlier.ends:
                 return earlier.section, period.section
         last, *others = sorted((*last_ending[at], period), key=attrgetter("ends"), reverse=True)
-        last_ending.append((last, *[other for other in others if other.section.node != last.section.node][:1]))
+        of_other_nodes = [other for other in others if other.section.node != last.section.node]
+        last_ending.append((last, *of_other_nodes[:1]))
     return None
 
 
@@ -178,7 +179,7 @@ class LockUse:
 
 
 def acquires_and_releases(trace: Trace) -> list[int]:
-    """Return the indices of these events, by node and in program order.
+    """Return the indices of all acquires and releases, by node and in program order.
 
     An operation that fails releases nothing, and an observation neither acquires nor releases.
     """

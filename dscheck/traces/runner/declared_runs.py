@@ -128,6 +128,7 @@ class Declarations:
     def _reviewed(
         self, finding: TraceFinding, run: DeclaredRun, trace: Trace, result: TraceResult, output: NodeOutput
     ) -> TraceFinding:
+        """Revise a finding with what only the rule file and the unmatched lines show, such as a killed node."""
         if finding.check in _OF_EXCLUSION:
             with self._limited(), gc_paused():
                 finding = self._reviewed_exclusion(finding, run, trace, output)
@@ -135,7 +136,8 @@ class Declarations:
         if finding.outcome is not TraceOutcome.ACCEPTED:
             return with_hint(finding, trace)
         # Beside another check, the clocks are incidental, and the assumption in the finding suffices.
-        if finding.check == causality.CHECK and len(result.answered) == 1 and not self._rules.rules:
+        is_only_check = len(result.answered) == 1 and not self._rules.rules
+        if finding.check == causality.CHECK and is_only_check:
             return unless_clocks_are_unlinked(finding, trace)
         if finding.check == replicated_log.CHECK:
             with self._limited():
@@ -177,8 +179,9 @@ class Declarations:
             )
         if finding.outcome is TraceOutcome.REJECTED:
             finding = unless_subject_is_unresolved(finding, run.translated, lambda one: check_run(self._run_of(one)))
-        has_two_leaders = finding.check == single_leader.CHECK and finding.outcome is TraceOutcome.REJECTED
-        if has_two_leaders and finding.kind not in (single_leader.TWO_LEADERS, single_leader.TERM_FALLS):
+        rejects_election = finding.check == single_leader.CHECK and finding.outcome is TraceOutcome.REJECTED
+        is_proved_by_terms = finding.kind in (single_leader.TWO_LEADERS, single_leader.TERM_FALLS)
+        if rejects_election and not is_proved_by_terms:
             return unless_leader_was_killed(finding, trace, output, check)
         return finding
 

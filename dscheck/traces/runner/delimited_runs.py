@@ -61,7 +61,7 @@ def _skipped_if_idle(finding: TraceFinding, examined: Collection[str]) -> TraceF
 
 
 def among_several_files(result: TraceResult) -> TraceResult:
-    """Withhold a verdict that the lines of another file may change, as when each node has its own."""
+    """Make a verdict unknown if the lines of another file may change it, as when each node has its own file."""
     if result.outcome is not TraceOutcome.REJECTED:
         return replace(result, findings=(unknown(INPUT, "several files", _SEVERAL_FILES), *result.findings))
     if result.nodes > 1:

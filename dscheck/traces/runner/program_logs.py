@@ -68,7 +68,7 @@ def with_program_note(accepted: TraceFinding, declared: System, used: System) ->
 def validate_with_habits(
     trace: Trace, system: System, attempt: Attempt, *, as_program: bool, sends_only: bool
 ) -> TraceFinding:
-    """Accept a trace if it matches the spec exactly, or as the log of a program. Declared events are always the latter.
+    """Accept a trace if it matches the spec exactly, or else with habits. Declared events skip the exact attempt.
 
     Args:
         as_program: the check for programs applies.
@@ -131,4 +131,5 @@ def _records_timestamps(trace: Trace, system: System) -> bool:
 
 
 def _progress(finding: TraceFinding) -> tuple[bool, bool, int]:
+    """Rank an attempt: an acceptance is best, then an unfinished search, then the most explained events."""
     return finding.outcome is TraceOutcome.ACCEPTED, finding.kind == TOO_MANY, finding.counts.get("explained", 0)

@@ -109,9 +109,11 @@ class RuleRun:
     def _notes(self, checker: RuleChecker) -> Iterator[str]:
         for template in self.rules.templates:
             # The rules that need an event without any match are unknown, and say so themselves.
-            is_needed = template.event not in self.rules.optional and not checker.counts[template.event]
-            if template in self.reader.unmatched and not (is_needed and template.event in checker.used):
+            is_missing = template.event not in self.rules.optional and not checker.counts[template.event]
+            if template in self.reader.unmatched and not (is_missing and template.event in checker.used):
                 yield unmatched_note(checker, template)
-        for name in sorted(self.rules.optional) if not self.rules.templates else ():
+        if self.rules.templates:
+            return
+        for name in sorted(self.rules.optional):
             if not checker.counts[name]:
                 yield f"No event is `{name}`. {checker.suggestion(name)}"

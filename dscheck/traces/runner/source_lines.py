@@ -67,7 +67,7 @@ def _read_lines(file: str, uses: Counter[int]) -> dict[int, str]:
     with suppress(OSError, TraceError):  # The file may have changed since it was checked.
         if file != STANDARD_INPUT and Path(file).is_file():
             source = open_source(file)
-            if BATCH.search(source.head):  # Its lines are not its records.
+            if BATCH.search(source.head):  # In an export that is one JSON document, a line is not a record.
                 return {}
             for number, text in takewhile(lambda line: line[0] <= last, source.lines("replace")):
                 if uses.get(number) == 1:

@@ -166,7 +166,10 @@ class TraceSpecs:
         return with_logged_line(finding) if is_program_log(trace) and finding.kind != STUCK else finding
 
     def _lost_settings(self, path: str, trace: Trace, file: str, system: System) -> list[str]:
-        """Return, as options, the header's settings that would fit the spec if the header names it by an old name."""
+        """Return the options that would restore the header's settings, if its spec may have been renamed.
+
+        For example, the header names `old.dsc`, which does not exist, and the command has `--spec new.dsc`.
+        """
         if not self._overrides_header(trace, file) or Path(resolve_spec_path(file, trace.header.spec or "")).is_file():
             return []
         checked, check, constants = self._settings(path, trace, file)
@@ -176,7 +179,7 @@ class TraceSpecs:
             lost.append(f"--check {named}")
         for name, value in (header_value(trace.header, "set") or {}).items():
             is_unapplied = name not in constants and setting_text(value) != system.settings.get(name)
-            if is_unapplied and "." in name:
+            if is_unapplied and "." in name:  # `faults.crash`; `_settings` has applied the plain constants.
                 lost.append(f"--set {name}={setting_text(value)}")
         return lost
 
@@ -254,19 +257,19 @@ class TraceSpecs:
     def is_object(self, path: str, trace: Trace, file: str) -> bool:
         """Whether a spec should serve as the sequential specification of this history.
 
-        It does if it is a sequential object, and either has all recorded operations or the trace has nothing but
-        operations. In the latter case, so does a spec that cannot be loaded: a built-in model must not replace it.
+        A sequential object does if it defines all recorded operations, or if the trace has nothing but operations.
+        For a trace of only operations, a spec that cannot be loaded also counts, so that no built-in model replaces it.
         """
         own = [row for row in packed(trace.events).rows() if row.node.lstrip(":") != FAULT_INJECTOR]
         used = {str(row.function or row.action).lstrip(":").lower() for row in own if row.kind == "invoke"}
         if not used:
             return False
-        steps = any(row.kind in ("internal", "send", "recv") for row in own)
+        has_steps = any(row.kind in ("internal", "send", "recv") for row in own)
         try:
             functions = self.object_of(path, trace, file).functions
         except (OSError, SpecError) as error:
-            return not steps and not isinstance(error.__cause__, NotAnObject)
-        return used <= functions or not steps
+            return not has_steps and not isinstance(error.__cause__, NotAnObject)
+        return used <= functions or not has_steps
 
     def _read(self, path: str) -> CheckedSpec:
         if path not in self._specs:
@@ -285,7 +288,8 @@ class TraceSpecs:
     ) -> Steps:
         checked, name, constants = self._settings(path, trace, file)
         if raised:
-            checked, constants = without_ranges(checked), {**constants, **{one: str(raised[one]) for one in raised}}
+            checked = without_ranges(checked)
+            constants = {**constants, **{one: str(raised[one]) for one in raised}}
         if as_program:
             checked = with_program_check(checked, constants)
             name = PROGRAM_CHECK

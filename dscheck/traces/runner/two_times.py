@@ -18,13 +18,16 @@ _REMEDY = "Pass --mapping with a file that says `ts = {key}` if `ts` is a logica
 
 
 def may_have_logical_times(trace: Trace, options: VerifyOptions) -> bool:
-    """Return whether a counter dates a run. A duration in its ticks would declare that it measures time."""
+    """Return whether the times come from a counter that may be a logical clock.
+
+    A nonzero duration without a unit, such as `--lease 5`, tells us that the counter measures time.
+    """
     counts_ticks = any(not has_unit(one) and in_unit(one, "ns") for one in options.durations().values())
     return Fact.BY_COUNTER in trace.edges.facts and not counts_ticks
 
 
 def confirmed_by_logger(accepted: TraceResult, by_logger: TraceResult, time_key: str) -> TraceResult:
-    """Return the result of a run that its counter accepts. `time_key` is the key of the logger's time."""
+    """Keep an acceptance unless the check by the logger's times, under the key `time_key`, rejects or is unfinished."""
     is_finished = all(finding.cause is not Cause.UNFINISHED for finding in by_logger.findings)
     if is_finished and by_logger.outcome is not TraceOutcome.REJECTED:
         return accepted

@@ -41,7 +41,7 @@ _CHOICES: dict[str, Collection[str]] = {
 _SETTINGS = (*sorted(json_lines.OF_HEADER), *HEADER_FIELDS)
 # dscheck writes these, or its plugin reads them.
 _DESCRIPTIVE = frozenset({"recorder", "seed", "settings", "ignored", ANY_INITIAL, GUESSED, GUESSED_TYPES, MERGED})
-# The names under which users know a setting from the options, or from the inside of another field.
+# Likely wrong keys of a header, with the right ones. A user of `--skew` may write `skew` for `clock.skew`.
 _MISPLACED = {
     **{name.partition(".")[2]: name for name in json_lines.NESTED_FIELDS if name.startswith("clock.")},
     "delay_min": "delay.min",
@@ -180,9 +180,9 @@ def _may_hold(name: str, setting: str, value: Any, trace: Trace) -> bool:
     if isinstance(value, str) and setting in _CHOICES:
         return bool(closest(value.casefold(), _CHOICES[setting])) or (setting == "model" and _is_model(value))
     parts = [field.partition(".")[2] for field in json_lines.NESTED_FIELDS if field.startswith(f"{setting}.")]
-    if parts and name[0] != setting[0]:  # `lock`, `block` and `relay`
+    if parts and name[0] != setting[0]:  # `lock` resembles `clock`, and `relay` resembles `delay`.
         return isinstance(value, dict) and not value.keys().isdisjoint(parts)
-    if setting == "nodes" and isinstance(value, list):  # `notes`
+    if setting == "nodes" and isinstance(value, list):  # `notes` resembles `nodes`.
         return not set(map(str, value)).isdisjoint(nodes_in(trace.events))
     is_duration = KINDS.get(setting) == "count" and isinstance(value, str) and has_unit(value) and value[:1].isdigit()
     return setting not in KINDS or is_duration or expected(setting, value) is None

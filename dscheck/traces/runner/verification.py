@@ -235,7 +235,8 @@ class _Verification:
         self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions, check: Callable[[Trace], TraceResult]
     ) -> TraceResult:
         """Check a run, and also by the logger's times if the field that dates its events may be no clock."""
-        if Fact.BY_LINE_TIMES in trace.edges.facts and len(trace.files) > 1:  # What one file shows holds for all.
+        # If one file needs the logger's times, all files must use them, or their times could not be compared.
+        if Fact.BY_LINE_TIMES in trace.edges.facts and len(trace.files) > 1:
             return check(self._read_by_line_times(trace, sources, reading) or trace)
         result = check(trace)
         if not (is_accepted(result) and may_have_logical_times(trace, self._options)):
@@ -310,7 +311,7 @@ class _Verification:
             self._results = revised_results(logs, self._results, partial(self._verify_together, reading))
 
     def _confirm_listed_inputs(self, reading: ReadOptions) -> None:
-        """Check inputs that are presumed to be one run together too, if they were separated and all accepted."""
+        """Before passing inputs that were listed as one run but checked separately, also check them together."""
         logs = list(self._separate_logs.values())
         is_split = reading.presumes_one_run and len(logs) > 1
         would_pass = all(map(is_accepted, self._results)) and not (self._errors or self._interrupted)
@@ -448,7 +449,10 @@ class _Verification:
         return self._specs
 
     def _verify_stack(self, trace: Trace, file: str) -> TraceResult:
-        """Check a trace, and the elections of its companions. Only the options about logs and clocks apply to these."""
+        """Check a trace, and the elections of its companions: other systems in the same logs, such as etcd.
+
+        Only the options about logs and clocks apply to the companions.
+        """
         given = self._options
         result = self._verify_trace(replace(trace, companions=()), file)
         if single_leader.DEFINITION not in self._checks:
@@ -507,8 +511,9 @@ class _Verification:
                 trace = with_promoted_variables(trace, words_of(trace, options))
             else:
                 trace = with_unchecked_claims(trace, words_of(trace, options), reads_variables=False)
-            recorded, trace = trace, in_real_time_order(trace)
-            # A causal order is declared of the lines, so only the checks of histories may see them sorted.
+            recorded = trace
+            trace = in_real_time_order(recorded)
+            # `order: causal` describes the lines as recorded, so only the checks of histories get them sorted.
             lines = recorded if trace.header.order == "causal" and trace.events is not recorded.events else trace
             has_spec = spec is not None or model is not None
             used = [path for path in dict.fromkeys((model, spec if self._checks_conformance else None)) if path]
@@ -641,7 +646,8 @@ class _Verification:
 def _is_uninterpreted(result: TraceResult) -> bool:
     """Whether a trace is unknown for a reason that a mapping file may fix."""
     causes = [finding.cause for finding in result.answered if finding.outcome is not TraceOutcome.ACCEPTED]
-    return result.outcome is TraceOutcome.UNKNOWN and not (causes and all(cause in _NOT_OF_READING for cause in causes))
+    has_only_other_causes = causes and all(cause in _NOT_OF_READING for cause in causes)
+    return result.outcome is TraceOutcome.UNKNOWN and not has_only_other_causes
 
 
 def _to_join(trace: Trace) -> Trace:

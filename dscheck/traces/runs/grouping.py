@@ -1,14 +1,16 @@
 """Groups the files of one command into runs.
 
-The rotated files of one log are one run. If one of them holds several executions, each header starts a run, which may
-continue in the next file. Different logs are one run if no node appears in two of them, and either each has a single
-node or one refers to another, by a message or by an entry of a vector clock. `folders` adds the restarts and
-the quiet files of services. `--merge` and `--separate` override these
-rules. Where a list stands for the logs of one run, as in assertions, only a file with several executions separates
-them.
+`--merge` and `--separate` override these rules:
 
-A trace that the API has read is never split or read again. If it is all of one file, it takes the place of that file
-among rotations. Any other is a finished run, which no rotation continues.
+- The rotated files of one log, such as `n1.log.1` and `n1.log`, are one run. If a file holds several executions, each
+  header starts a run, which may continue in the next file.
+- Different logs are one run if they share no node, and either each has a single node, or one refers to another by a
+  message or an entry of a vector clock.
+- The module `folders` adds the logs of restarted services, and files without events.
+- A list that stands for one run, as in assertions, is split only if a file holds several executions.
+
+A trace that the API has read is never split or read again. If it covers exactly one file, it takes the place of that
+file among the rotations. Any other trace is a finished run, which no rotation continues.
 """
 
 import os
@@ -91,7 +93,7 @@ class Runs:
                 Separate runs are yielded before the next file is read, so that their memory can be freed.
             limited: enforces time and memory limits while files are joined.
         """
-        held: list[Part] = []
+        held: list[Part] = []  # read, but not yet yielded, because later files may belong to the same run
         part_of_node: dict[str, int] = {}
         sources = _without_repeated_names(list(sources)) if self._merge or self._is_presumed else list(sources)
         shared = _files_of_executions(sources)
@@ -123,7 +125,8 @@ class Runs:
                 return parts
             self._name_writers_together(parts, log, lambda: executions(log))
             groups = _continuations(_oldest_first(parts))
-            is_split |= len(parts) - len(groups) < files - 1
+            continued_files = len(parts) - len(groups)
+            is_split |= continued_files < files - 1
             with limited():
                 return self._join_continuations(groups, list(map(name_of, rotations)))
 
@@ -195,7 +198,7 @@ class Runs:
         return True
 
     def _join_continuations(self, groups: list[list[Part]], log: Sequence[str]) -> list[Part]:
-        """Join each group of a log's executions. If that ties files together, all count as those of the oldest file."""
+        """Join each group of executions into a run. If any run spans files, report all runs under the oldest file."""
         if all(len(group) == 1 for group in groups):
             return [group[0] for group in groups]
         oldest = groups[0][0].file
@@ -277,7 +280,7 @@ def _by_log(sources: Sequence[str | Trace]) -> list[Log]:
 def _oldest_first(parts: list[Part]) -> list[Part]:
     """Reverse the numbered rotations if their dates show that a higher number is newer, as with Log4j 2.
 
-    A header that only the highest number begins with outweighs the dates, since a clock can be set back.
+    Keep the order if the highest-numbered file has a header and the lowest has none: a clock may have been set back.
     """
     numbers = rotation_numbers([part.file for part in parts])
     numbered = [part for part in parts if part.file in numbers]
@@ -287,8 +290,8 @@ def _oldest_first(parts: list[Part]) -> list[Part]:
     files = [list(executions) for _, executions in groupby(numbered, lambda part: part.file)]
     times = ([time for part in file for time in time_range(part.trace) or ()] for file in files)
     ranges = [(min(of_file), max(of_file)) for of_file in times if of_file]
-    rises = [later[1] <= earlier[0] and later != earlier for earlier, later in pairwise(ranges)]
-    if not (rises and all(rises)):
+    is_reversed = [later[1] <= earlier[0] and later != earlier for earlier, later in pairwise(ranges)]
+    if not (is_reversed and all(is_reversed)):
         return parts
     only_highest_has_header = files[0][0].trace.has_header and not files[-1][0].trace.has_header
     if only_highest_has_header:
@@ -341,7 +344,11 @@ def _is_empty_file(source: str | Trace) -> bool:
 
 
 def _apart(part: Part, earlier: Sequence[Part], whose: dict[str, int], files: Sequence[str]) -> str:
-    """Return why a file cannot join the earlier files, or an empty string. `whose` has the last one of each node."""
+    """Return why a file cannot join the earlier files, or an empty string.
+
+    Args:
+        whose: for each node, the index of the last part in which it appears. This call updates it.
+    """
     for node in nodes_in(part.trace.events):
         if node in whose and not is_restart(earlier[whose[node]], part, files):
             return f"{node} appears in {earlier[whose[node]].file} and in {part.file}"
@@ -474,7 +481,11 @@ def _with_grouping_doubt(trace: Trace, file: str, problem: str, remedy: str) -> 
 def repeated_files(files: Sequence[str]) -> dict[str, str]:
     """Map each further name of a file, and its `.gz` copy under any name, to its first name."""
     first: dict[object, str] = {}
-    repeats = {file: name for file in files if (name := first.setdefault(_identity(file), file)) != file}
+    repeats: dict[str, str] = {}
+    for file in files:
+        first_name = first.setdefault(_identity(file), file)
+        if first_name != file:
+            repeats[file] = first_name
     for file in files:
         with suppress(ValueError):  # The name of a trace in memory may be no path.
             for name, suffix in product((file, os.path.realpath(file)), COMPRESSED_SUFFIXES):

@@ -79,9 +79,9 @@ def joined(
     Args:
         parts: the traces in argument order. The list is emptied, so that no event is held twice.
         why: the note that explains why they are one run.
-        doubts: those about the run as a whole. It receives what only the files together show.
+        doubts: collects the doubts that arise only from comparing the files.
         rotated: the parts are the rotations of one log, oldest first.
-        all_files: those that were read together, which decide what each is called.
+        all_files: all files of the command. The node name that is derived from a file name depends on the others.
 
     Raises:
         TraceError: two headers conflict, one omits a node of its continuation, or one names a spec whose fields were
@@ -89,11 +89,12 @@ def joined(
     """
     why = Assumption(AssumptionKind.IDENTITY, why)
     of_spans = [part for part in parts if part.trace.spans]
-    if 1 < len(of_spans) < len(parts) and not rotated:  # Messages may connect them.
+    if 1 < len(of_spans) < len(parts) and not rotated:  # Join the spans first, since they refer to each other.
         parts[:] = [part for part in parts if not part.trace.spans]
         first = of_spans[0].file
         parts.insert(0, Part(first, joined(of_spans, why, SkippedLines(first, permitted=doubts.permitted))))
-    parts[:] = _under_their_headers(parts) if rotated else parts
+    if rotated:
+        parts[:] = _under_their_headers(parts)
     parts[:] = map(Part, [part.file for part in parts], in_common_unit([part.trace for part in parts]))
     header = _header(parts)
     if header.spec is not None:
@@ -112,14 +113,16 @@ def joined(
             doubts.doubt_at(Place(forwards.name, 0), problem, Cause.ORDER)
         else:
             notes += (f"{forwards.name} {problem}.",)
-    traces = list(with_common_node_key(list(with_nodes_of_other_rotations(traces)))) if rotated else traces
+    if rotated:
+        traces = list(with_nodes_of_other_rotations(traces))
+        traces = list(with_common_node_key(traces))
     problems = chain(naming_problems(traces), carry_problems(traces)) if rotated else namesake_problems(traces)
     for place, problem in chain(problems, misnamed_writers(traces)):
         doubts.doubt_at(place, problem, Cause.GROUPING)
     name = f"{files[0]} and {len(files) - 1} more" if len(files) > 1 else files[0]
     formats = tuple(dict.fromkeys(trace.format for trace in traces))
     chosen = traces[0].why
-    unread: dict[str, Any] = {
+    unread: dict[str, Any] = {  # further fields of the joined `Trace`; `max` picks a nonempty string
         "skipped": sum(trace.skipped for trace in traces),
         "unparsed": tuple(sentence for trace in traces for sentence in trace.unparsed),
         "advice": joined_advice([trace.advice for trace in traces]),
@@ -140,7 +143,7 @@ def joined(
         unread["mentioned"] = frozenset().union(*mentions)
         unread["unparsed"] += tuple(_not_recognized(one.name, unread["system"]) for one in traces if one.is_guessed)
     if all(trace.spans for trace in traces):  # messages connect spans of different files
-        coarser = "jaeger" if len(formats) > 1 else None
+        coarser = "jaeger" if len(formats) > 1 else None  # Jaeger counts microseconds, and OTLP nanoseconds.
         spans = [in_nanoseconds(span) if trace.format == coarser else span for trace in traces for span in trace.spans]
         of_files = [note for note in notes if not isinstance(note, AboutSpans)]
         traces.clear()
@@ -171,7 +174,8 @@ def joined(
         after_sorted = (newer for older, newer in pairwise(traces) if header_value(older.header, "sort"))
         continued = [Place(newer.name, 0) for newer in after_sorted if not newer.has_header]
     is_sorted = any(header_value(trace.header, "sort") for trace in traces)
-    is_one_log = rotated and not is_sorted and len({Fact.NEWEST_FIRST in trace.edges.facts for trace in traces}) == 1
+    have_one_direction = len({Fact.NEWEST_FIRST in trace.edges.facts for trace in traces}) == 1
+    is_one_log = rotated and not is_sorted and have_one_direction
     merges_histories = not rotated and sum(kinds_of(trace.events, OPERATION_KINDS).any() for trace in traces) > 1
     merges_histories |= any(trace.edges.merges_histories for trace in traces)
     as_read = {node: read for trace in traces for node, read in trace.edges.as_read.items() if node not in several}
@@ -193,7 +197,8 @@ def joined(
     header = replace(header, nodes=tuple(nodes))
     whole = Trace(name, " and ".join(formats), chosen, header, events, notes, files, **unread)
     whole = with_facts(whole, *new.facts)
-    if Fact.CLOCKS_RESTART in whole.edges.facts:  # Also if found within a part, since the others count its events.
+    # A restart within one file invalidates the clocks of all files, since they count the events of that node too.
+    if Fact.CLOCKS_RESTART in whole.edges.facts:
         events.forget_clocks()
     if continued and has_falling_times(whole):
         doubts.doubt_at(

@@ -1,4 +1,7 @@
-"""Compares the names that the files of a run have given to their writers. Each file knew only its own."""
+"""Finds writers that were named inconsistently because each file of a run was read alone.
+
+For example, two exports each have a pod `db-0`, but in different namespaces. Both pods then got the name `db-0`.
+"""
 
 from collections.abc import Iterator, Sequence
 
@@ -15,6 +18,7 @@ def misnamed_writers(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
     """Yield the location and the problem wherever two writers have one name, or one writer has two."""
     named = writers_in(traces)
     together = Namesakes(named)
+    # A writer has its `given` name from one file, and would have its `proper` name if all files were read together.
     by_given: dict[str, tuple[str, Place]] = {}
     by_proper: dict[str, tuple[str, Place]] = {}
     for writer, given, place in _namings(traces):

@@ -36,7 +36,7 @@ _MAX_INITIAL_COUNTS = 32  # Each needs a run of the check.
 
 
 class Store:
-    """The parts of a history of registers."""
+    """Reduces a history of registers to parts that no missing write can repair."""
 
     def __init__(self, history: CutHistory) -> None:
         self._history = history
@@ -57,7 +57,7 @@ class Store:
         return blamed.key in self._repeating_keys or may_follow_delete
 
     def with_unique_values(self) -> Trace:
-        """Keep the keys whose values are written once, and the reads of these. Further writes cannot excuse those."""
+        """Keep the keys that get no value twice, and the reads of logged values. No missing write can repair these."""
         history = self._history
         unclear = self._repeating_keys | {one.key for one in history.named(COMPARE | DELETE | APPEND)}
         changes: Changes = {}
@@ -215,9 +215,9 @@ def _found_by(call: Call) -> list[Hashable]:
 
 
 def of_counter(history: CutHistory, key: Hashable) -> list[Trace]:
-    """Return one counter without its early results, once for each sum that the missing updates may have.
+    """Return the history of one counter without its early results, once for each possible initial count.
 
-    One of these is valid if the whole run is. There are none if the sums are too many.
+    If the whole run is valid, so is one of these histories. The list is empty if there are too many possible counts.
     """
     calls = [(one, call) for one, call in _calls(COUNTER, history.operations) if one.key == key]
     changes: Changes = {}
@@ -259,13 +259,14 @@ def _missing_sums(shown: Operation, result: Call, calls: Sequence[tuple[Operatio
             return []
     if not all(isinstance(total, int) for total in sums):
         return []
-    if amounts and all(amount > 0 for _, amount in amounts):
+    only_grows = amounts and all(amount > 0 for _, amount in amounts)
+    if only_grows:
         sums = {max(total, 0) for total in sums}
     return sorted(sums, key=abs)
 
 
 class Transactions:
-    """The part of a history of transactions."""
+    """Reduces a history of transactions to the steps that no missing transaction can affect."""
 
     def __init__(self, history: CutHistory) -> None:
         self._history = history

@@ -36,11 +36,11 @@ class _Halves:
     """The operations of which a log has only one event.
 
     Attributes:
-        unanswered: each invocation of a killed process, by the position of its successor's invocation.
+        unanswered: each invocation that a restart left open, by the position of the invocation that replaces it.
         begun: each completion without an invocation, by its position.
         arguments: for each function, the kinds of argument in its complete operations: `none`, `echoed` if the
             completion repeats it, or `other`.
-        keys: those of all invocations, by their hashable forms.
+        keys: the keys of all invocations, by their hashable forms.
     """
 
     unanswered: dict[int, Event] = field(default_factory=dict)
@@ -56,7 +56,7 @@ def check_collected(decide: Decide, trace: Trace, options: VerifyOptions) -> Tra
         return finding
     halves = _halves_in(trace) if finding.kind == MALFORMED else _Halves()
     words = built_in_words(trace, options)
-    unread: list[Event] = []
+    unread: list[Event] = []  # the completions whose invocation cannot be reconstructed
     if halves.unanswered or halves.begun:
         invocations = {at: _invocation_of(event, halves, words) for at, event in halves.begun.items()}
         unread = [halves.begun[at] for at, invocation in invocations.items() if invocation is None]
@@ -129,7 +129,7 @@ def _invocation_of(completion: Event, halves: _Halves, words: Mapping[str, str])
 
 
 def _completed(trace: Trace, halves: _Halves, invocations: Mapping[int, Event | None]) -> Trace:
-    """Invoke the operations that began earlier before all others, and make those of killed processes indeterminate."""
+    """Put the reconstructed invocations before all events, and end each operation of a killed process with `info`."""
     changes: Changes = {at: () for at, invocation in invocations.items() if invocation is None}
     for at, invocation in halves.unanswered.items():
         successor = trace.events[at]

@@ -28,9 +28,9 @@ class UnsentDeliveries:
     """The deliveries without a send, as indices of events.
 
     Attributes:
-        early: those before the first line of their sender.
-        doubtful: later ones, which may have been in flight at that line.
-        unexplained: those after a delivery whose send is in that log, and those from a complete trace.
+        early: received before the first line of the sender's log, so the send cannot be in that log.
+        doubtful: received later, but possibly in flight when the sender's log began.
+        unexplained: the send should be logged, because an earlier message on that channel is, or no log is cut.
     """
 
     early: list[int] = field(default_factory=list)
