@@ -43,6 +43,7 @@ def are_faults_dated(trace: Trace, system: System, steps: Mapping[int, RecordedS
     times = times_of(trace.events).tolist()
     dates = sorted(times[index] for index in faults)
     margin = max_lag(trace) + int(truncations(trace).max()) + 2 * (trace.header.skew or 0)
+    # The two positions are equal if no fault lies within the margin around a step.
     return all(bisect_left(dates, times[at] - margin) == bisect_right(dates, times[at] + margin) for at in others)
 
 
@@ -94,4 +95,5 @@ class Absences:
             return not (self.records_crashes or self._is_finished)
         time, following = own[position]
         starts_later = position == 0 and time - now[0] > self._lag
-        return starts_later or bool(self._faults[following])
+        precedes_fault = bool(self._faults[following])  # A crash may be reported late, and a recovery implies one.
+        return starts_later or precedes_fault

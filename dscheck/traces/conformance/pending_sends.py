@@ -1,8 +1,10 @@
 """Sends that a program logs after later events of their node.
 
-A loop of calls gets its first reply before its second send, so the messages of a step stay pending until events record
-them. A pending message is *required* if the trace records all sends of its kind, and its receiver is up. It must then
-appear, unless its node crashes or has no later step.
+A spec broadcasts in one step. A program that calls its peers in a loop may instead log `sends to 2`, `reply from 2`,
+`sends to 3`. So the messages of a step stay *pending* until events record them.
+
+A pending message is *required* if the trace records all sends of its kind, and its receiver is up. A required message
+must appear in the log, unless its sender crashes or has no later step.
 """
 
 from bisect import bisect_right
@@ -57,7 +59,7 @@ class PendingSends:
         self._has_deliveries = bool(deliveries)
         # More deliveries than sends show that some wording of the send is not declared, or that the log is cut.
         self._partly_logged = {route[2] for route, times in deliveries.items() if times > self._count(route, after=-1)}
-        self._fully_logged = {
+        self._fully_logged = {  # pairs of a type of process and a kind of message
             (sender[0], kind) for sender, _, kind in self._sends if sender and kind not in self._partly_logged
         }
 
@@ -116,7 +118,7 @@ class PendingSends:
     def omitted_receivers(self, pending: Iterable[SentMessage]) -> set[Process]:
         """Return the processes that must have crashed to excuse a missing send.
 
-        If the primary updates 2 but not 3, and 3 logs nothing further, that is 3.
+        If the primary updates 2 but not 3, and 3 logs nothing further, then 3 must have crashed.
         """
         omitted = set()
         for one in pending:

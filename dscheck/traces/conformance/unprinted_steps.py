@@ -1,6 +1,7 @@
 """Steps of a spec that a program never prints, such as the delivery of a reply that is the result of a call.
 
-Hiding all of them would explain too much, and slowly. So a step is hidden only once a refused event needs it.
+The search may take a *hidden* step without an event. Hiding all unprinted steps would accept too many logs, and be
+slow. So a step is hidden only if a *refused* event, one that the search could not match, needs it.
 """
 
 from collections import deque
@@ -33,7 +34,7 @@ class UnprintedSteps:
 
     def _unrecorded_rules(self) -> Iterator[int]:
         rules = self._system.rules
-        # In a FIFO network, steps of their own deliver the votes that a quorum counts.
+        # In a FIFO network, each vote that a quorum counts is delivered by a separate step.
         votes = {rules[at].about for at in self._moves.steps.queued_quorums - self._recorded}
         for at, rule in enumerate(rules):
             is_step = rule.kind in ("action", "timeout", "arrival", "quorum") and not rule.torn
@@ -70,7 +71,7 @@ class UnprintedSteps:
                 return
 
     def _needed_by(self, refused: RecordedStep, sources: Sequence[Configuration]) -> list[str]:
-        """Name the steps of its node or its sender after which a refused step matches, if there are such."""
+        """Name the unprinted steps that let a refused step match. Only its node and its sender may take them."""
         moves = self._moves
         pattern = refused.first.message
         actors = [refused.actor]
@@ -85,7 +86,7 @@ class UnprintedSteps:
         rules = frozenset(at for at in self._rules if sent[at] & awaited or not sent[at] & others)
         if rules <= moves.hidden or not self._can_enable(refused, sources, actors, rules):
             return []
-        # Actions are given up first: unlike a handler or a timeout, a hidden one may repeat without end.
+        # Minimize the set. Drop actions first: unlike a handler or a timeout, a hidden action may repeat forever.
         for at in sorted(rules - moves.hidden, key=lambda at: (self._system.rules[at].kind != "action", -at)):
             if self._can_enable(refused, sources, actors, rules - {at}):
                 rules -= {at}
@@ -94,7 +95,10 @@ class UnprintedSteps:
     def _can_enable(
         self, refused: RecordedStep, sources: Sequence[Configuration], actors: Sequence[Actor], rules: frozenset[int]
     ) -> bool:
-        """Search for a state where a step matches. It may need fifteen replies, so the search ends depth first."""
+        """Return whether a bounded search over `rules` reaches a state in which the refused step matches.
+
+        The search starts breadth first. Its second half is depth first, to reach a step that needs, say, 15 replies.
+        """
         moves = self._moves
         seen = set(sources)
         waiting = deque(sources)
@@ -124,10 +128,10 @@ class UnprintedSteps:
         return sorted({rule.name for rule in self._enabling(refused, "arrival") if rule.about in sent})
 
     def _handlers_that_assign(self, refused: RecordedStep, senders: Sequence[str]) -> list[str]:
-        """Name the handlers that assign an observed variable on a message of some steps, in a trace without messages.
+        """In a trace without messages, name the handlers that set an observed variable on a message from `senders`.
 
-        `1 follows 1` needs an election, which may repeat without end. No later search would then fail at
-        `0 follows 1`, and show that `on Coordinator` is needed too.
+        For example, `1 follows 1` needs a hidden election, and `0 follows 1` also needs `on Coordinator`. Both must be
+        hidden together: elections can repeat forever, so the next search would not finish and reveal the second need.
         """
         if not refused.observes or self._records_messages:
             return []
@@ -149,6 +153,7 @@ class UnprintedSteps:
         return sorted(sending.intersection(rule.name for rule in self._enabling(refused, "action")))
 
     def _enabling(self, refused: RecordedStep, kind: str) -> list[Rule]:
+        """Return the unprinted rules of a kind, not yet hidden, that write a variable in the refused step's guard."""
         system = self._system
         read = read_by(system, tuple(system.rules[at].guard for at in self._recorded_by(refused)))
         read &= {one.name for one in system.variables if one.role == "variable"}

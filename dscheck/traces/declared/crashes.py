@@ -54,7 +54,7 @@ def with_crash_effects(trace: Trace) -> Trace:
         return trace
     chosen = np.flatnonzero(crashes | claims)
     with_role: set[str] = set()
-    held: dict[str, dict[str | None, None]] = {}
+    held: dict[str, dict[str | None, None]] = {}  # the locks of each node, in order of acquisition
     nodes, roles, names, holds = map(events.column, ("node", "role", "lock", "holds"))
     for at in chosen[np.argsort(events.numbers("seq")[chosen], kind="stable")].tolist():
         locks = held.setdefault(nodes[at], {})
@@ -62,7 +62,7 @@ def with_crash_effects(trace: Trace) -> Trace:
             if roles[at] is None and nodes[at] in with_role:
                 roles[at] = RESIGNED
             if holds[at] is None and locks:
-                names[at] = next(reversed(locks))
+                names[at] = next(reversed(locks))  # An event names one lock; `lock_uses` releases the others.
                 holds[at] = False
             locks.clear()
         elif holds[at]:

@@ -27,7 +27,7 @@ _LIKELY_MEANT = LIKELY_MEANT | {
 
 
 def value_of(key: str, text: str) -> Any:
-    """Convert the text of a field to its value. A list may be written as Go prints it.
+    """Convert the text of a field to its value. A list may be written as Go prints it: `[2 0 1]`.
 
     Raises:
         ValueError: the field cannot hold it. The message says what it expects.
@@ -38,9 +38,9 @@ def value_of(key: str, text: str) -> Any:
         return text
     field = "value" if "." in key else _TYPED_LIKE.get(key, key)
     is_small_number = text.isascii() and text.isdecimal() and len(text) <= _MAX_DIGITS
-    if is_small_number and field in ("term", "lc"):  # These differ in nearly every line.
+    if is_small_number and field in ("term", "lc"):  # a fast path, since these differ in nearly every line
         return int(text)
-    if field == "vc" and text[:1].isdecimal():  # The template has spelled out the brackets.
+    if field == "vc" and text[:1].isdecimal():  # The template `clock [{v}]` captures `2,0,1` without brackets.
         text = f"[{text}]"
     value = typed(field, text)
     if field in ("value", "vc", "hlc") and isinstance(value, str) and value.startswith("["):
@@ -70,11 +70,13 @@ def _errors_in(template: Template) -> Iterator[Diagnostic]:
     for field in fields:
         key_span = Span(field.span.start, field.span.start + len(field.key))
         outer, _, inner = field.key.partition(".")
-        if field.key not in _KEYS and not (inner and outer in _OBJECTS):
+        is_member = inner and outer in _OBJECTS  # `args.term`
+        is_constant_id = field.key in (ENTRY, "msg") and not field.holes
+        if field.key not in _KEYS and not is_member:
             yield Diagnostic(INVALID_FIELD, f"there is no field `{field.key}`", key_span, help=_nearest_key(field.key))
-        elif inner and outer in keys:
+        elif inner and outer in keys:  # `args={all} args.term={t}`
             yield Diagnostic(INVALID_FIELD, f"`{outer}` is given twice", key_span, help="give it whole, or by name")
-        elif field.key in (ENTRY, "msg") and not field.holes and f"{{{field.parts[0]}}}" in template.text:
+        elif is_constant_id and f"{{{field.parts[0]}}}" in template.text:  # `msg=id` instead of `msg={id}`
             remedy = f"to use the capture, write it in braces: `{field.key}={{{field.parts[0]}}}`"
             yield Diagnostic(INVALID_FIELD, f"`{field.key}` is the same for every line", field.span, help=remedy)
         elif not field.holes:

@@ -31,11 +31,11 @@ class FilledFields:
 
     Args:
         writers: the node that the reader has found for each match.
-        times: likewise, its time.
+        times: the time that the reader has found for each match.
 
     Attributes:
         unfilled: the holes for which no match has a value.
-        problems: by the position of a match, the end of a sentence about its first field that cannot be filled.
+        problems: the first problem of each faulty match, by position, such as "has no value for `{id}`".
     """
 
     def __init__(self, matches: Sequence[Match], writers: Sequence[str], times: Sequence[int | None]) -> None:
@@ -59,7 +59,7 @@ class FilledFields:
     def _filled(self, field: DeclaredField) -> Sequence[str]:
         parts: list[Sequence[str]] = []
         for at, part in enumerate(field.parts):
-            if at % 2:
+            if at % 2:  # Literal text alternates with the names of holes.
                 parts.append(self._values_of_hole(part))
             elif part:
                 parts.append([part] * self._size)

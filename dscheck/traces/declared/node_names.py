@@ -1,10 +1,10 @@
-"""Lets a number or a folder stand for the node that has it in its name."""
+"""Resolves the aliases of nodes, such as `2` for `node2`, and the folder `n1` for `n1/election`."""
 
 import re
 from collections import Counter
 from collections.abc import Collection, Iterable
 
-NUMBERED = re.compile(r"(\D*)(\d+)(\D*)")
+NUMBERED = re.compile(r"(\D*)(\d+)(\D*)")  # splits `db-2.local` into `db-`, `2` and `.local`
 
 
 def nodes_by_number(nodes: Iterable[str]) -> dict[str, str]:
@@ -26,7 +26,9 @@ def possible_nodes(name: str, nodes: Collection[str]) -> list[str]:
     containing = [node for node in nodes if words in _words(node) or _words(node) in words]
     if containing:
         return sorted(containing)
-    series = re.sub(r" [a-z] \Z", " [a-z] $", re.sub(r"\d+", r"\\d+", words))  # numbers, or a last letter as in `db-c`
+    # Build a pattern for the names of the same series: `n3` allows any number, and `db-c` any last letter.
+    with_any_numbers = re.sub(r"\d+", r"\\d+", words)
+    series = re.sub(r" [a-z] \Z", " [a-z] $", with_any_numbers)
     is_further_node = all(re.search(series, _words(node)) for node in nodes)
     return [] if is_further_node else sorted(nodes)
 
@@ -38,7 +40,7 @@ def _words(name: str) -> str:
 
 
 def nodes_by_folder(nodes: Iterable[str]) -> dict[str, str]:
-    """Let `n1` stand for `n1/election`, provided that it is no node itself, and has no other."""
+    """Let `n1` stand for `n1/election`, unless `n1` is a node itself, or that folder has several nodes."""
     folders = {node: node.partition("/")[0] for node in nodes}
     counts = Counter(folders.values())
     return {folder: node for node, folder in folders.items() if counts[folder] == 1 and folder != node}

@@ -1,4 +1,8 @@
-"""What each node of a declared run has printed, events or not, and where that shows a restart."""
+"""Collects all lines that each node of a declared run has printed, including those that are not events.
+
+A *source* is a file or container. A *report* is a line about a node that another process may have written, such as
+`n1 is down`. A *life* consists of the lines of a node between two restarts.
+"""
 
 import re
 import sys
@@ -30,7 +34,7 @@ _BANNER_TIME = 2 * SECOND  # A process may print `loading config` for this long 
 
 
 class _Logged(NamedTuple):
-    """What the lines need of a translated event. It is much cheaper to build than an `Event`."""
+    """The fields of a translated event that this module reads. It is much cheaper to build than an `Event`."""
 
     node: str
     action: str | None
@@ -68,8 +72,8 @@ def direction_of(trace: Trace) -> int:
 class NodeOutput:
     """Assigns the lines of a run to its nodes, when they are first needed.
 
-    A line belongs to the only node of its file or container. If several share that, it belongs to the node that it
-    names as the templates do.
+    A line belongs to the only node of its file or container. If several nodes share the source, the templates show
+    where a line has its node: given `[{node}] wins`, the line `[n2] idle` belongs to n2.
 
     Args:
         trace: the translated events.
@@ -109,7 +113,7 @@ class NodeOutput:
         return first if output._printed == first._printed else output
 
     def names(self) -> list[str]:
-        """Return the nodes with lines, and the names in or of the lines that belong to no node with events."""
+        """Return every name that has lines: the nodes with events, and the apparent writers of the other lines."""
         return list(self._by_node)
 
     def last_lines(self) -> LastLines:
@@ -156,7 +160,8 @@ class NodeOutput:
     def _new_files(self, lines: Sequence[Line]) -> Iterator[int]:
         """Yield the positions at which a node leaves its log for another.
 
-        If `election.log` has further events, and the node has none in `orders.log`, it writes to both.
+        A move from `election.log` to `orders.log` does not count if `election.log` has later events and the node has
+        no event in `orders.log`. The node then writes to both files at once.
         """
         logs = ["" if line.place in self._reports else self._logs[line.place.file] for line in lines]
         with_events = {log for log, line in zip(logs, lines, strict=True) if line.is_declared}
@@ -181,7 +186,9 @@ class NodeOutput:
         for writer in {line.writer for line in self._by_node.get(event.node, {}).get(file, ())}:
             source = printed.sources[writer]
             if not self._is_shared(source):
-                names.add(source if source in dict(writers[writer]).values() else "")  # A file's name is in no line.
+                # A container's name is in each of its lines. A file's name is not, so "" selects all lines.
+                is_named_in_lines = source in dict(writers[writer]).values()
+                names.add(source if is_named_in_lines else "")
         yield WantedLines(numbers, re.compile("|".join(map(_pattern_of_name, sorted(names)))))
 
     def _is_shared(self, source: str) -> bool:
@@ -267,14 +274,13 @@ class NodeOutput:
         return dict(by_node)
 
     def _writers_of(self, source: str, names: tuple[str, ...]) -> set[str]:
-        """Return the node of a line that is no event of its writer, or none."""
+        """Return the node that wrote an unmatched line or a report, or an empty set if that is unknown."""
         known = self._known_names
         named = [known[name] for name in names if name in known][:1]
         if self._is_shared(source):
             return set(named or names[:1])
-        is_in_topic_log = (
-            bool(named) and source not in known and source in self._topic_logs
-        )  # `n1 commits` in orders.log
+        # `n1 commits` in orders.log
+        is_in_topic_log = bool(named) and source not in known and source in self._topic_logs
         if is_in_topic_log:
             return set(named)
         return set(self._nodes_of_sources[source] or [known.get(source, source)])
@@ -290,7 +296,7 @@ class NodeOutput:
         trace = self._trace
         unit = trace.header.unit
         base = trace.time_bases.get(node) or next(iter(trace.time_bases.values()), TimeBase())
-        near = self._first_time
+        near = self._first_time  # a nearby time, which completes a timestamp that lacks its day or year
         size = NANOSECONDS[unit]
         steps = self._steps_within_minutes([line.time for line in printed if line.time is not None])
         nanoseconds = None
@@ -313,8 +319,8 @@ class NodeOutput:
             yield Line(place, time, process, line.shape, start_up, task, bool(actions), RECOVER in actions)
 
     def _steps_within_minutes(self, times: Sequence[Any]) -> Iterator[int | None]:
-        """Yield the nanoseconds since the previous date if only its seconds differ, which spares parsing; or None."""
-        if self._times.layout:  # In `%Y:%m:%d`, what looks like seconds is none.
+        """Yield the nanoseconds since the previous timestamp if both are in one minute, or None if it needs parsing."""
+        if self._times.layout:  # In `%Y:%m:%d`, the day would be mistaken for seconds.
             return repeat(None)
         continues, seconds = runs_of_minutes(times)
         pairs = zip(np.diff(seconds, prepend=0).tolist(), continues.tolist(), strict=True)
@@ -337,7 +343,7 @@ def _is_name_of(task: str, node: str) -> bool:
 
 
 def _pattern_of_name(name: str) -> str:
-    """Return a pattern that is found in each line that has a name, or only the number in it."""
+    """Return a pattern for the lines that may mention a node: the number of `node2`, or else its longest word."""
     if number := re.search("[0-9]+", name):
         return f"(?<![0-9]){number[0]}(?![0-9])"
     return max(re.findall("[A-Za-z]+", name), key=len, default="")

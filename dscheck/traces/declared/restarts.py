@@ -128,7 +128,10 @@ def _starts_process(line: Line, usual_start_ups: Collection[str]) -> bool:
 
 
 def _start_of_banner(life: Sequence[Line], start_up: Line, opening: Sequence[Line], banner_time: float) -> int:
-    """Return the position in a life at which the banner of the next process begins; its length if there is none."""
+    """Return the position in a life at which the banner of the next process begins, or `len(life)` without one.
+
+    A banner is what a process prints before its start-up line, such as `loading config` before `Starting server`.
+    """
     events = [at for at, line in enumerate(life) if line.is_declared]
     earliest = 1 + max((at for at, line in enumerate(life) if line.is_declared or line.start_up), default=-1)
     running = range(events[0] if events else earliest, len(life))

@@ -53,7 +53,7 @@ def with_reading_doubts(findings: Sequence[TraceFinding], doubts: Sequence[Doubt
 
 
 def unless_one_file_node(finding: TraceFinding, writers: Collection[str], file_nodes: Collection[str]) -> TraceFinding:
-    """Make a finding that compares nodes unknown if all lines were taken for one node, since none names one."""
+    """Make a finding that compares nodes unknown if no line names a node, so that the whole file became one node."""
     nodes = list(writers)
     if len(nodes) != 1 or nodes[0] not in file_nodes:
         return finding

@@ -1,4 +1,7 @@
-"""The fields that rules see of translated events. A capture hides a declared field, which hides one of the record."""
+"""Sets the fields that rules can read from translated events.
+
+If names collide, a capture takes precedence, then a field after `as`, and last a field of the logged record.
+"""
 
 from collections import defaultdict
 from collections.abc import Sequence
@@ -13,7 +16,11 @@ from dscheck.traces.events.packed_events import PackedEvents
 
 
 def set_rule_fields(events: PackedEvents, origins: Sequence[Origin]) -> None:
-    """Fill the empty `other` of some events. Those from a block get columns, except for the first of each shape."""
+    """Fill `Event.other`, which must be empty.
+
+    Events that were read line by line get a dictionary each. Among events from blocks with the same template and keys,
+    only the first does, and the rest are stored in columns.
+    """
     alike = defaultdict(list)
     for at, (match, declared, logged, _) in enumerate(origins):
         alike[id(match.template), bool(declared), *logged].append(at)

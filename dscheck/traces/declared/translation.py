@@ -32,8 +32,8 @@ from dscheck.traces.rules.reading import RuleReader
 
 ORIGIN = "@origin"  # the entry of `Event.other` that holds an `Origin` until the views are made
 
-_TIME_PAIR = re.compile(r"\b(?:ts|time|timestamp)=\{(\w+)\}", re.IGNORECASE)
-_CAPTURE = re.compile(r"\{(?!_\})(\w+)\}")
+_TIME_PAIR = re.compile(r"\b(?:ts|time|timestamp)=\{(\w+)\}", re.IGNORECASE)  # `ts={clock}` in a template
+_CAPTURE = re.compile(r"\{(?!_\})(\w+)\}")  # `{term}`, but not `{_}`
 _Value = TypeVar("_Value")
 
 
@@ -151,7 +151,7 @@ class Translator:
     def _attributes(
         self, matched: PackedEvents, positions: Numbers, matches: Sequence[Match], writers: Sequence[str]
     ) -> dict[str, list[Any]]:
-        """Return the columns of the events. If a field cannot be filled, its event has none, and a doubt remains."""
+        """Return the columns of the events. A match with an invalid field gets a doubt and no declared fields."""
         columns = {name: matched.column_at(name, positions) for name in ("time", "time_error")}
         columns["node"] = list(writers)
         columns[ORIGIN] = [None] * len(matches)
@@ -227,9 +227,9 @@ def _renamed(logs: Mapping[str, NodeLog], writers: Mapping[str, str]) -> dict[st
 
 
 def _in_order_of_declaration(events: PackedEvents) -> tuple[Numbers, list[Match]]:
-    """Return the positions of the matches, and those. Within an entry, they keep the order of the rule file.
+    """Return the positions of the matched events, and their matches.
 
-    That order is lost if the log was read backwards.
+    Several matches of one entry are put in the order of the rule file, which reading a log backwards has reversed.
     """
     matches = events.field_values(MATCH)
     positions = np.flatnonzero(matches)
@@ -237,7 +237,8 @@ def _in_order_of_declaration(events: PackedEvents) -> tuple[Numbers, list[Match]
     continues_entry = (np.diff(events.lines()[positions]) == 0) & (entries[1:] == entries[:-1])
     if continues_entry.any():
         declarations = [match.template.line for match in matches[positions]]
-        positions = positions[np.lexsort((declarations, np.append(0, np.cumsum(~continues_entry))))]
+        entry_numbers = np.append(0, np.cumsum(~continues_entry))
+        positions = positions[np.lexsort((declarations, entry_numbers))]
     return positions, matches[positions].tolist()
 
 

@@ -80,7 +80,11 @@ class DeclaredRun:
         return None
 
     def guess_at_vectors(self) -> Doubt | None:
-        """Return a doubt if neither numbers nor clocks show whose entry is whose, as for `1`, `2` and `Server`."""
+        """Return a doubt if the owner of each entry of a clock like `[2 0 1]` is only a guess.
+
+        That is so if the nodes are not all numbered, as with `1`, `2` and `Server`, and the entry that is assigned to
+        some node is not the one that this node increments most often.
+        """
         if self._knows_owners or self.vector_doubt:
             return None
         clocked = [at for at, counts in self._listed_clocks.items() if counts]
@@ -203,4 +207,5 @@ def _renumber(events: PackedEvents) -> None:
     node = events.nodes()[1]
     seq = events.numbers("seq")
     order = np.lexsort((seq, node))
-    seq[order] = np.arange(1, len(order) + 1) - np.searchsorted(node[order], node[order])
+    first_of_node = np.searchsorted(node[order], node[order])
+    seq[order] = np.arange(1, len(order) + 1) - first_of_node

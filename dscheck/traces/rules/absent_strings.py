@@ -16,7 +16,10 @@ _MAX_VALUES = 8
 
 
 def absent_strings(log: Log, violation: Term, events: Collection[str], *, is_accepted: bool) -> Iterator[Assumption]:
-    """Yield a note for each field. An acceptance does not depend on the strings that the rule merely permits.
+    """Yield a note for each field that a rule compares with a string which never occurs.
+
+    An acceptance gets notes only for forbidden strings. A typo in `e.state != "faild"` can hide a violation, but an
+    unused alternative in `e.state == "ok" or e.state == "retry"` cannot.
 
     Args:
         events: the declared names, which are known to be spelt correctly as an `action`.
@@ -42,7 +45,7 @@ def absent_strings(log: Log, violation: Term, events: Collection[str], *, is_acc
 
 
 def _has_levels(log: Log, field: Field) -> bool:
-    """Return whether all values of a field are known levels. That another never occurs is then no surprise."""
+    """Return whether all values of a field are known levels. A log with only INFO needs no note about ERROR."""
     is_known = log.field_codes(field) == MISSING
     for level in LEVELS:
         is_known |= log.column(LevelTest(field, level)) != 0

@@ -131,7 +131,11 @@ class RuleChecker:
         return f"The trace has {listed_values(sorted(names))}." if names else "The trace has no actions."
 
     def check(self, name: str) -> TraceFinding:
-        """Decide a rule. The worst result of its claims is its own."""
+        """Decide a rule, whose result is the worst result of its claims.
+
+        Each claim passes through `_check_by_streams`, `_check_over_lines`, `_check_by_lines` and
+        `_check_in_both_orders`. Each of these may repeat the check under another possible reading of the log.
+        """
         findings = [self._check_by_streams(name, claim) for claim in self.rules.rules[name]]
         worst = min(findings, key=lambda finding: WORST_FIRST.index(finding.outcome))
         if worst.outcome is TraceOutcome.ACCEPTED and len(findings) > 1:
@@ -147,7 +151,7 @@ class RuleChecker:
         return replace(worst, data=data)
 
     def _check_by_streams(self, name: str, claim: Claim) -> TraceFinding:
-        """Decide a claim. One about nodes must not hold only because the streams of an export were taken for one."""
+        """Decide a claim. If it reads `node` and an export was read as one node, also try each stream as a node."""
         finding = self._check_over_lines(name, claim)
         if finding.outcome is TraceOutcome.REJECTED or not _reads_node(terms_of(claim)) or not self._varying_labels:
             return finding
@@ -179,7 +183,10 @@ class RuleChecker:
         return None if trace is None else self._log_of(trace)
 
     def _check_over_lines(self, name: str, claim: Claim) -> TraceFinding:
-        """Decide a claim. One about the levels or messages of `events` must not hold only because lines are hidden."""
+        """Decide a claim, and also try it on all lines if it says `events` but probably means `lines`.
+
+        `forall e in events: e.level != "ERROR"` must not pass merely because no template matches the errors.
+        """
         if not may_mean_lines(claim, self.rules):
             return self._check_by_lines(name, claim)
         if not self.rules.templates:
@@ -244,7 +251,8 @@ class RuleChecker:
         for code in (code for code, name in enumerate(names) if name in self.reader.file_nodes):
             own = np.flatnonzero((node == code) & marks_of(events, "time"))
             own = own[np.argsort(seq[own], kind="stable")]
-            backwards += own[1:][np.diff(times[own]) < 0][:1].tolist()
+            steps_back = own[1:][np.diff(times[own]) < 0]
+            backwards += steps_back[:1].tolist()
             seq[own[np.argsort(times[own], kind="stable")]] = seq[own]
         return (self._log_of(replace(self.trace, events=events)), backwards[0]) if backwards else None
 
@@ -408,7 +416,8 @@ class _ClaimCheck:
         if doubt := self._lack_of_neighbours(tested):
             return self._unknown([doubt])
         phrase = f"holds for {self._counted(len(tested), variable)}"
-        phrase += f"; the premise exempts {exempt:,} more" * bool(exempt)
+        if exempt:
+            phrase += f"; the premise exempts {exempt:,} more"
         return accepted(self._name, phrase, counts={"tested events": len(tested), "exempt events": exempt})
 
     def _lack_of_neighbours(self, tested: Numbers) -> Doubt | None:
@@ -430,7 +439,7 @@ class _ClaimCheck:
     def _reading_doubts(self) -> Iterator[tuple[Doubt, list[Variable]]]:
         checker = self._checker
         for doubt in map(as_doubt, self._trace.unparsed):
-            if not isinstance(doubt, UnorderedLines | DurationDoubt):  # These reach only rules about order or time.
+            if not isinstance(doubt, UnorderedLines | DurationDoubt):  # These affect only rules about order or time.
                 yield doubt, self._variables
         for name, count in checker.counts.items():
             covers = (name, ALL_EVENTS) if self._rules.templates else (name,)
@@ -473,6 +482,7 @@ class _ClaimCheck:
                 yield Doubt(Cause.INCOMPLETE, f"No `{over}` has the field `{name}`, as at {place}.", remedy, place)
 
     def _ordered_versions(self) -> Iterator[Doubt]:
+        """Yield a doubt if `<` compares values such as `1.9` and `1.10`, whose order as versions is the reverse."""
         for term in self._terms:
             match term:
                 case Operation("<", (Field() as one, Field() as other)):
@@ -492,7 +502,8 @@ class _ClaimCheck:
             yield Doubt(Cause.ORDER, f"The events have no order: {self._log.no_order}.", "Run --checks causality.")
         if orders and trace.overlap:
             yield Doubt(Cause.ORDER, trace.overlap, "")
-        if not compares_times and not (orders and order.times is not None and not is_declared_total(trace)):
+        orders_by_times = orders and order.times is not None and not is_declared_total(trace)
+        if not compares_times and not orders_by_times:
             return
         scales = {base.scale: node for node, base in (time_bases_of(trace) if trace.time_bases else {}).items()}
         if len(scales) > 1 or (compares_times and any(MIXED_AT in scale for scale in scales)):
@@ -538,7 +549,7 @@ class _ClaimCheck:
         if uses(self._terms, "elapsed", "remaining"):
             return ""
         members = self._log.members(variable.over)
-        margin = self._log.size // 20
+        margin = self._log.size // 20  # the first or last 5% of the events
         for is_near, end, function in (
             (failing[0] >= min(members[-1], self._log.size - 1 - margin), "ends", "remaining"),
             (failing[-1] <= max(members[0], margin), "begins", "elapsed"),

@@ -51,8 +51,9 @@ class Order(Enum):
     ONE = auto()  # 1, to count events by
     POSITION = auto()
     NODE = auto()
-    IDENTITY = auto()  # A line that matches several templates is one event under each name: the first one's position.
-    LAST_TWIN = auto()  # the position of the last event of that line
+    # A line that matches several templates gives one event for each name. These events are twins.
+    IDENTITY = auto()  # the position of the event's first twin, or its own
+    LAST_TWIN = auto()  # the position of its last twin, or its own
     FLOOR = auto()  # All events below this position are known to precede the event.
     CEILING = auto()  # All events from this position on are known to follow it.
     BEGINS = auto()  # With ENDS, the interval by which the known order compares events.
@@ -112,14 +113,14 @@ class Log:
     Args:
         has_templates: events are the lines that match a template. Others are in the trace only to order them.
         ends: the timestamps, in nanoseconds, of lines that are not in the trace.
-        terms: those of the rules. Their strings and fields show which dotted values are ids.
+        terms: the terms of the rules. Their strings and fields show which dotted values are ids.
         times: what the user says about dates that omit their zone or year.
         declares_lines: `lines` is one of the user's events.
 
     Attributes:
         no_order: why only the events of each node are ordered, or an empty string.
         dotted: for each event and field, the texts that may be decimals or versions.
-        dotted_ids: the values that one field spells with and without trailing zeros.
+        dotted_ids: the values that one field spells with and without trailing zeros, such as `1.1` and `1.10`.
     """
 
     def __init__(
@@ -230,7 +231,10 @@ class Log:
     # --- Fields ---
 
     def logged_values(self, over: str, name: str) -> list[Any]:
-        """Return a field of each of `members(over)`, or None: an own field, an argument, a variable or a native one."""
+        """Return the value of a field, or None, for each of `members(over)`.
+
+        The name is looked up in the logged fields, then in `args`, in `vars`, and in the native fields such as `term`.
+        """
         indices = self.index[self.members(over)]
         head, _, rest = name.partition(".")
         sources = [(attribute, name) for attribute in self._records]
@@ -262,7 +266,7 @@ class Log:
         return [at_path(value, path) for value in values]
 
     def _codes(self, over: str, name: str) -> Numbers:
-        """Return the code of a field for the events with a name. Those of timestamps have no text."""
+        """Return the codes of the field `name` for the events `over`. The codes of timestamps are not in `values`."""
         members = self.members(over)
         codes = np.zeros(self.size, np.int32)
         if name == TIMESTAMP:
@@ -315,7 +319,7 @@ class Log:
         if not len(numeric):
             return []
         indices = self.index[numeric]
-        # By file, since only its first record with some keys is sure to keep them.
+        # Collect the keys by file: in a long log, only the first record with each set of keys keeps them all.
         keys: defaultdict[str, set[str]] = defaultdict(set)
         for key in KEYS_OF_LOGGERS:
             having = indices[self._events.with_other_fields([key])[indices]]

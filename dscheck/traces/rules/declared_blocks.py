@@ -1,4 +1,7 @@
-"""What a rule file with an `as` needs from a block: a `Match` for each event, and the lines that delimit each log."""
+"""Reads a block of lines for a rule file with an `as`: builds each `Match`, and finds the lines that delimit each log.
+
+The lines of a block are read together, as columns. A line that is marked *irregular* is parsed on its own instead.
+"""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
@@ -22,7 +25,8 @@ from dscheck.traces.rules.reports import action_of
 from dscheck.traces.rules.values import at_path, paths_in
 
 _Value = TypeVar("_Value")
-_MAX_NAMES = 200  # of one key in a block. More are those of requests or customers, as in `client=10.0.3.7:51234`.
+# A key with more values in one block names requests or customers, not nodes, as in `client=10.0.3.7:51234`.
+_MAX_NAMES = 200
 
 
 def declared_matches(block: EntryBlock, found: Matches) -> list[Match]:
@@ -89,7 +93,7 @@ class FieldNames:
         self._seen: defaultdict[str, set[str]] = defaultdict(set)
 
     def examine(self, block: EntryBlock, indices: Sequence[int], template: Template | None) -> None:
-        """Make each line with a new field irregular, if all of them lack some field that a rule reads."""
+        """If a rule reads a field that none of these lines has, make each line with a new field name irregular."""
         indices = block.regular(indices)
         ranges = (template.event, ALL_EVENTS, ALL_LINES) if template else (ALL_EVENTS, ALL_LINES)
         given = {"node", TIMESTAMP}
@@ -125,11 +129,12 @@ def outermost_lines(block: EntryBlock, indices: Sequence[int]) -> set[int]:
     if naming := layout_of_keys(tuple(keys)).writer:  # as in `heartbeat node=n2`
         pairs = map(pair_pattern(naming).findall, texts)
         writers = [(*writer, *own) for writer, own in zip(writers, pairs, strict=True)]
-    kinds = list(zip(writers, map(len, map(str, block.times(indices))), strict=True))
+    time_layouts = map(len, map(str, block.times(indices)))  # The length of a timestamp stands for its layout.
+    kinds = list(zip(writers, time_layouts, strict=True))
     counts = Counter(key for key, _ in {pair for writer in set(writers) for pair in writer})
     of_nodes = {key for key, count in counts.items() if count <= _MAX_NAMES or _always_names_node(key)}
     chosen: set[int] = set()
-    for step in (1, -1):
+    for step in (1, -1):  # The forward pass finds the last lines, and the backward pass the first.
         last_of_kind = dict(zip(kinds[::step], indices[::step], strict=True))
         last_of_name: dict[object, int] = {}
         for (writer, layout), at in sorted(last_of_kind.items(), key=lambda item: item[1])[::step]:

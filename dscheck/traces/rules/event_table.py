@@ -25,7 +25,7 @@ class EventTable:
     Attributes:
         writers: numbers the distinct writers.
         times: the parser of the timestamps. Until `events` is called, the number of a writer stands for its node.
-        against_lines: the first line that the field `seq` moves, once the events are built.
+        against_lines: the first line whose `seq` contradicts the order of the lines. `events` sets it.
     """
 
     def __init__(self, file: str, defaults: TimeDefaults) -> None:
@@ -38,8 +38,8 @@ class EventTable:
         self._line = array("q")
         self._name = array("i")
         self._writer = array("i")
-        self._unparsed: list[Any] = []  # the timestamps of the last rows
-        self._time = array("q")  # those of the others
+        self._unparsed: list[Any] = []  # the raw timestamps of the rows since the last `flush`
+        self._time = array("q")  # the parsed timestamps of the earlier rows
         self._order = array("q")  # the rows with a parsed timestamp, in the order of the log
         self._is_in_order = True
         self._fields: dict[str, tuple[array[int], list[Any]]] = defaultdict(lambda: (array("q"), []))
@@ -60,7 +60,13 @@ class EventTable:
         self._unparsed.append(time)
 
     def amend(self, record: dict[str, Any] | None, native: dict[str, Any], *, is_repeat: bool) -> None:
-        """Give the last event all its fields, or native ones. A repeat happened after the last event like it."""
+        """Add details to the event that was appended last.
+
+        Args:
+            record: all its fields, if it is to keep them.
+            native: the fields with a built-in meaning, such as `seq`, `msg` and `vc`.
+            is_repeat: it comes from syslog's `message repeated 3 times`, so its time is only an upper bound.
+        """
         row = len(self._line) - 1
         if record:
             self._records[row] = record
@@ -120,7 +126,7 @@ class EventTable:
             return self.times.optional(values[at], Place(self._file, lines.item(order[at])), writers.item(at))
 
         times = np.empty(len(lines), np.int64)
-        # In a layout such as `%Y:%m:%d`, what looks like seconds is none, so each date is parsed.
+        # In a layout such as `%Y:%m:%d`, the day would be mistaken for seconds, so each date is parsed.
         clocks = np.arange(len(lines)) if self.times.defaults.layout else writers
         times[order] = parsed_times(values, clocks, parse, in_seconds=self.times.defaults.unit in (None, "s"))
         self._time.frombytes(times.tobytes())
@@ -216,7 +222,8 @@ class EventTable:
             if seq and is_numbered:
                 numbers[record["node"]][at] = seq
             events.append(self.builder.event(record, Place(self._file, line)))
-        for own in numbers.values():  # Other lines may have no number, so the events only exchange their places.
+        # Unmatched lines may lack `seq`. They keep their positions, and the numbered events are sorted among the rest.
+        for own in numbers.values():
             column = events.events().numbers("seq")
             column[sorted(own, key=own.__getitem__)] = column[list(own)]
         return events.events()
@@ -240,9 +247,10 @@ class EventTable:
 
 
 def _numbering(records: Iterable[tuple[int, dict[str, Any]]], *, is_declared: bool) -> tuple[bool, int | None]:
-    """Return whether `seq` numbers the events of each node, and the first line that it then moves.
+    """Return whether `seq` numbers the events of each node, and if so, the first line at which it decreases.
 
-    It is the application's if an event lacks it, if it repeats, or if it contradicts both the lines and their times.
+    `seq` is taken for application data, such as a packet number, if an event lacks it or a node repeats it. The same
+    holds if it decreases while the time advances, unless a mapping declares it.
     """
     last: dict[str, dict[str, Any]] = {}
     seen = set()

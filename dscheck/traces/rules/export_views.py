@@ -1,4 +1,7 @@
-"""The other readings that an export allows: each stream as a node, and tied hits without an order."""
+"""Builds alternative readings of an export, to test whether a verdict depends on a guess.
+
+In one reading, each stream (set of labels) is a node. In the other, search hits with equal timestamps are unordered.
+"""
 
 from dataclasses import replace
 from itertools import count

@@ -1,6 +1,9 @@
 """Fills the `EventTable` of one file from its entries.
 
 Templates, or else the `action` or `event` of a record, say which entries are events. No heuristic applies.
+
+The start of a file is read one entry at a time. For speed, the rest is read in blocks, as columns. A line of a block
+that needs more care, such as one that matches two templates, is marked *irregular* and is read as an entry too.
 """
 
 import re
@@ -75,13 +78,13 @@ class Extraction:
     Attributes:
         examples: a line of each shape, for as long as a template is unmatched.
         is_filtered: some lines were not examined one by one.
-        event_count: the entries that are in the table.
-        prose_count: those of them that are lines of text, if there are no templates.
+        event_count: the number of entries in the table.
+        prose_count: how many of these entries are free text, if there are no templates.
         time_keys: where the times of the events come from.
-        part_keys: the same for the level and the message, if a rule reads them.
+        part_keys: where the level and the message come from, if a rule reads them.
         samples: some events, from which a missing part of the layout can be proposed.
         node_logs: where the log of each writer begins, if the rule file has an `as`.
-        printed: likewise, the lines that were examined.
+        printed: the lines that were examined, if the rule file has an `as`.
     """
 
     def __init__(
@@ -183,7 +186,7 @@ class Extraction:
             self._matcher.doubt(name, Place(self._file, line), "stands for several lines", remedy)
 
     def add(self, entry: LogEntry, templates: Sequence[Template]) -> list[str]:
-        """Add the events that an entry is, given the templates that it may match. Return their names."""
+        """Add the events of an entry, given the templates that it may match. Return their names."""
         if not entry.is_kept:
             if any(template.exact.search(entry.text) for template in templates):
                 note = f"The mapping's `keep` drops lines that match a template, first {Place(self._file, entry.line)}."
@@ -275,6 +278,7 @@ class Extraction:
         if has_node_from_labels:
             marks[STREAM] = entry.record.stream
         self._sample(entry, time, (events[0][0], time is None, fields.get("level") is None))
+        # Of several events on one line, the last sends its message and the first receives it, so all are ordered.
         carrier = len(events) - 1 if order.get("kind") == "send" else 0
         for at, (name, captures) in enumerate(events):
             for key in entry.record.conflicts:
@@ -340,7 +344,7 @@ class Extraction:
         from dscheck.traces.reading.export_blocks import ExportBlock, payloads_of
 
         records = export.records()
-        if self._needs_entries() or self._needs_native_events:  # Its labels make every record a native event.
+        if self._needs_entries() or self._needs_native_events:  # Labels make every record a native event.
             yield from records
         for record in islice(records, THRESHOLDS.get().lines):
             self.printed.listed.append(record.line)
@@ -394,7 +398,11 @@ class Extraction:
         return Relevance(query, whole_entries=True, needs_ends=self.needs.ends)
 
     def _read_block(self, block: EntryBlock, printed: Sequence[int] = ()) -> Iterator[tuple[int, str]]:
-        """Yield the irregular lines, and add the others. Those at the indices `printed` count even without an event."""
+        """Yield the irregular lines of a block, and add the others to the table.
+
+        Args:
+            printed: the indices of the lines to keep in `self.printed` even if they are not events.
+        """
         needs = self.needs
         self._examine_fields(block, printed)
         found = self._matcher.in_block(block, self._keys_of_events)

@@ -14,8 +14,9 @@ _MONOLOG = dict(zip(("100", "200", "250", "300", "400", "500", "550", "600"), _O
 _BY_KEYS = (({"short_message"}, _GELF), ({"level_name", "channel"}, _MONOLOG), ({"pid", "hostname"}, _PINO))
 _MESSAGE_KEYS = frozenset({"msg", "message", "err"})
 KEYS_OF_LOGGERS = _MESSAGE_KEYS.union({"time", "event"}, *(keys for keys, _ in _BY_KEYS))
-UNIX_TIME = "time as an integer"  # among the keys; pino writes it even if `base` replaces `pid` and `hostname`
-_PINO_OR_PYTHON = (_PINO, _PINO | {"40": "error"})
+# A pseudo-key for `"time": 1712044800000`. It identifies pino even if its option `base` removes `pid` and `hostname`.
+UNIX_TIME = "time as an integer"
+_PINO_OR_PYTHON = (_PINO, _PINO | {"40": "error"})  # 40 is a warning in pino, but an error in Python.
 _ROUND_LEVELS = frozenset(map(str, range(5, 65, 5)))  # Custom levels lie between the standard ones.
 
 
@@ -38,13 +39,15 @@ def level_test(term: Term) -> LevelTest | None:
 def possible_scales(numbers: set[str], keys: set[str]) -> list[Scale]:
     """Return the scales that the numeric levels of one writer may be on, given the keys of its records.
 
-    There is none if they are data, such as the level of a battery.
+    The list is empty if the numbers are data, such as the level of a battery. It includes `{}` if they may be data.
     """
     for signature, scale in _BY_KEYS:
         if signature <= keys and not numbers.isdisjoint(scale):
             return [scale]
     is_like_pino = keys >= {UNIX_TIME, "msg"}
-    if not numbers <= _ROUND_LEVELS and 2 * len(numbers & _PINO.keys()) <= len(numbers):
+    are_all_round = numbers <= _ROUND_LEVELS
+    are_mostly_standard = 2 * len(numbers & _PINO.keys()) > len(numbers)
+    if not (are_all_round or are_mostly_standard):  # 87, 86, 50
         return [_PINO, {}] if is_like_pino else []
     if keys.isdisjoint(_MESSAGE_KEYS):  # A logger can write an object without a message.
         return [] if keys.isdisjoint(("time", "event")) else [*_PINO_OR_PYTHON, {}]

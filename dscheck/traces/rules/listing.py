@@ -24,9 +24,10 @@ from dscheck.traces.reading.table_entries import entries_of, is_table_of_entries
 from dscheck.traces.rules.preamble_ids import Bracket, brackets_in, with_ids
 from dscheck.traces.rules.template_mining import masked, merged, merged_words
 
+# `id=7` or `error="timed out"`, with the spaces after it
 _PAIR = re.compile(r"""(?<!\S)[A-Za-z_][\w.-]*+=(?:"(?:[^"\\]|\\.)*+"|'[^']*+'|[^\s,]*+)(?:\s++|\Z)""")
-_DATA = re.compile(r"\d[\da-f]*+(?:[-:.][\da-f]{2,}+(?![A-Za-z]))*+", re.ASCII)
-_TWO_WORDS = re.compile(r"(?>.*?\b[^\W\d]{2,}+\b){2}")
+_DATA = re.compile(r"\d[\da-f]*+(?:[-:.][\da-f]{2,}+(?![A-Za-z]))*+", re.ASCII)  # `42`, `3fa9-77c1`, `08:15:00`
+_TWO_WORDS = re.compile(r"(?>.*?\b[^\W\d]{2,}+\b){2}")  # matches `job 7 done`, but not `job 7`
 _MAX_SHAPES = 100_000
 _MAX_NAME_WORDS = 3
 _MIN_SIMILARITY = 0.4
@@ -57,7 +58,7 @@ def message_of(entry: LogEntry) -> str:
     message = entry.message(keeps_label=False) or ""
     if not _TWO_WORDS.match(message):  # Then a label, as in `timeout: 30`, is hardly the name of a logger.
         message = entry.message() or ""
-    if entry.texts[0] is not entry.text:
+    if entry.texts[0] is not entry.text:  # The message is a field of its own, as in `{"msg": "job done"}`.
         return message
     header = syslog_header(entry.text)
     if header and entry.level() is None:  # The tag has named the logger, so a label is part of the message.
@@ -66,9 +67,10 @@ def message_of(entry: LogEntry) -> str:
         message = re.split(r"""\{\s*["']""", message, maxsplit=1)[0]
     end = len(message)
     for pair in reversed(list(_PAIR.finditer(message))):
-        end = pair.start() if pair.end() == end else end
+        if pair.end() == end:
+            end = pair.start()
     is_record = message == entry.text.strip() or "action" in entry.record or "event" in entry.record
-    if message[:end].endswith((", ", "; ")):  # The pairs continue a sentence; no logger has appended them.
+    if message[:end].endswith((", ", "; ")):  # In `job done, id=7`, the pair is part of the sentence.
         return message
     return message[:end] if end or is_record else message
 
@@ -110,7 +112,7 @@ def listing(paths: Iterable[str], form: str | None, options: ReadOptions) -> lis
 def _name(template: str) -> str:
     """Name an event after the first words and the last word of its template."""
     words = re.findall(r"[a-z]+", HOLE.sub(" ", template).lower())
-    if len(words) < 2:  # One word may be reserved.
+    if len(words) < 2:  # A single word may be a keyword of the rule language.
         words.append("line")
     del words[_MAX_NAME_WORDS - 1 : -1]
     return "_".join(words)

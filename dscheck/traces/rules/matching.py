@@ -62,11 +62,11 @@ class TemplateMatcher:
 
     @property
     def doubts(self) -> dict[str, Doubt]:
-        """For each event, the first line that may be one although it was not read as one."""
+        """For each event name, a doubt about the first line that may record the event but was not read as it."""
         return {one.event: doubt for one, doubt in self._in_fields.items() if one in self.unmatched} | self._doubts
 
     def doubt(self, name: str, place: Place, problem: str, remedy: str) -> None:
-        """Report a line that may be an event with a name. `problem` completes a sentence about it."""
+        """Report a line that may record the event `name`. `problem` is a predicate, like "stands for several lines"."""
         if name not in self._doubts:
             self._doubts[name] = Doubt(Cause.UNREADABLE, f"{place} {problem}.", remedy, place, lines=1)
 
@@ -77,7 +77,7 @@ class TemplateMatcher:
     def in_entry(
         self, entry: LogEntry, templates: Sequence[Template], file: str, *, permitted: bool
     ) -> dict[str, dict[str, Any]]:
-        """Return the captures of each event that an entry is. Unless `permitted`, doubt those that it nearly is."""
+        """Return the captures of an entry by event name. Unless `permitted`, doubt near misses and double matches."""
         found: dict[str, dict[str, Any]] = {}
         matched = []
         missed = []
@@ -110,7 +110,7 @@ class TemplateMatcher:
             elif template in self.unmatched and template not in self._in_fields:
                 self._search_fields(template, entry, Place(file, entry.line))
         for template in missed:
-            # `job {id} not done` says what else a line with the words of `job {id} done` is.
+            # `job 7 not done` is no near miss of `job {id} done` if the template `job {id} not done` matches it.
             has_longer_match = any({*template.words} < {*other.words} for other in matched)
             if template.event not in found and not has_longer_match:
                 text = shortened(entry.texts[0])
@@ -133,7 +133,7 @@ class TemplateMatcher:
         """Return the matches of each template. A line that `in_entry` must see is made irregular.
 
         Args:
-            keys: those in the lines that have the words of each template.
+            keys: for each template, the tracker of the keys in its candidate lines.
         """
         found = []
         for literal, template in self._literals:
@@ -151,10 +151,11 @@ class TemplateMatcher:
             if not self._shadowed.isdisjoint(template.exact.groupindex):
                 block.irregular.update(found[-1].indices)
             if template in self.unmatched:
-                # Without a match, it is searched for in the other fields.
-                block.irregular.update(found[-1].indices[:1] or _with_all(block.lines, (literal, "{", *template.words)))
+                # `in_entry` must record the first match or, without one, search the other fields of JSON records.
+                first_match = found[-1].indices[:1]
+                block.irregular.update(first_match or _with_all(block.lines, (literal, "{", *template.words)))
         seen: set[int] = set()
-        for own in found:
+        for own in found:  # A line that matches several templates is irregular.
             block.irregular.update(seen.intersection(own.indices))
             seen.update(own.indices)
         return found

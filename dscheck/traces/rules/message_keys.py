@@ -36,7 +36,11 @@ class MessageKeys:
         self._are_plain: dict[tuple[str, ...], bool] = {}
 
     def examine(self, block: EntryBlock, indices: Sequence[int]) -> None:
-        """Have a block read the fields that matter. A line with a new key, which a rule may misspell, is irregular."""
+        """Make a block parse the fields that matter in some lines.
+
+        The first line with each new key is marked irregular, and so is parsed in full. A rule that misspells the key
+        can then be given a suggestion.
+        """
         texts = block.texts
         indices = [at for at in indices if "=" in texts[at] or "{" in texts[at]]
         new = keys_in(map(texts.__getitem__, indices)) - self._harmless

@@ -21,7 +21,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import STREAM
 
 PARTS_OF_LINE = frozenset({"level", "message"})
 ENTRY = "@entry"  # a field that tells apart the entries of one line, such as the records of a batch
-REPEAT = "@repeat"  # a field of an event whose time is uncertain by its `time_error` even on its own clock
+REPEAT = "@repeat"  # marks an event from `message repeated 3 times`, whose time is uncertain even on its own clock
 OF_LINE = {part: f"@{part} of line" for part in PARTS_OF_LINE}  # the fields that keep a part which a capture shadows
 INTERNAL_FIELDS = frozenset({ENTRY, REPEAT, STREAM, *OF_LINE.values()})
 OTHER_LINE = "(line)"  # the action of an entry that is only among `lines`
@@ -31,13 +31,17 @@ class Needs:
     """The needs of a rule file.
 
     Attributes:
-        shadowed: the parts of `lines` that a rule reads, and whose names a template gives to a capture.
-        fields: those that a rule reads, except the node and the time.
+        shadowed: `level` or `message`, if a rule reads it from `lines` and a template also has a capture of that name.
+        fields: the fields that a rule reads, except the node and the time.
+        node: a rule reads `node`, or an event has an `as`.
+        ends: a rule uses `elapsed` or `remaining`, which need the first and last time of the log.
+        order: a rule uses `->` or `||`.
+        is_about_seq: a rule reads `seq`, or a template captures it as in `seq={n}`.
         names_level: a rule has a string such as "ERROR".
         names_lines: a rule ranges over `lines`.
         all_lines: every entry must be in the trace.
         only_lines: no rule depends on which entries are events.
-        reads_first_word: a template takes the first word of a message for a value.
+        reads_first_word: a template takes the first word of a message for a value, as `{user} logs in` does.
         ranges: the names that rules range over, and those of the templates.
         mapped: the parts of a line that matter and that the templates do not give, by their names in a mapping.
     """
@@ -58,9 +62,9 @@ class Needs:
         self.is_about_seq = "seq" in names or any("seq={" in one.text for one in rules.templates)
         self.names_lines = ALL_LINES in ranges and not declares_lines(rules)
         self.all_lines = self.names_lines or any(may_mean_lines(claim, rules) for claim in claims)
-        self.only_lines = ranges == {ALL_LINES} or (
-            ranges <= {ALL_LINES, ALL_EVENTS} and set() < names <= PARTS_OF_LINE
-        )
+        names_no_event = ranges <= {ALL_LINES, ALL_EVENTS}
+        reads_only_parts = bool(names) and names <= PARTS_OF_LINE
+        self.only_lines = ranges == {ALL_LINES} or (names_no_event and reads_only_parts)
         self.reads_first_word = any(HOLE.search(one.text.lstrip(". ").partition(" ")[0]) for one in rules.templates)
         self.ranges = ranges | {template.event for template in rules.templates}
         self.mapped = {"text"}
@@ -86,13 +90,17 @@ def declares_lines(rules: RuleFile) -> bool:
 
 
 def may_mean_lines(claim: Claim, rules: RuleFile) -> bool:
-    """Return whether a claim about `events` reads what every line has, and so is probably about all of them."""
+    """Return whether a claim says `events` but probably means `lines`, because it reads what every line has.
+
+    An example is `forall e in events: e.level != "ERROR"`.
+    """
     terms = terms_of(claim)
     if declares_lines(rules) or not any(isinstance(term, Variable) and term.over == ALL_EVENTS for term in terms):
         return False
     names = {term.name for term in terms if isinstance(term, Field) and term.variable.over == ALL_EVENTS}
     if not rules.templates:
-        return names <= PARTS_OF_LINE or set() < names - {"node", TIMESTAMP} <= PARTS_OF_LINE
+        contents = names - {"node", TIMESTAMP}
+        return not names or (bool(contents) and contents <= PARTS_OF_LINE)
     captures = {"action", *(name for template in rules.templates for name in template.exact.groupindex)}
     return not names.isdisjoint(PARTS_OF_LINE) and names.isdisjoint(captures)
 

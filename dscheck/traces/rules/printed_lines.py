@@ -21,15 +21,16 @@ from dscheck.traces.reading.node_logs import process_id
 from dscheck.traces.reading.signals import START_UP
 from dscheck.traces.rules.reports import action_of, node_holes, reported_actions
 
-_NAME = re.compile(r"\w(?:[\w.:@/-]*\w)?")
+_NAME = re.compile(r"\w(?:[\w.:@/-]*\w)?")  # `n1` or `10.0.0.7:80`, without final punctuation
 _TAGS = re.compile(r"(?:\[[^\]]*\]\s*)*")  # as in `[orders] n1 commits`
 _ENDS_IN_PROSE = re.compile(r"(?<!\S)[A-Za-z][a-z]+ \Z")  # as before the name in `waiting for node 1`
-_NUMBER_OR_ID = re.compile(r"(?<![\w-])[\w-]*\d[\w-]*")
-_DIGITS = re.compile("[0-9][0-9a-f]*")
-_MAX_LEADS = 20  # A lead with a counter differs in every line.
+_NUMBER_OR_ID = re.compile(r"(?<![\w-])[\w-]*\d[\w-]*")  # a word with a digit, such as `req-7f`
+_DIGITS = re.compile("[0-9][0-9a-f]*")  # `42` or `3fa9`
+_MAX_LEADS = 20  # A lead is the text before the node in a message. With a counter, it differs in every line.
 _TASK = "(?:worker|client|process|service|daemon)"
 _WORKER_KEYS = frozenset({"worker", "worker_id", "workerId"})
-_TASK_ID = r"(?:worker|(?:worker_?|client_?)?id)="
+_TASK_ID = r"(?:worker|(?:worker_?|client_?)?id)="  # `worker=`, `worker_id=` or `id=`
+# Ends the name of a task: `on` in `starting worker 2 on port 80`, or `queue=` in `starting worker id=2 queue=mail`.
 _END_OF_NAME = re.compile(rf'[,;(\["]|\b(?:pid|port|on|at|with|after|from|version|v\d+)\b|\b(?!{_TASK_ID})\w+=')
 _START_VERB = re.compile(r"(?:re)?start\w*|booting|up")
 
@@ -39,7 +40,7 @@ class PrintedLine(NamedTuple):
 
     Attributes:
         writer: its index in `PrintedLines.writers`.
-        names: the words that stand where the templates have the node.
+        names: the possible names of its writer, such as `n2` in `[n2] idle` given the template `[{node}] wins`.
         time: its timestamp as it is written. None if it has none, or if it is an event, which has its own.
         process: its process id, or an empty string.
         body: the text that may make it a start-up line.
@@ -150,7 +151,7 @@ class PrintedLines:
 
     @cached_property
     def lines(self) -> list[PrintedLine]:
-        """The lines, once all are added. Most runs never need them. A limit may interrupt this, so it drops nothing."""
+        """The lines, built on first use, after all are added. The inputs are kept, since a limit may interrupt this."""
         unnamed = self._single
         if self._of_blocks:
             ranks = {number: rank for rank, number in enumerate(self.listed)}
@@ -175,7 +176,7 @@ class PrintedLines:
         return part
 
     def selection(self, wanted: Sequence[WantedLines] | None) -> Selection:
-        """Return what selects these lines and the wanted ones for another reading. None stands for all lines."""
+        """Return a filter for a second reading, which passes the known and the `wanted` lines, or all for None."""
         known = {line.number for line in self.lines}
 
         def is_selected(number: int, text: str) -> bool:
@@ -233,6 +234,7 @@ def _start_up_and_task(text: str) -> tuple[str, str]:
 def _up_to_node(template: Template) -> str:
     """Return the start of a template, such as `[Node {node}]`, or an empty string if it captures no node."""
     for hole in node_holes(template):
+        # The groups are the text before the hole, and the punctuation directly after it.
         if start := re.match(rf"(.*?)\{{{re.escape(hole)}\}}([^\w\s{{.]*)", template.text):
             return f"{start[1]}{{node}}{start[2]}"
     return ""

@@ -31,12 +31,12 @@ def node_holes(template: Template) -> tuple[str, ...]:
 
 
 def mark_report(captures: dict[str, Any], actions: tuple[str, ...]) -> None:
-    """Change the captures of a declared event in place, if it has one of some actions and names its node."""
+    """Mark a match as a report, in place, if its action is among `actions` and it names the affected node."""
     match: Match = captures[MATCH]
     has_action = any(field.key == "action" for field in match.template.fields)
     if not has_action or action_of(match.template, match.values) not in actions:
         return
-    if "node" in node_holes(match.template):  # In `{node}: {q} is down` with `node={q}`, that capture is the writer.
+    if "node" in node_holes(match.template):  # In `{node}: {q} is down` with `node={q}`, `{node}` is the writer.
         if "node" not in captures:
             return
         captures[SUBJECT] = captures.pop("node")

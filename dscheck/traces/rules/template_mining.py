@@ -23,45 +23,48 @@ _MIN_FIXED_WORDS = 3
 _MAX_LISTED_VALUES = 8
 
 _MONTH = f"(?:{'|'.join(MONTH_NAMES)})"
+# `Wed Apr 2 08:00:00 UTC 2025` or `2 Apr 2025 08:00:00`
 _DATE = re.compile(
     rf"\b(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?(?:{_MONTH} +\d\d?,?|\d\d? {_MONTH})(?: \d{{4}})? \d\d?:\d\d:\d\d"
     r"(?: [A-Z]{3,4})?(?: \d{4})?\b"
 )
-_OBJECT = re.compile(r"\{[^{}]*+\}")
-# Brackets around pairs, as in `[id=7, try=2]`, hold ids and not a list.
+_OBJECT = re.compile(r"\{[^{}]*+\}")  # an innermost object, such as `{'id': 7}`
+# `[a, b]`. Brackets around pairs, as in `[id=7, try=2]`, hold ids and not a list.
 _LIST = re.compile(r"\[(?![\w.-]++(?: \w++)?(?:=|: ))(?:[^\[\],]|\[\.\.\.\])*+,(?:[^\[\]]|\[\.\.\.\])*+\]")
+# A word with its inner punctuation: `done`, `-3.5`, `../a/b.txt`, `ann@example.org` or `g++`
 _WORD = re.compile(r"(?:(?<!\w)[-+]|(?<![\w.])(?:\.\.?|~)(?=/))?[\w/@](?:(?:---|[.:%?&+~\\-]{1,2})?[\w/@]|\+\+)*+")
-_URL = re.compile(r"(?<![\w/.:-])[\w.:-]*+/[\w/.:%@+~-]*+\?[^\s'()\[\]{}<>]++")
+_URL = re.compile(r"(?<![\w/.:-])[\w.:-]*+/[\w/.:%@+~-]*+\?[^\s'()\[\]{}<>]++")  # with a query: `/find?q=a`
 _LABEL = re.compile(r"(?![a-f]++:)[A-Za-z_][A-Za-z_.]++:(?![/:])")  # of a value, as in `port:80`
-_VALUE = re.compile(r"[\d/\\]|.@|^[a-f]{8,}$")
-_SKIPPED = re.compile(r"(?:\{_\})?\.{3,}+(?:[ ,]*+(?:\{_\})?\.{3,}+|\{_\})*+")
+_VALUE = re.compile(r"[\d/\\]|.@|^[a-f]{8,}$")  # found in `n1`, `/tmp`, `ann@host` and `deadbeef`
+_SKIPPED = re.compile(r"(?:\{_\})?\.{3,}+(?:[ ,]*+(?:\{_\})?\.{3,}+|\{_\})*+")  # `..., ...` or `{_}...`
 
 # These find parts of a masked message, as their only group.
 _UNIT = r"(?:(?:[KMGTk]i?)?B|[nuµm]?s|sec|min)\b"
 _AMOUNT = rf"(?:<?\{{_\}} {_UNIT}|\{{_\}}|\.\.\.)"
-_RUN = re.compile(rf"({_AMOUNT}(?:(?:[,;] ?| ){_AMOUNT})*+)")
+_RUN = re.compile(rf"({_AMOUNT}(?:(?:[,;] ?| ){_AMOUNT})*+)")  # `{_} ms, {_} ms, {_}`
 _ITEM = r"[^\s,]++ \(\{_\}[^()]*+\)"  # as in `curl (8.5, automatic)`
-_CUT_ITEM = r",(?: [^\s,]++(?: \([^()]*+)?)?$"
-_ITEMS = re.compile(rf"(?<!\S)({_ITEM}(?:, {_ITEM}){{2,}}+(?:{_CUT_ITEM})?)")
+_CUT_ITEM = r",(?: [^\s,]++(?: \([^()]*+)?)?$"  # `, curl (auto` at the end of a truncated message
+_ITEMS = re.compile(rf"(?<!\S)({_ITEM}(?:, {_ITEM}){{2,}}+(?:{_CUT_ITEM})?)")  # three or more items
 _SPACE_OR_ASIDE = re.compile(rf"( (?:\(\{{_\}} (?:{_UNIT}|\{{_\}})\) )?)")  # as in `2048 bytes (2 KiB) copied`
-_NAME = r"[^\W\d_](?:[.-]?\w|\+\+)*+"
-_HOST = r"[a-z][a-z-]*+(?:\.[a-z][a-z-]*+)++"
+_NAME = r"[^\W\d_](?:[.-]?\w|\+\+)*+"  # `alice`, `lib-ssl` or `g++`
+_HOST = r"[a-z][a-z-]*+(?:\.[a-z][a-z-]*+)++"  # `db.example.org`
+# A hole; the name in `user=ann`, `'ann'` or a leading `[ann]`; the unit in `{_} ms`; `null`; or a host
 _LIKELY_VALUE = re.compile(
     rf"(\{{_\}}(?::\{{_\}})*+|(?<==){_NAME}|(?<='){_NAME}(?=')|(?<=^\[){_NAME}(?=\])|(?<=\}} ){_UNIT}"
     rf"|(?<![\w.-])(?:null|nil|None|(?:{_HOST}|localhost):\{{_\}}|(?<=.){_HOST})(?![\w-]|\.\w| ?=))"
 )
 _WORD_OR_HOLE = re.compile(rf"(\{{_\}}|(?<![\w.-]){_NAME})(?! ?=)")  # The key of a pair is no value.
-_OPTIONAL = re.compile(r"((?<=[(\[])(?:\{_\}|\.\.\.)?(?=[)\]]))")
-_SHORT_LIST = re.compile(r"(?<=\[)([^\[\]]*+)(?=\])")
-_TOKEN = re.compile(r"(?<!\S)([^\s=]++)(?! ?=)")
-_QUOTED = re.compile(r"(?<=(?<!\w)')([^'\s][^']*+)(?='(?!\w))")
+_OPTIONAL = re.compile(r"((?<=[(\[])(?:\{_\}|\.\.\.)?(?=[)\]]))")  # the inside of `()`, `({_})` or `[...]`
+_SHORT_LIST = re.compile(r"(?<=\[)([^\[\]]*+)(?=\])")  # the inside of `[ann]`
+_TOKEN = re.compile(r"(?<!\S)([^\s=]++)(?! ?=)")  # anything between spaces, except a pair such as `a=b`
+_QUOTED = re.compile(r"(?<=(?<!\w)')([^'\s][^']*+)(?='(?!\w))")  # the inside of `'disk full'`; `can't` opens none
 # The value of a pair, or the referrer or the user agent in an access log.
 _QUOTED_VALUE = re.compile(r"(?:(?<==')|(?<=' ')|(?<= ')(?=-'|\{_\}))((?:(?!\.\.\.)[^'])++)(?='(?!\w))")
-_PLAIN_WORD = re.compile(r"\W*+[^\W\d_]++\W*+")
-_PARTLY_MASKED = re.compile(r"(?<= )(?:\{_\}:\w++|[\w.+-]++:\{_\})(?!\S)")
-_LOGGER = re.compile(r"\w++(?:\.\w++){2,}")
-_FIXED_WORD = re.compile(r"[^\W\d_]{2,}")
-_PARTICIPLE = re.compile(r"[a-z](?:ed|ing)\W*$")
+_PLAIN_WORD = re.compile(r"\W*+[^\W\d_]++\W*+")  # `done` or `(done):`
+_PARTLY_MASKED = re.compile(r"(?<= )(?:\{_\}:\w++|[\w.+-]++:\{_\})(?!\S)")  # `{_}:all` or `curl:{_}`
+_LOGGER = re.compile(r"\w++(?:\.\w++){2,}")  # `org.example.Server`
+_FIXED_WORD = re.compile(r"[^\W\d_]{2,}")  # two or more letters
+_PARTICIPLE = re.compile(r"[a-z](?:ed|ing)\W*$")  # the end of `started` or `stopping.`
 
 Groups = dict[str, list[str]]  # the masked messages of each template
 Values = set[tuple[str, str]]  # the words that became holes, each after the word before it
@@ -147,7 +150,7 @@ def _classes(templates: Iterable[str], key: Callable[[str], str]) -> Iterator[tu
 
 
 def _merge_parts(groups: Groups, pattern: re.Pattern[str], hole: str) -> None:
-    """Merge the templates that differ only in the matches of a pattern. Those that they share remain."""
+    """Merge the templates that differ only in the matches of a pattern. A match that is equal in all is kept."""
     for rest, templates in _classes(groups, lambda template: pattern.sub("\n", template)):
         if _FIXED_WORD.search(rest):
             columns = zip(*map(pattern.split, templates), strict=True)
@@ -165,7 +168,7 @@ def _merge_special_cases(groups: Groups, pattern: re.Pattern[str], hole: str) ->
 
 
 def _merge_sources(groups: Groups) -> None:
-    """Add the messages that begin with a program, a logger or a file to those that are the same without it."""
+    """Merge `org.example.Server job done` into an existing `job done`. The prefix may also be a program or a file."""
     for template in sorted(groups, key=len, reverse=True):
         word, _, rest = template.partition(" ")
         while rest and not _PLAIN_WORD.fullmatch(word):
@@ -206,7 +209,8 @@ def _merge_single_differences(groups: Groups, pattern: re.Pattern[str], known: V
             values = {(before, word) for word in words}
             # One word before them suffices for very many names, if some have digits: `Unpacking curl`, `Unpacking m4`.
             are_names = len(words) > _MAX_LISTED_VALUES and DISCARD in words and _FIXED_WORD.search(before)
-            if (_are_values(words) or values <= known) and (are_names or _has_fixed_words(general, len(words))):
+            are_values = _are_values(words) or values <= known
+            if are_values and (are_names or _has_fixed_words(general, len(words))):
                 known |= values
                 _merge(groups, templates, general)
 
@@ -218,7 +222,7 @@ def _are_values(words: list[str]) -> bool:
 
 
 def _has_fixed_words(template: str, values: int) -> bool:
-    """Return whether a template still tells its event from others. Very many values make up for one word."""
+    """Return whether a template has enough literal words. It needs one fewer if its hole has very many `values`."""
     return len(_FIXED_WORD.findall(template)) + (values > _MAX_LISTED_VALUES) >= _MIN_FIXED_WORDS
 
 

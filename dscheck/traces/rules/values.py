@@ -14,9 +14,10 @@ from dscheck.traces.rules.bounds import Column
 
 MISSING = 0  # the code of `none`, and of a field that an event lacks
 
-_NUMBER = re.compile(r"[-+]?\d{1,400}(?:\.(\d{1,400}))?(?:[eE]([-+]\d{1,2}))?", re.ASCII)
+_NUMBER = re.compile(r"[-+]?\d{1,400}(?:\.(\d{1,400}))?(?:[eE]([-+]\d{1,2}))?", re.ASCII)  # `-1.5e+03`
+# Values with another canonical spelling: `17.0` and `0x11` become `17`, and `True` becomes `true`.
 _RESPELLED = re.compile(r"(?P<decimal>-?(?:0|[1-9]\d*)\.\d*0)|(?P<hex>0x[\da-fA-F]{1,400})|True|False", re.ASCII)
-DOTTED_ID = re.compile(r"\d+\.[1-9]\d*", re.ASCII)
+DOTTED_ID = re.compile(r"\d+\.[1-9]\d*", re.ASCII)  # `1.10` may be a version, but `1.05` is a decimal.
 _DURATION = re.compile(r"(\d+(?:\.\d+)?) ?(ns|[uµμ]s|ms|s|min|m|h|d)")
 _MAX_DECIMALS = 30
 
@@ -107,13 +108,16 @@ def containing(part: str, logged: list[Any]) -> list[float]:
 
 
 def dotted_ids(texts: Collection[str]) -> set[str]:
-    """Return the texts of a field that differ only in trailing zeros. One format never prints a number both ways."""
+    """Return the values of a field that differ only in trailing zeros, such as `1.1` and `1.10`.
+
+    They must be different ids, because no number format prints one number in both ways.
+    """
     spellings = Counter(text.rstrip("0") for text in texts)
     return {text for text in texts if spellings[text.rstrip("0")] > 1}
 
 
 def misordered_versions(texts: Collection[str]) -> tuple[str, str] | None:
-    """Return two texts such as `1.9` and `1.10`, which no one format of numbers prints and whose order is in doubt."""
+    """Return two values such as `1.9` and `1.10`, which look like versions and have the reverse order as decimals."""
     greatest = {(text.partition(".")[0], len(text)): text for text in sorted(texts)}
     for padded in sorted(text for text in texts if text.endswith("0")):
         for length in range(len(padded)):
@@ -126,7 +130,9 @@ def _number(text: str) -> tuple[float, int]:
     """Return the number that a text spells, or NaN, and its decimal places."""
     if (number := _NUMBER.fullmatch(text)) is None:
         return np.nan, 0
-    return float(text), min(len(number[1] or "") - min(int(number[2] or 0), 0), _MAX_DECIMALS)
+    exponent = int(number[2] or 0)
+    decimals = len(number[1] or "") - min(exponent, 0)  # `1.5e-03` has four.
+    return float(text), min(decimals, _MAX_DECIMALS)
 
 
 def _duration(text: str) -> float:
