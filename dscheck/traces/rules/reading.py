@@ -89,7 +89,7 @@ class RuleReader:
 
     @property
     def doubts(self) -> dict[str, Doubt]:
-        """For each event, the first line that may be one although it was not read as one."""
+        """For each event name, a doubt about the first line that may record the event but was not read as it."""
         if unused := unused_rule_doubt(self._mappings, self._needs.mapped):
             return dict.fromkeys((*self._needs.ranges, ALL_LINES), unused)
         return self._matcher.doubts
@@ -100,7 +100,7 @@ class RuleReader:
         return min(self._offsets) if len(self._offsets) == 1 and all(self._offsets) else None
 
     def ends(self, trace: Trace, file: str) -> list[int]:
-        """Return the first and last times, in nanoseconds, of the lines whose clocks compare with the events'."""
+        """Return the first and last times, in nanoseconds, of each clock that has the time scale of some event."""
         scales = {base.scale for base in trace.time_bases.values()}
         names = trace.files or (trace.name if trace.name in self._ends else file,)
         return [end for name in names for scale, end in self._ends.get(name, ()) if scale in scales]
@@ -108,7 +108,7 @@ class RuleReader:
     def printed_lines(self, run: str, file: str, wanted: Sequence[WantedLines] | None) -> PrintedLines:
         """Return the lines that a run has in a file, for a rule file with an `as`.
 
-        Most lines of a long log were only counted. It is read again for those that are `wanted`, or with None for all.
+        Most lines of a long log were only counted. The file is read again to parse the `wanted` ones, or all for None.
         """
         printed = self._printed[file]
         if run in self._line_numbers:  # One reading serves all runs of the file.
@@ -145,7 +145,7 @@ class RuleReader:
         return traces
 
     def occurs_in_log(self, event: str, trace: Trace) -> bool:
-        """Return whether a trace is a part of a log in which some part has an event of this name."""
+        """Return whether an event occurs in any run of the delimited log to which a trace belongs."""
         return event in self._actions.get(trace.execution_of, ())
 
     def _read(self, path: str, form: str | None, options: ReadOptions) -> tuple[Trace, ...]:
@@ -213,7 +213,8 @@ class RuleReader:
             self._line_numbers[source.run] = source.numbers
             self._partly_printed[source.name] = (form, options)
         self._printed[source.name] = found.printed
-        self.has_text_log |= 2 * found.prose_count > found.event_count and not found.reader.has_mapping
+        is_mostly_prose = 2 * found.prose_count > found.event_count
+        self.has_text_log |= is_mostly_prose and not found.reader.has_mapping
         return found
 
     def _traces(self, source: Source, form: str, why: str, options: ReadOptions) -> tuple[Trace, ...]:
