@@ -157,6 +157,7 @@ def test_a_rejected_trace_opens_at_the_blamed_event(show):
     assert in_view(tab, ".event.here.guilty")
 
 
+@pytest.mark.second_tier
 def test_the_page_refers_to_no_resource():
     """The page has no URL except a namespace, and its content security policy forbids loading resources."""
     html = report_as_html(SAMPLES["broken"])

@@ -28,12 +28,14 @@ def first_check(text, **options):
     return check_text(text.partition("\ncheck ")[0] + "\n", CheckOptions(**options)).checks[0]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("case", [case for case in CASES if case not in UNFAIR])
 def test_expectations_are_met(case):
     checks = check_text(CASES[case], CheckOptions(limits=Limits(max_states=50_000))).checks
     assert {check.met for check in checks} == {True}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("case", UNFAIR)
 def test_unfair_cycle_is_not_reported(case):
     assert first_check(CASES[case]).outcome is Outcome.UNKNOWN

@@ -75,6 +75,7 @@ def test_the_report_counts_pruned_states(options):
     assert "5 states (1 pruned), 4 transitions" in text
 
 
+@pytest.mark.second_tier
 @needs_tlc
 def test_tlc_agrees(tmp_path):
     text = f"{COUNTER}check c: only = {{small, busy, grows}}, constraint P.x < 5 expect violates busy\n"

@@ -121,6 +121,7 @@ def test_a_failure_that_depends_on_the_order_of_a_set_is_found_and_replayed(monk
         assert_explored(with_servers(main, 4))
 
 
+@pytest.mark.second_tier
 def test_a_cache_that_is_filled_on_first_use_is_noted():
     async def main(node):
         if not cache:
@@ -145,6 +146,7 @@ def test_real_divergence_is_unknown(cause):
         assert_explored(with_servers(main), bound=0, samples=2)
 
 
+@pytest.mark.second_tier
 def test_a_sample_is_executed_once_although_nodes_read_their_clocks():
     async def main(node):
         time.monotonic()

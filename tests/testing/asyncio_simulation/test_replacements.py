@@ -55,6 +55,7 @@ def names_of_functions():
     return [function.__name__ for function in (datetime.now, date.today, socket.getaddrinfo)]
 
 
+@pytest.mark.second_tier
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
 @pytest.mark.parametrize(
     "observe",
