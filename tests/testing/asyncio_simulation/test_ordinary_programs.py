@@ -108,7 +108,7 @@ def test_a_set_of_plain_objects_gets_a_verdict_and_keeps_its_members():
 @pytest.mark.second_tier
 def test_a_failure_that_depends_on_the_order_of_a_set_is_found_and_replayed(monkeypatch):
     async def main(node):
-        kept.append(peers := {Peer(f"s{number}") for number in range(4)})
+        kept.append(peers := {Peer(f"s{number % 4}") for number in range(40)})  # A few may repeat an order by chance.
         for peer in peers:
             await ask(peer.host)
         assert peer.host != "s0"
