@@ -147,7 +147,7 @@ def test_verify_takes_records():
         dscheck.verify([*records, {"role": "leader"}])
 
 
-@pytest.mark.second_tier
+@pytest.mark.slow
 def test_more_recorders_than_memory_mappings_can_be_alive():
     recorders = [dscheck.TraceRecorder() for _ in range(70_000)]
     recorders[-1].event("a")

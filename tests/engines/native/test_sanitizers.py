@@ -44,12 +44,21 @@ SELECTED = (
     " or ((bulk_reading or native_linearizability) and not many)"
     " or (canonical_search and not seeds1) or (sparse_shuffled and 100 and serializable)"
 )
+# ThreadSanitizer makes Python many times slower, and finds nothing in a test with one thread.
+THREADED = (
+    "threads or workers or widened or all_reductions or layout_grows or checkpoint"
+    " or interrupted or halted or progress or several_keys or reaches_a_limit"
+)
 
 
 @pytest.mark.slow
 @pytest.mark.skipif(shutil.which("gcc") is None, reason="there is no gcc")
-@pytest.mark.parametrize(("sanitizers", "preloaded"), [("address,undefined", "libasan.so"), ("thread", "libtsan.so")])
-def test_the_runtime_is_clean(sanitizers, preloaded, tmp_path):
+@pytest.mark.parametrize(
+    ("sanitizers", "preloaded", "selected"),
+    [("address,undefined", "libasan.so", SELECTED), ("thread", "libtsan.so", f"({SELECTED}) and ({THREADED})")],
+    ids=["memory", "threads"],
+)
+def test_the_runtime_is_clean(sanitizers, preloaded, selected, tmp_path):
     library = tmp_path / "runtime.so"
     flags = [
         "-O1",
@@ -72,6 +81,6 @@ def test_the_runtime_is_clean(sanitizers, preloaded, tmp_path):
     files += [Path(__file__).parents[2] / "traces" / name for name in TRACE_TESTS]
     files.append(Path(__file__).parents[2] / "model" / "test_real_time.py")
     files += [Path(__file__).parents[1] / "reductions" / name for name in REDUCTION_TESTS]
-    command = [sys.executable, "-c", RUN_WITH_LIBRARY, library, "-qxs", "-m", "", "-k", SELECTED, *files]
+    command = [sys.executable, "-c", RUN_WITH_LIBRARY, library, "-qxs", "-m", "", "-k", selected, *files]
     ran = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=1800, check=False)
     assert ran.returncode == 0, ran.stdout + ran.stderr

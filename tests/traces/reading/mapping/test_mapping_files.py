@@ -237,8 +237,8 @@ def _committed_without_an_answer(records: list[dict[str, Any]]) -> None:
     records[2], records[3] = records[3], records[2]
 
 
+@pytest.mark.slow
 @needs_corpus
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("name", "spoil", "line", "expected"),
     [
