@@ -3,6 +3,7 @@
 The widths are those of DejaVu Sans, the widest of the fonts that diagrams request.
 """
 
+from math import fsum
 from unicodedata import combining, east_asian_width
 
 from dscheck.report.text.columns import printable
@@ -20,7 +21,7 @@ _OF_FULL = 1.05
 
 def text_width(text: str, size: float) -> float:
     """Estimate the width of one line in pixels, for a font of `size` pixels."""
-    return round(size * sum(map(_width, printable(text))), 1)
+    return round(size * fsum(map(_width, printable(text))), 1)  # `sum` rounds differently since Python 3.12.
 
 
 def _width(character: str) -> float:
