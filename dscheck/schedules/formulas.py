@@ -332,11 +332,12 @@ _VALUES = Dialect(
         "implies": "({1} if {0} else True)",
         "iff": "({} == {})",
         "if": "({1} if {0} else {2})",
-        "forall": "all({} {})",
-        "exists": "any({} {})",
+        # Newer Pythons compile the generator in a call named `all` or `any` twice, which is exponential in the depth.
+        "forall": "forall({} {})",
+        "exists": "exists({} {})",
         "->": "(past[{1}] >> {0} & 1 == 1)",
         "||": "({0} != {1} and not (past[{1}] >> {0} | past[{0}] >> {1}) & 1)",
     },
-    {"at_most": _at_most, "below": _below, "ordered": _ordered, "flat": _flat},
+    {"at_most": _at_most, "below": _below, "ordered": _ordered, "flat": _flat, "forall": all, "exists": any},
     chains=True,
 )
