@@ -97,7 +97,7 @@ def markov_model(system: System, prop: Property, graph: RecordedGraph, kernels: 
     stages = _Stages(system, prop)
     process = _process_of(
         root + 1,
-        np.repeat(np.arange(root + 1, dtype=np.uint32), np.append(graph.degrees, graph.initial)),
+        np.repeat(np.arange(root + 1, dtype=np.uint32), np.append(graph.degrees, [graph.initial])),
         np.concatenate((graph.targets, initial)),
         np.concatenate((graph.label_numbers, initial + len(graph.labels))),
         [tuple(stages.of(label)) for label in edge_labels],

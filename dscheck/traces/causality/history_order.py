@@ -260,7 +260,7 @@ def in_known_order(trace: Trace) -> Trace | None:
     calls = np.flatnonzero(kinds_of(trace.events, ("invoke",))[columns.index])
     moved = position[calls]
     for node, start, end in columns.spans():
-        next_return = np.minimum.accumulate(np.append(returns[start:end], len(position))[::-1])[::-1]
+        next_return = np.minimum.accumulate(np.append(returns[start:end], [len(position)])[::-1])[::-1]
         np.minimum(moved, next_return[order.known_of(node, calls)], out=moved)
     key = 2 * position + 1
     key[calls] = 2 * moved

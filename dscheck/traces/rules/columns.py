@@ -434,7 +434,7 @@ class Log:
         else:
             by_row = self._positions[order.columns.index]
             for node, start, end in spans:
-                first_unknown = np.append(by_row[start:end], self.size)[order.known_of(node, self._rows)]
+                first_unknown = np.append(by_row[start:end], [self.size])[order.known_of(node, self._rows)]
                 floor = np.minimum(floor, first_unknown)
         return floor.astype(np.int32)
 
