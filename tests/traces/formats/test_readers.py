@@ -101,7 +101,7 @@ def test_a_header_begins_an_execution_and_none_is_needed() -> None:
         ('{"node":"c"}', "the header does not name the node `c`"),
         ('{"format":"dscheck-trace/1","clock":{"drift_ppm":1000000}}', "`drift_ppm` of the header holds '1000000'"),
         ('{"format":"dscheck-trace/2"}', "this dscheck reads dscheck-trace/1"),
-        ("[" * 5000, "nested too deeply"),
+        pytest.param("[" * 500_000, "nested too deeply", id="deep"),
     ],
 )
 def test_invalid_native_line_is_reported(line: str, message: str) -> None:
