@@ -4,9 +4,9 @@ The guess is the greatest set of cubes whose disjunction no sampled step makes f
 Leino, 2001). The samples come from random runs, and from the searches that have refuted a guess.
 """
 
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import replace
-from functools import reduce
+from functools import partial, reduce
 from itertools import islice, permutations, product
 from operator import and_, itemgetter, or_
 
@@ -17,14 +17,14 @@ from dscheck.engines.reductions.message_removal import DeadMessages, holds_messa
 from dscheck.engines.reductions.sampling import Sampler, Visit
 from dscheck.model.analysis.read_sets import read_by, reads_in, written_by
 from dscheck.model.analysis.rewriting import rewritten
-from dscheck.model.analysis.traversal import free_names
+from dscheck.model.analysis.traversal import free_names, parts_of
 from dscheck.model.domains import Bool, Enum, Int, Value, members
 from dscheck.model.expressions import Apply, Expression, Literal, Read
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.context import BOOL, TRUE, conjunction, disjunction
 from dscheck.model.system import System
 from dscheck.search.exploration import Coverage
-from dscheck.semantics.evaluate import evaluate, scope_of
+from dscheck.semantics.evaluate import EvaluationScope, evaluate, scope_of
 
 SAMPLED_STATES = 600  # in each round; another follows if it has taken a new rule or branch
 STATES_AFTER_REFUTATION = 200
@@ -198,8 +198,11 @@ class _Candidates:
 
     def _where_true(self, cases: Sequence[int]) -> dict[Cube, int]:
         """Return for each cube the bit mask of the cases in which it is true."""
+        positions: dict[int, int] = defaultdict(int)  # A bit mask for each distinct case, of which there are few.
+        for at, case in enumerate(cases):
+            positions[case] |= 1 << at
         masks = {
-            number: sum(1 << at for at, case in enumerate(cases) if case >> number & 1) for number in self._literals
+            number: sum(mask for case, mask in positions.items() if case >> number & 1) for number in self._literals
         }
         everywhere = (1 << len(cases)) - 1
         return {cube: reduce(and_, map(masks.__getitem__, cube), everywhere) for cube in self._cubes}
@@ -218,20 +221,21 @@ class _TruthTable:
         self._reads = [(self._layout.base[read.variable], len(read.indices)) for read in reads_in(literal)]
         used = free_names(rewritten(literal, lambda part: TRUE if isinstance(part, Read) else None))
         self.compares_receiver = "self" in used
-        self._bindings = [tuple(pair for pair in zip(names, one, strict=True) if pair[0] in used) for one in messages]
+        bindings = [tuple(pair for pair in zip(names, one, strict=True) if pair[0] in used) for one in messages]
+        self._bindings: dict[tuple[tuple[str, Value], ...], int] = {}  # numbers the distinct ones
+        self._positions = [self._bindings.setdefault(given, len(self._bindings)) for given in bindings]
         self._rows: dict[tuple[Value, ...], list[int]] = {}
 
     def row(self, receiver: int, state: State) -> list[int]:
         """Return what the literal adds to the case of each possible message."""
         key = self.compares_receiver and receiver, *[state[base + receiver * stride] for base, stride in self._reads]
         if key not in self._rows:
-            scope = scope_of(self._system, state, layout=self._layout)
-            truths = {
-                given: evaluate(self._literal, replace(scope, bindings=dict(given, self=receiver)))
-                for given in set(self._bindings)
-            }
-            report_effort(len(truths) // STEPS_PER_TRY)
-            self._rows[key] = [truths[given] << self._number for given in self._bindings]
+            scope = partial(EvaluationScope, self._system, self._layout, state, state)
+            bits = [
+                evaluate(self._literal, scope(dict(given, self=receiver))) << self._number for given in self._bindings
+            ]
+            report_effort(len(bits) // STEPS_PER_TRY)
+            self._rows[key] = [bits[position] for position in self._positions]
         return self._rows[key]
 
 
@@ -245,7 +249,8 @@ def _conjunction(literals: list[Expression]) -> Expression:
                 shorter[second] = Apply(sign[0], pair, BOOL)
             case Apply("!=", (left, Literal(x))), Apply("==", (again, Literal(y))) if left == again and x != y:
                 shorter.pop(first, None)
-    return conjunction(*dict.fromkeys(shorter.values()))
+    # No literal can fail, so the cheap ones go first, and often spare the evaluation of a quorum.
+    return conjunction(*sorted(dict.fromkeys(shorter.values()), key=lambda literal: len(parts_of(literal))))
 
 
 def _slots(system: System, variables: Iterable[str], receiver: int) -> list[int]:

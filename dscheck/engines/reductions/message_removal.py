@@ -1,5 +1,6 @@
 """The system that removes dead messages and checks that they stay dead, and the real runs that its runs stand for."""
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -10,6 +11,7 @@ from dscheck.engines.reductions.idle_deliveries import Inbox
 from dscheck.model.analysis.intervals import MANY
 from dscheck.model.analysis.read_sets import read_by, reads_in, written_by
 from dscheck.model.analysis.rewriting import before_step, map_effects
+from dscheck.model.analysis.traversal import conjuncts, free_names, operands
 from dscheck.model.domains import Bag, Domain, Int, List, Set, Value, element_of, members
 from dscheck.model.effects import Effect, Effects, ForEach, If, Write
 from dscheck.model.expressions import Apply, Bound, Collected, Expression, Invoke, Let, Literal, Quantified, Read
@@ -58,7 +60,8 @@ def eliminate(system: System, dead: Sequence[DeadMessages]) -> System:
     for channel in dict.fromkeys(entry.inbox.channel for entry in dead):
         own = [entry for entry in dead if entry.inbox.channel == channel]
         definitions[_test_name(channel.name)] = _test(channel, own)
-        rules = tuple(_removing(system, rule, channel, own) for rule in rules)
+        checks = [(reads_in(entry.condition), _revival_check(system, entry)) for entry in own]
+        rules = tuple(_removing(rule, channel, checks) for rule in rules)
         initial += (_sweep_all(channel),)
     return replace(
         system,
@@ -86,8 +89,11 @@ def _test(channel: Variable, dead: Sequence[DeadMessages]) -> Definition:
     return Definition(_test_name(channel.name), parameters, disjunction(*cases))
 
 
-def _removing(system: System, rule: Rule, channel: Variable, dead: Sequence[DeadMessages]) -> Rule:
-    """Extend a rule for one channel. It reads as little as possible, which lets the engine reuse its results."""
+def _removing(rule: Rule, channel: Variable, checks: Sequence[tuple[Sequence[Read], Effect]]) -> Rule:
+    """Extend a rule for one channel. It reads as little as possible, which lets the engine reuse its results.
+
+    `checks` has, for each kind of dead message, the reads of its condition and the effect that detects its revival.
+    """
     senders, receivers = channel.indices
     own = Bound("self", receivers)
     written = written_by(rule.body)
@@ -96,11 +102,11 @@ def _removing(system: System, rule: Rule, channel: Variable, dead: Sequence[Dead
         body = map_effects(body, partial(_unless_dead, channel))
         if senders == receivers and body != rule.body:
             body += (_sweep(channel, own, own),)
-    reads = [read for entry in dead for read in reads_in(entry.condition) if read.variable in written]
+    reads = [read for tested, _ in checks for read in tested if read.variable in written]
     changes = dict.fromkeys(Apply("!=", (read, replace(read, old=True)), BOOL) for read in reads if read.indices)
     if changes:
-        checks = (_revival_check(system, entry) for entry in dead if written & read_by(system, entry.condition))
-        body += (If(disjunction(*changes), (*checks, _sweep_inbound(channel, own)), ()),)
+        affected = (check for tested, check in checks if any(read.variable in written for read in tested))
+        body += (If(disjunction(*changes), (*affected, _sweep_inbound(channel, own)), ()),)
     if any(not read.indices for read in reads):  # It spends a budget, which concerns every receiver.
         body += (_sweep_all(channel),)
     return replace(rule, body=body)
@@ -117,11 +123,28 @@ def _unless_dead(channel: Variable, effect: Effect) -> Effects | None:
 
 
 def _revival_check(system: System, dead: DeadMessages) -> Effect:
-    revives = conjunction(before_step(dead.condition, {}), negation(dead.condition))
-    for name, operand in dead.operands.items():
-        revives = Quantified("exists", name, _all_values(operand.domain), revives, BOOL)
+    """Return the effect that sets `REVIVED` if some possible message was dead before the step, and no longer is."""
+    cubes = [conjuncts(case) for case in operands("or", dead.condition)]
+    uses = Counter(name for cube in cubes for name in free_names(conjunction(*cube)))
+    unbound: set[str] = set()
+    revives: Expression = TRUE
+    # The most used operand, usually a term, is outermost: most of its values need no inner loop.
+    for name in sorted(dead.operands, key=uses.__getitem__):
+        revives = conjunction(_may_revive(cubes, unbound), revives)
+        revives = Quantified("exists", name, _all_values(dead.operands[name].domain), revives, BOOL)
+        unbound.add(name)
     holds = holds_messages(system, dead.inbox)
-    return If(conjunction(before_step(holds, {}), holds, revives), (Write(REVIVED, (), TRUE),), ())
+    test = conjunction(before_step(holds, {}), holds, _may_revive(cubes, unbound), revives)
+    return If(test, (Write(REVIVED, (), TRUE),), ())
+
+
+def _may_revive(cubes: Sequence[Sequence[Expression]], unbound: set[str]) -> Expression:
+    """Return a necessary condition for a revival that reads no `unbound` operand. It is exact if there is none."""
+    known = [[literal for literal in cube if not free_names(literal) & unbound] for cube in cubes]
+    may_be_dead = disjunction(*(conjunction(*part) for part in known))
+    whole = (part for part, cube in zip(known, cubes, strict=True) if len(part) == len(cube))
+    is_dead = disjunction(*(conjunction(*cube) for cube in whole))
+    return conjunction(before_step(may_be_dead, {}), negation(is_dead))
 
 
 def _all_values(domain: Domain) -> Literal:

@@ -1,7 +1,10 @@
 """Dead-message elimination preserves results and reduces the state space."""
 
+from dataclasses import replace
 from functools import cache
+from itertools import islice, product
 from pathlib import Path
+from random import Random
 
 import pytest
 
@@ -12,10 +15,13 @@ from dscheck.engines.local_steps import LocalStepper
 from dscheck.engines.reductions.dead_guesses import Guesses
 from dscheck.engines.reductions.dead_messages import describe, inboxes_of
 from dscheck.engines.reductions.local_states import LocalAnalysis
-from dscheck.engines.reductions.message_removal import eliminate
+from dscheck.engines.reductions.message_removal import _revival_check, eliminate
+from dscheck.engines.reductions.sampling import Sampler
 from dscheck.engines.strategy import explore_system, pacing, restarts
+from dscheck.model.domains import members
 from dscheck.model.layout import layout_of
 from dscheck.search.stepper import Formulas
+from dscheck.semantics.evaluate import evaluate, scope_of
 from tests.support.generators.racing_protocols import racing_protocol
 from tests.support.oracles.unreduced_search import agree, compared, systems
 
@@ -102,7 +108,7 @@ def test_an_election_is_explored_without_old_votes():
         "dead-message elimination: Ask to Node has no effect when message.term <= term",
         (
             "dead-message elimination: Vote to Node has no effect when message.term < term "
-            "or leads and message.term <= term or sender in votes and 2 * len(votes) <= 3 and message.term <= term"
+            "or leads and message.term <= term or sender in votes and message.term <= term and 2 * len(votes) <= 3"
         ),
     )
 
@@ -241,3 +247,25 @@ def test_a_thousand_protocols_agree():
 def test_a_branch_that_only_a_dead_message_takes_is_covered():
     whole, less = compared(systems(racing_protocol(286))[0], "dead")
     assert less.branches == whole.branches
+
+
+def test_the_pruned_revival_check_agrees_with_trying_every_message():
+    (system,) = systems(ELECTION)
+    sampler = Sampler(system)
+    states = [state for _ in range(8) for state, _ in islice(sampler.run(), 20)]
+    random = Random(0)
+    answers = set()
+    for dead in Guesses(system, inboxes_of(system)).dead:
+        test = _revival_check(system, dead).test
+        values = product(*(members(operand.domain) for operand in dead.operands.values()))
+        messages = [dict(zip(dead.operands, one, strict=True), self=0) for one in values]
+
+        def dead_in(state, condition=dead.condition, messages=messages):
+            scope = scope_of(system, state)
+            return {at for at, one in enumerate(messages) if evaluate(condition, replace(scope, bindings=one))}
+
+        for before, after in (random.sample(states, 2) for _ in range(100)):
+            is_revived = bool(dead_in(before) - dead_in(after))
+            assert evaluate(test, scope_of(system, after, before).bind("self", 0)) == is_revived
+            answers.add(is_revived)
+    assert answers == {False, True}
