@@ -126,6 +126,8 @@ def dscheck(ctx: click.Context, show_version: bool) -> int:
     Examples:
       dscheck new mutex
       dscheck check specs/mutex.dsc
+      dscheck examples --all
+      dscheck verify traces/logs/per_node/
     """
     if show_version:
         click.echo(f"dscheck {version()}")

@@ -53,7 +53,7 @@ _SPEC_OPTIONS = (
         "--hidden", multiple=True, metavar="ACTION", help="Allow this spec action to occur without a trace event."
     ),
     click.option("--sends-only", is_flag=True, help="Validate sends and actions alone, with message handlers hidden."),
-    click.option("--ignore", "ignored", multiple=True, metavar="ACTION", help="Skip trace events with this action."),
+    click.option("--ignore", "ignored", multiple=True, metavar="ACTION", help="Skip events of this action or message."),
     click.option(
         "--word",
         "words",
