@@ -195,7 +195,10 @@ def unrelated_roles(trace: Trace, words: Mapping[str, str]) -> set[str]:
         if not (is_common_role(role, words) or is_member_role(role) or role.strip().lstrip(":").lower() in words)
         and not ARROW.search(role)
     }
-    return others if others == roles else {role for role in others if not is_idle_role(role)}
+    has_election = others != roles
+    if not has_election:  # The log has only roles such as `role=admin`.
+        return others
+    return {role for role in others if not is_idle_role(role)}
 
 
 def statuses_of_elections(trace: Trace, words: Mapping[str, str]) -> list[Status]:
@@ -225,7 +228,9 @@ def _has_election_per_service(
             replicas.add(status.node)
         if status.role in leading:
             led.add(service)
-    return len(led) == len(members) > 1 and all(len(replicas) > 1 for replicas in members.values())
+    each_has_leader = len(led) == len(members)
+    each_has_replicas = all(len(replicas) > 1 for replicas in members.values())  # `db-1` and `db-2`, not `db` alone
+    return len(members) > 1 and each_has_leader and each_has_replicas
 
 
 def by_program(trace: Trace, statuses: Sequence[Status]) -> list[Status]:
@@ -358,18 +363,20 @@ class _Node:
             election.hears_earlier_terms |= _term_of(status) < _term_of(self._terms.get(group, status))
             self._heard[group] = max(status, self._heard.get(group, status), key=_term_of)
             return
+        begins_to_lead = leads and group not in self._leaderships
         if status.term is not None:
             self._record_term(status, status.term, election)
             self._heard.pop(group, None)
-        elif leads and group not in self._leaderships and (heard := self._heard.pop(group, None)):
-            # The votes may be the only lines that have the term of a new leader.
+        elif begins_to_lead and (heard := self._heard.pop(group, None)):
+            # The votes may be the only lines that have the term: `term=3 peer=n2`, and then `role=leader`.
             self._terms[group] = max(self._terms.get(group, heard), heard, key=_term_of)
         # A node may keep one counter for all its groups, as Redis Sentinel does.
         last = self._terms.get(group) or self._terms.get(None)
         term = None if last is None else last.term
         election.infers_terms |= leads and status.term is None and term is not None
         current = self._leaderships.get(group)
-        if group is None and status.term is not None:
+        has_term_without_group = group is None and status.term is not None  # `term=4`, after `role=leader shard=2`
+        if has_term_without_group:
             for name, leadership in self._leaderships.items():
                 if name not in self._terms and leadership.term != term:
                     leadership.later_terms.append(status)

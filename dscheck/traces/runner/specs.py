@@ -137,10 +137,12 @@ class TraceSpecs:
         )
 
         checked, check, _ = self._settings(path, trace, file)
-        is_program = check is None and trace.header.spec is None and not sends_only and has_program_check(checked)
-        is_program &= is_program_log(trace)
+        has_chosen_settings = check is not None or trace.header.spec is not None  # by `--check`, or by the header
+        may_use_program_check = not has_chosen_settings and not sends_only and has_program_check(checked)
+        is_program = is_program_log(trace) and may_use_program_check  # Then `real_programs` gives the settings.
 
         def attempt(raised: Mapping[str, int], habits: Habits, effort: int, *, as_program: bool) -> TraceFinding:
+            """Validate once. `raised` has larger values for bounds that the run may have outgrown, such as `TERMS`."""
             own = self._steps_of(path, trace, file, keeps_pauses=keeps_pauses, raised=raised, as_program=as_program)
             time = None
             if options.check_durations:

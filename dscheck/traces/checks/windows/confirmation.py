@@ -37,7 +37,8 @@ def confirmed(
     """Return a violation that holds wherever the logs were cut, or else make the rejection unknown.
 
     Args:
-        begun: the completions whose invocations were cut off.
+        decide: runs the same check on a part of the history.
+        begun: the completions whose invocations were cut off, such as a `kind=ok` on a client's first line.
     """
     has_gaps = trace.header.gaps
     has_initial = assumptions_of(trace, options).given  # That says that the logs begin with the run.
@@ -57,9 +58,11 @@ def confirmed(
     if model is None and not lacks_lines:
         return _naming_gaps(rejection)  # A user's model defines its own start.
     parts: Iterable[Sequence[Trace]] = ()
+    may_lack_updates = has_gaps or not has_initial  # A dequeue returns 7, whose enqueue may precede the log.
     if isinstance(model, Cell):
-        parts = _parts_of_store(history, rejection, any_initial=not has_initial and options.isolation is None)
-    elif has_gaps or not has_initial:
+        may_begin_with_data = not has_initial and options.isolation is None  # The first read of `x` returns 4.
+        parts = _parts_of_store(history, rejection, any_initial=may_begin_with_data)
+    elif may_lack_updates:
         with suppress(ValueError):  # A workload allows some results that its model does not.
             parts = list(_parts_of(model, history, rejection))
     for alternatives in parts:
@@ -67,7 +70,8 @@ def confirmed(
             is_of_whole_buffer = violation is rejection and model in (QUEUE, STACK)
             if is_of_whole_buffer and _is_excused_by_gaps(history, decide):
                 return _naming_gaps(rejection)
-            if violation.events[:1] == rejection.events[:1]:
+            blames_same_event = violation.events[:1] == rejection.events[:1]
+            if blames_same_event:
                 return violation
             omitted = "missing lines may explain" if has_gaps else "may be older than the logs"
             return replace(violation, reason=f"{violation.reason}\nWhat {omitted} is left out here.")
@@ -100,7 +104,7 @@ def _blamed(history: CutHistory, rejection: TraceFinding) -> Operation | None:
 
 
 def _parts_of_store(history: CutHistory, rejection: TraceFinding, *, any_initial: bool) -> Iterator[Sequence[Trace]]:
-    """Like `_parts_of`. With `any_initial`, the check itself allows for the writes before all logs."""
+    """Like `_parts_of`, for registers. With `any_initial`, the check already lets each key start with any value."""
     store = certain_parts.Store(history)
     if history.trace.header.gaps:
         yield [store.with_unique_values()]
