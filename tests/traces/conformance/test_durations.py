@@ -86,6 +86,24 @@ def test_rejection_across_nodes_names_the_skew():
     assert "--skew" in conformance(CASES / "early_expiry.log", **SILENT_SERVER).reason
 
 
+@pytest.mark.parametrize(
+    ("folder", "omitted", "is_suggested"),
+    [("late_renewal", "write", False), ("late_renewal", "release", True), ("short_lease", "release", True)],
+)
+def test_only_an_undeclared_action_that_affects_the_timer_is_suggested(folder, omitted, is_suggested, tmp_path):
+    kept = {"wait", "got", "refresh", "release"} - {omitted}
+    lines = (LEASES / "steps.dsc").read_text("utf-8").splitlines(keepends=True)
+    rules = tmp_path / "steps.dsc"
+    rules.write_text("".join(line for line in lines if any(f"event {name} " in line for name in kept)))
+    logs = [tmp_path / log.name for log in sorted((LEASES / folder).glob("worker*"))]
+    for log in logs:  # the first hold only, since a second one needs a `release`
+        text = (LEASES / folder / log.name).read_text("utf-8")
+        log.write_text(text if omitted == "write" else "".join(text.splitlines(keepends=True)[:15]))
+    finding = conformance(logs, spec=LEASES / "lease.dsc", rules=rules, check="calm", constants={"TOKENS": 9})
+    assert finding.kind == "durations"
+    assert (f"`{omitted}`" in finding.reason) == is_suggested
+
+
 def test_acceptance_lists_pauses_and_short_durations():
     finding = conformance(CASES / "stopped.log", slack="200ms", **SILENT_SERVER)
     assert [text.split()[0] for text in finding.data["durations"]["pauses"]] == ["worker-1"]

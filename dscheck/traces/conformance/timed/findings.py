@@ -5,14 +5,16 @@ from dataclasses import replace
 from math import inf
 
 from dscheck.base.wording import counted, listed
+from dscheck.model.analysis.read_sets import read_by, written_by
 from dscheck.model.durations import Duration
+from dscheck.model.system import Rule, System
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.conformance.explanation import rejected
 from dscheck.traces.conformance.name_matching import rules_named
 from dscheck.traces.conformance.timed.blame import Culprit
 from dscheck.traces.conformance.timed.diagram import diagram_of
 from dscheck.traces.conformance.timed.execution import Execution, Span, length_text
-from dscheck.traces.conformance.timed.intervals import Interval, drift_of
+from dscheck.traces.conformance.timed.intervals import Interval, Subject, drift_of
 from dscheck.traces.conformance.timed.search import TimedExplanation, TimedSearch
 from dscheck.traces.conformance.timed.timestamps import Outage
 from dscheck.traces.event_descriptions import witness
@@ -209,14 +211,14 @@ def _circumstances(found: Sequence[Culprit], end: int) -> Iterator[str]:
     before_crashes = [line.witness for line in search.timestamps.last_lines if line.precedes_crash]
     if search.settings.declarations and refused in before_crashes:  # A harness prints `A is unreachable`.
         yield f'if another process prints {refused.place} about the crash, declare it `as "action=crash"` too'
-    if actions := _undeclared_actions(search):
+    if actions := _undeclared_actions(search, span.interval.subject):
         yield f"if the program takes {listed(actions, _MAX_LISTED)} without a line, name that with --hidden"
     compares_clocks = not _is_on_one_clock(execution, span, end)
     if compares_clocks and _may_rest_on_clocks(search):
         yield _CLOCKS_AGREE
 
 
-def _undeclared_actions(search: TimedSearch) -> list[str]:
+def _undeclared_actions(search: TimedSearch, subject: Subject) -> list[str]:
     """Name the actions that would leave no event. An unlogged `release` looks like a lease that is too short."""
     declarations = search.settings.declarations
     named = [field for template in declarations for field in template.fields if field.key == "action"]
@@ -228,7 +230,19 @@ def _undeclared_actions(search: TimedSearch) -> list[str]:
         *{step.rules for lane in search.untimed.step_order.lanes for step in lane.steps},
     )
     others = (rule for at, rule in enumerate(search.system.rules) if at not in known and not rule.is_fault)
-    return sorted({f"`{rule.name}`" for rule in others if rule.kind == "action"})
+    actions = (rule for rule in others if rule.kind == "action" and _may_affect(search.system, rule, subject))
+    return sorted({f"`{rule.name}`" for rule in actions})
+
+
+def _may_affect(system: System, action: Rule, subject: Subject) -> bool:
+    """Return whether an action writes what a timer's timeout tests, or sends to its process. Any may affect a delay."""
+    if subject.kind != "timer" or subject.owner is None:
+        return True
+    guards = (read_by(system, (rule.guard, rule.parameters)) for rule in system.rules if rule.kind == "timeout")
+    tested = {subject.name}.union(*(names for names in guards if subject.name in names))
+    channels = (variable for variable in system.variables if variable.role == "channel")
+    inbound = {channel.name for channel in channels if channel.indices[-1].process == subject.owner[0]}
+    return not written_by(action.body).isdisjoint(tested | inbound)
 
 
 def _may_rest_on_clocks(search: TimedSearch) -> bool:
