@@ -148,7 +148,7 @@ def _explain_missing_send(
         head = f"{_where(event)}{event.node} never sends {moves.matcher.text.message(missing)}"
         own = describe_step(search, deciding)
         advice = "if the program logs this send, or a failed attempt, in other words, record that line as a send too"
-        core = [witness(event, "must send it"), witness(item.first.event, "continues without it")]
+        core = [witness(event, f"must send {missing.message[0]}"), witness(item.first.event, "continues without it")]
         reason = joined((head, *identities(moves.matcher, missing.ends), *own, advice))
         return rejected(MISSING_SEND, reason, core, refused=[own])
     return None

@@ -13,7 +13,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ENTRY, Event, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule
+from dscheck.traces.finding import STUCK, TraceFinding, TraceOutcome, is_of_rule
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.runner.source_lines import with_source_lines
 from dscheck.traces.time_formatting import format_time_in
@@ -74,7 +74,7 @@ def diagram_of_finding(trace: Trace, finding: TraceFinding) -> Diagram | None:
         quoted = {at: labels[places[at]].removeprefix(f"{chosen[at].node} ") for at in core}
         chosen = {at: replace(event, action=quoted.get(at, event.action)) for at, event in chosen.items()}
         notes = {at: f"{places[at]}: {roles[places[at]]}" for at in core} if trace.files else notes
-    title = f"{finding.check} is rejected"
+    title = "the run is stuck" if finding.kind == STUCK else f"{finding.check} is rejected"
     if len(chosen) < len(trace.events):
         title += f": {len(chosen)} of {len(trace.events):,} events"
         drawn_nodes = len({event.node for event in chosen.values()})

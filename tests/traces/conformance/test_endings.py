@@ -309,6 +309,7 @@ def test_rejection_marks_the_waiting_node_and_names_the_crash_that_would_accept(
     assert finding.data["nodes"] == ["Worker"]
     assert "`finish`" in finding.data["open"][0]
     assert [finding.diagram.lanes[one.lane] for one in finding.diagram.events if one.guilty] == ["Worker"]
+    assert "stuck" in finding.diagram.title
     assert "action=crash" in finding.reason
 
 

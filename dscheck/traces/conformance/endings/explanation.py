@@ -142,7 +142,7 @@ class StuckRun:
             text = f"{self._name(sent.sender)} never sends `{sent.message[0]}` to {self._node(sent.receiver)}"
             if step := step_behind_missing(self._search, self._end, sent):
                 details = describe_step(self._search, step) if sent is self._owed[0] else ()
-                yield _Open(text, witness(step.item.first.event, "must send it"), details)
+                yield _Open(text, witness(step.item.first.event, f"must send {sent.message[0]}"), details)
             else:
                 yield _Open(text)
 
