@@ -116,20 +116,32 @@ class StepMatcher:
         for send in item.sends:
             yield from self.earlier_values(send, before, step.successor)
             yield from self.values(send.after, step.successor)
-            if send.event.kind != "send":
+            if send.event.kind != "send":  # such as two actions with the same `step`
                 yield Mismatch("the step", f"{send.recorded_name()} after another event of it", "recorded by one event")
                 return
         if item.sends:
-            recorded = [send for send in (constraint, *item.sends) if send.event.kind == "send"]
-            left = first_unpaired(recorded, self.recordable_sends(step), self.is_sent)
-            is_reported = left is not None and differences and recorded[left] is constraint
-            if left is not None and not is_reported:
-                text = ", ".join(map(self.text.message, self.sent(step))) or "nothing"
-                yield Mismatch("what is sent", self.text.pattern(recorded[left]), text)
+            yield from self._unpaired_send(item, step, is_first_reported=bool(differences))
         for send in (constraint, *item.sends):
-            matching = [one for one in self.sent(step) if self.is_sent(send, one)] if send.is_broadcast else ()
-            if matching and not any(self.broadcasts(one, matching) for one in matching):
-                yield Mismatch("what is sent", self.text.pattern(send), ", ".join(map(self.text.message, matching)))
+            if send.is_broadcast:
+                yield from self._incomplete_broadcast(send, step)
+
+    def _unpaired_send(self, item: RecordedStep, step: Transition, *, is_first_reported: bool) -> Iterator[Mismatch]:
+        """Yield the first send event without a message of its own, such as a second `Reply` where one is sent."""
+        recorded = [send for send in (item.first, *item.sends) if send.event.kind == "send"]
+        unpaired = first_unpaired(recorded, self.recordable_sends(step), self.is_sent)
+        if unpaired is None:
+            return
+        is_reported = is_first_reported and recorded[unpaired] is item.first
+        if not is_reported:
+            text = ", ".join(map(self.text.message, self.sent(step))) or "nothing"
+            yield Mismatch("what is sent", self.text.pattern(recorded[unpaired]), text)
+
+    def _incomplete_broadcast(self, send: EventConstraint, step: Transition) -> Iterator[Mismatch]:
+        """Yield a difference if the log says `peer=*`, but the step sends that message to only some processes."""
+        matching = [one for one in self.sent(step) if self.is_sent(send, one)]
+        is_broadcast = any(self.broadcasts(one, matching) for one in matching)
+        if matching and not is_broadcast:
+            yield Mismatch("what is sent", self.text.pattern(send), ", ".join(map(self.text.message, matching)))
 
     def accepts(self, item: RecordedStep, before: State, step: Transition) -> bool:
         """Return whether a transition matches the recorded step."""
@@ -189,6 +201,7 @@ class StepMatcher:
 
     def copies(self, sent: SentMessage, others: Iterable[SentMessage]) -> list[SentMessage]:
         """Return a message, and for each other receiver one of the `others` that has the same declared fields."""
+        # The kind and the declared fields come first. Those that the lowering adds, such as clocks, have a mark.
         width = 1 + sum(not name.startswith(("@", "·")) for name, _ in self.kinds[sent.message[0]].fields)
         copies = {sent.receiver: sent}
         for other in sorted(others, key=lambda one: one.message != sent.message):  # Prefer the same causal past.
@@ -271,11 +284,13 @@ class StepMatcher:
         if pattern.kinds is not None and message[0] not in pattern.kinds:
             yield Mismatch("the message", pattern.kinds, message[0])
             return
-        if pattern.peer is not None and pattern.peer != (peer := ends[1] if pattern.is_send else ends[0]):
+        sender, receiver = ends
+        peer = receiver if pattern.is_send else sender
+        if pattern.peer is not None and pattern.peer != peer:
             yield Mismatch("the other end", self.system.process_name(*pattern.peer), self.system.process_name(*peer))
         layout = self._layout_of(message, ends)
         for key, recorded in pattern.fields.items():
-            name = list(layout)[int(key)] if key.isdecimal() and int(key) < len(layout) else key
+            name = _name_at(key, layout)
             if name not in layout:
                 yield Mismatch(name, recorded_text(recorded), f"not a field of {message[0]}")
                 continue
@@ -329,8 +344,8 @@ class StepMatcher:
             if name == rule.sender_name and name not in bound:
                 self.ignore(f"`{name}`, which `{rule.name}` does not read")
                 continue
-            key = in_order[int(name)] if name.isdecimal() and int(name) < len(in_order) else name
-            # in ITF, the acting process may be one of the picks
+            key = _name_at(name, in_order)
+            # An ITF trace has no nodes, and may record the acting process like an argument.
             if key not in bound and constraint.event.node == EVERYWHERE:
                 key = "self"
             if key not in bound:
@@ -378,6 +393,12 @@ class StepMatcher:
         taken = {one.name for one in step.bindings if one.shown}
         renamed = (replace(one, name=names[one.name], shown=True) for one in step.bindings if one.name in names)
         return [one for one in renamed if one.name not in taken]
+
+
+def _name_at(key: str, names: Collection[str]) -> str:
+    """Return the name that a key stands for: `args.0` records the first field or parameter."""
+    is_position = key.isdecimal() and int(key) < len(names)
+    return list(names)[int(key)] if is_position else key
 
 
 def _by_name(bindings: Iterable[Binding]) -> dict[str, list[Binding]]:

@@ -1,4 +1,9 @@
-"""The part of a validation that concerns the end of the run: a verdict if it is finished, and otherwise a note."""
+"""Checks the end of a run against the spec's `final`.
+
+An *explanation* is an execution of the spec that matches the log so far. It *settles* if steps without a log line lead
+from it to a state in which `final` is true. With `--finished`, the conformance search must find an explanation of the
+whole log that settles. Without the option, the same search runs briefly after an acceptance, and can only add a note.
+"""
 
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
@@ -44,13 +49,13 @@ class EndCheck:
         self._has_goal = is_finished
         self._limits = _FOR_VERDICT if is_finished else _FOR_NOTE
         self._settling = settling(self._limits.settling)
-        self._presumed: Collection[Process] = ()
+        self._presumed: Collection[Process] = ()  # taken to have crashed after their last lines; none if finished
         self._search: ConformanceSearch  # the latest one
         self._ends: Sequence[Explanation] = ()  # its explanations of the whole trace
         self._are_crashes_dated = False
         self._states = 0
         self._states_after_end = 0
-        self._is_proved: bool | None = None
+        self._is_proved: bool | None = None  # that the run is stuck; None until the proof has been tried
 
     @property
     def required(self) -> Settling | None:
@@ -73,6 +78,7 @@ class EndCheck:
         return replace(search, goal=goal)
 
     def _visit(self) -> None:
+        """Count a state of the search, and stop the search if its budget is spent or it is proved to fail."""
         self._states += 1
         self._states_after_end += bool(self._ends)
         is_over_budget = not self._is_finished and self._states > _MAX_NOTE_STATES
@@ -103,6 +109,7 @@ class EndCheck:
         return self._is_finished and furthest is not None and self._fails_locally(furthest)
 
     def _fails_locally(self, furthest: Explanation) -> bool:
+        """Return whether following each process alone shows that no interleaving reaches a valid end."""
         local = LocalRuns(
             self._search,
             self._grouped.steps,
@@ -139,7 +146,8 @@ class EndCheck:
             return replace(accepted, data={**accepted.data, FINAL: True})
         self._presumed = self._processes_named(accepted.data.get(PRESUMED_DOWN, ()))
         try:
-            if self._settling.settles(end.configuration, self._presumed) and not self._may_invent_steps():
+            settles = self._settling.settles(end.configuration, self._presumed)
+            if settles and not self._may_invent_steps():
                 return accepted
         except SearchLimitExceeded:
             return accepted
@@ -152,7 +160,10 @@ class EndCheck:
         return assuming(accepted, Assumption(AssumptionKind.COMPLETENESS, text))
 
     def _may_invent_steps(self) -> bool:
-        """Return whether an execution without the goal may have hidden steps that the goal forbids."""
+        """Return whether an execution without the goal may have hidden steps that the goal forbids.
+
+        An example is an unlogged delivery of `Coordinator` after a node's last line, which would repair a split brain.
+        """
         rules = self._search.moves.steps.system.rules
         return any(rules[at].process and rules[at].kind != "discard" for at in self._search.moves.hidden)
 
