@@ -1,0 +1,28 @@
+"""A column of timestamps must get the times and resolutions that each has when it is parsed alone."""
+
+import numpy as np
+import pytest
+
+from dscheck.traces.events.event import Place
+from dscheck.traces.formats.time_columns import parsed_times
+from dscheck.traces.formats.timestamps import TimestampParser
+
+
+@pytest.mark.parametrize(
+    "values",
+    [
+        [1741946400.5, 1741946400.625, 1741946401, 1741946401.25],  # zap omits trailing zeros.
+        [1741946400, 1741946400.25, 1741946402, 1741946402.75],
+        [1741946400, 1741946401, 1741946403],
+        ["1741946400.100000", "1741946400.000000", "1741946401.123456"],
+    ],
+    ids=str,
+)
+def test_unix_times_agree_with_the_parser(values):
+    place = Place("app.log", 1)
+    alone = TimestampParser(".")
+    expected = [alone.optional(value, place, "n1") for value in values]
+    parser = TimestampParser(".")
+    clocks = np.zeros(len(values), np.int64)
+    times = parsed_times(values, clocks, lambda at: parser.optional(values[at], place, "n1"), in_seconds=True)
+    assert (times.tolist(), parser.spellings) == (expected, alone.spellings)
