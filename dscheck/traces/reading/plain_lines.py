@@ -42,6 +42,7 @@ _NEXT_WORD = lazy_pattern(r"\s*+\S*+\s*+(?:[-|>:]++)?")
 _TWO_WORDS = lazy_pattern(r"(?:(?:\[[^\]]*+|\([^)]*+|[^\[(])*?(?<!\S)[A-Za-z][a-z]++ ++(?![-|])){2}|.*")
 # A body that certainly has a field, since no quote or brace can be left open: `done job=7`.
 _WITH_BARE_PAIR = lazy_pattern(r"""(?:[^\s={]*+ )*+[A-Za-z_]\w*+=[^"'{]*+""")
+_EMPTY_OBJECT = lazy_pattern(r"\{\s*+\}\s*+")
 _MAX_NEW_HEADS = 300  # in a block; a preamble with random ids never repeats
 _MAX_HEADS = 50_000
 _FREQUENT = 0.01  # of the lines of a block
@@ -245,7 +246,8 @@ class Heads:
 def _head_of(line: str, *, needs_date: bool) -> tuple[Head, int] | None:
     """Return the head of a line of text, and the number of bytes that it depends on."""
     envelope, text = split_prefix(line)
-    is_prose = not text[:1].isspace() and not RECORD_START.match(text)  # neither `  at Main.run` nor `ts=1 msg=a`
+    is_record = RECORD_START.match(text) or _EMPTY_OBJECT.fullmatch(text)  # `ts=1 msg=a`, or `{}`
+    is_prose = not text[:1].isspace() and not is_record  # not `  at Main.run`
     has_runtime_time = TIME in envelope  # from `docker logs --timestamps`
     if not is_prose or has_runtime_time or "\0" in line:
         return None

@@ -7,6 +7,7 @@ from itertools import cycle
 
 import pytest
 
+import dscheck
 from dscheck.base.source import SourceFile
 from dscheck.language.rules.lowering import read_rules
 from dscheck.language.rules.matches import MATCH
@@ -195,6 +196,39 @@ def test_odd_record_within_a_block(name, tmp_path):
         expected = seen(path, rules)
     with fast_path(AT_ONCE._replace(lines=1)):  # Until a template has matched, its lines are read one by one.
         assert seen(path, rules) == expected
+
+
+def outcomes(documents, rules, tmp_path):
+    """Return the outcomes of both readers."""
+    (tmp_path / "all.json").write_text("".join(f"{json.dumps(document)}\n" for document in documents), "utf-8")
+    (tmp_path / "rules.dsc").write_text(rules, "utf-8")
+    found = set()
+    for thresholds in (NEVER, AT_ONCE._replace(lines=1)):
+        with fast_path(thresholds):
+            found.add(dscheck.verify(tmp_path / "all.json", rules=tmp_path / "rules.dsc").outcome)
+    return found
+
+
+@pytest.mark.parametrize(("tag", "outcome"), [("F", "accepted"), ("P", "unknown")])
+def test_event_whose_last_part_is_missing_is_doubted(tag, outcome, tmp_path):
+    usual = {"date": START.timestamp(), "log": "INFO the worker took lock 12", "logtag": "F", "pod": "a"}
+    cut = usual | {"log": "INFO the worker took lock 1", "logtag": tag}
+    of_other_pod = usual | {"log": "INFO the worker polled", "logtag": tag, "pod": "b"}
+    rules = 'event took = "took lock {id}"\nrule r: forall e in took: e.id != 13'
+    assert outcomes([usual, usual, usual, cut, of_other_pod], rules, tmp_path) == {outcome}
+
+
+@pytest.mark.parametrize(("zone", "outcome"), [("east", "accepted"), ("west", "rejected")])
+def test_rule_without_templates_reads_the_labels_of_every_record(zone, outcome, tmp_path):
+    usual = {"date": START.timestamp(), "log": "INFO the worker polled", "pod": "a", "zone": "east"}
+    documents = [usual, usual, usual, usual | {"zone": zone}, usual, usual]
+    assert outcomes(documents, 'rule r: forall e in events: e.zone != "west"', tmp_path) == {outcome}
+
+
+def test_empty_object_has_no_message_on_either_path(tmp_path):
+    usual = {"date": START.timestamp(), "log": "INFO the worker polled", "pod": "a"}
+    documents = [usual, usual, usual, usual | {"log": "{}"}, usual, usual]
+    assert outcomes(documents, 'rule r: forall e in lines: e.message != "{}"', tmp_path) == {"unknown"}
 
 
 @pytest.mark.parametrize("other", [":", r"\u003a", r"\u003A", r"\ud800"])
