@@ -1,5 +1,6 @@
 """Chooses the events that show why a claim fails, or may fail, for one binding of its variable."""
 
+from collections.abc import Sequence
 from functools import cached_property
 
 from dscheck.language.rules.terms import (
@@ -54,15 +55,18 @@ class Explanation:
         if not role:
             self._involved.append(position)
 
-    def _explain(self, term: Term, bindings: Bindings, *, wanted: bool | None) -> None:
-        """Show the events that give a formula the value `wanted`, or that make up a number if that is None."""
+    def _explain(self, term: Term, bindings: Bindings, *, wanted: bool | None, is_brief: bool = False) -> None:
+        """Show the events that give a formula the value `wanted`, or that make up a number if that is None.
+
+        With `is_brief`, one true alternative explains an `or`.
+        """
         match term:
             case Operation("not", (operand,)) if wanted is not None:
-                self._explain(operand, bindings, wanted=not wanted)
+                self._explain(operand, bindings, wanted=not wanted, is_brief=is_brief)
             case Operation("and", operands) if wanted is not None:
-                for operand in operands:  # A conjunction is false because of its false operands only.
-                    if wanted or not self._run.truth(operand, bindings, 1).sure[0]:
-                        self._explain(operand, bindings, wanted=wanted)
+                reasons = operands if wanted else self._false_operands(operands, bindings, is_brief=is_brief)
+                for operand in reasons:
+                    self._explain(operand, bindings, wanted=wanted, is_brief=is_brief)
             case Operation("signed", (number, divisor)):
                 self._explain(number, bindings, wanted=None)
                 if np.any(self._run.bounds(divisor, bindings, 1).equals(exactly(0)).possible):
@@ -72,6 +76,14 @@ class Explanation:
                     self._explain(operand, bindings, wanted=None)
             case Quantified():
                 self._explain_quantifier(term, bindings)
+
+    def _false_operands(self, operands: Sequence[Term], bindings: Bindings, *, is_brief: bool) -> list[Term]:
+        """Return the operands that may be false, or with `is_brief` the first that surely is."""
+        truths = [(operand, self._run.truth(operand, bindings, 1)) for operand in operands]
+        surely_false = [operand for operand, truth in truths if not truth.possible[0]]
+        if is_brief and surely_false:
+            return surely_false[:1]
+        return [operand for operand, truth in truths if not truth.sure[0]]
 
     def _explain_quantifier(self, term: Quantified, bindings: Bindings) -> None:
         run = self._run
@@ -96,7 +108,8 @@ class Explanation:
             self.is_short |= not len(shown)
         if len(shown):
             self._show(term.variable, int(shown[0]), role)
-            self._explain(term.condition, self._inner(term, bindings, shown[:1]), wanted=role != "nearest")
+            fits = role != "nearest"  # For an event that does not fit, every reason matters.
+            self._explain(term.condition, self._inner(term, bindings, shown[:1]), wanted=fits, is_brief=fits)
 
     def _inner(self, term: Quantified, bindings: Bindings, members: Numbers) -> Bindings:
         """Extend the bindings by a row for each of some members."""

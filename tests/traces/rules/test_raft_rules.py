@@ -132,3 +132,18 @@ def test_stated_size_fails_only_for_larger_runs(tmp_path, log, expected):
 def test_guide_shows_the_shipped_templates():
     shown = re.findall(r"^\| `(\w+)` \| `(.*?)` \|", (ROOT / "docs" / "raft.md").read_text("utf-8"), re.MULTILINE)
     assert shown == re.findall(r'^event (\w+) = "(.*)"', RULES, re.MULTILINE)
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        ("1 stands in term 2; 2 votes for 1 in term 2; 1 votes for 0 in term 2", {"stands", "voted"}),
+        ("0 stands in term 1; 0 wins term 1", {"started", "won"}),
+    ],
+)
+def test_rejection_shows_only_the_events_that_decide_it(tmp_path, lines, expected):
+    (tmp_path / "test.log").write_text(with_last_test(lines), "utf-8")
+    (tmp_path / "rules.dsc").write_text(RULES, "utf-8")
+    report = dscheck.verify(tmp_path / "test.log", rules=tmp_path / "rules.dsc", delimiter="=== RUN", order="total")
+    (finding,) = (one for one in report.traces[-1].findings if one.outcome == "rejected")
+    assert {witness.text.split()[1] for witness in finding.core} == expected
