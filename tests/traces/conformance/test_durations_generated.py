@@ -23,7 +23,7 @@ from tests.support.oracles.timed_logs import OTHER_LINE, fits
 SEEDS = [
     *range(2),
     *(pytest.param(seed, marks=pytest.mark.second_tier) for seed in range(2, 6)),
-    *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(6, 500)),
+    *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(6, 520)),
 ]
 
 
