@@ -234,7 +234,7 @@ class _TruthTable:
             bits = [
                 evaluate(self._literal, scope(dict(given, self=receiver))) << self._number for given in self._bindings
             ]
-            report_effort(len(bits) // STEPS_PER_TRY)
+            report_effort(len(bits))
             self._rows[key] = [bits[position] for position in self._positions]
         return self._rows[key]
 

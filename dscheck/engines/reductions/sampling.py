@@ -7,7 +7,7 @@ from itertools import compress, count
 from random import Random
 
 from dscheck.base.diagnostics import Refused
-from dscheck.engines.effort import STEPS_PER_TRY, report_effort
+from dscheck.engines.effort import report_effort
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.model.layout import State
 from dscheck.model.system import System
@@ -42,7 +42,7 @@ class Sampler:
         ]
         while True:
             steps = [(rule, after) for rule, after, _, _ in self._stepper.edges(state) if after is not None]
-            report_effort(1 + len(steps) // STEPS_PER_TRY)
+            report_effort(len(steps))
             for rule, after in steps:
                 self._successors[rule].append(after)
             yield state, steps

@@ -10,6 +10,7 @@ import pytest
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.options import NativeOptions
+from dscheck.engines.effort import listening
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.local_steps import LocalStepper
 from dscheck.engines.reductions.dead_guesses import Guesses
@@ -269,3 +270,11 @@ def test_the_pruned_revival_check_agrees_with_trying_every_message():
             assert evaluate(test, scope_of(system, after, before).bind("self", 0)) == is_revived
             answers.add(is_revived)
     assert answers == {False, True}
+
+
+def test_random_runs_are_charged_a_try_for_each_step():
+    (system,) = systems(ELECTION)
+    reported = []
+    with listening(lambda tries, _: reported.append(tries)):
+        visits = list(islice(Sampler(system).run(), 10))
+    assert reported == [len(steps) for _, steps in visits]
