@@ -124,10 +124,10 @@ def dscheck(ctx: click.Context, show_version: bool) -> int:
 
     \b
     Examples:
-      dscheck new mutex
-      dscheck check specs/mutex.dsc
       dscheck examples --all
       dscheck verify traces/logs/per_node/
+      dscheck new mutex
+      dscheck check specs/mutex.dsc
     """
     if show_version:
         click.echo(f"dscheck {version()}")
