@@ -81,6 +81,7 @@ def test_no_module_has_a_generic_name() -> None:
     assert not [path for path in MODULES if path.stem in FORBIDDEN_NAMES]
 
 
+@pytest.mark.second_tier
 def test_the_import_graph_has_no_cycle() -> None:
     edges = {module_name(path): set(imports(ast.parse(path.read_text("utf-8")))) & NAMES for path in MODULES}
     assert "dscheck.model.system" in edges["dscheck.model.lower"]

@@ -34,6 +34,7 @@ def test_waiting_does_not_use_up_a_cpu_deadline():
     assert deadline.left > 0
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("make_solver", "counts_cpu_time"),
     [(smt.new_solver, False), (smt.new_core_solver, True), (smt.new_optimizer, False)],

@@ -51,6 +51,7 @@ def test_simulated_runs_are_accepted(spec, check, folder, dscheck):
     assert len(re.findall(r"(?m)^(accepted|REJECTED) .*conformance", out)) == 2
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seed", range(3))
 def test_a_run_without_one_of_its_steps_is_rejected(seed, folder, dscheck):
     dscheck("simulate", SPECS / "centralized_lock.dsc", "--seed", seed, "-o", "run.jsonl")

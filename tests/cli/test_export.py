@@ -77,6 +77,7 @@ def test_missing_tools(dscheck, monkeypatch, jar, remedy):
     assert remedy in err
 
 
+@pytest.mark.second_tier
 @needs_tlc
 def test_agreement_is_shown_per_property(dscheck):
     code, out, _ = dscheck(*CROSS_CHECK)

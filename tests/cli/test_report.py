@@ -27,6 +27,7 @@ def test_every_format(form, saved, tmp_path, capsys):
     assert capsys.readouterr().out == out.read_text(encoding="utf-8")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", [form for form in FORMATS if form != "json"])  # The timings differ.
 def test_a_saved_report_renders_like_the_original(form, saved, capsys):
     assert run(["report", str(saved), "--format", form]) == 0

@@ -83,6 +83,7 @@ def test_module_paths_still_import(target):
     assert callable(getattr(importlib.import_module(module), name))
 
 
+@pytest.mark.second_tier
 def test_explorer_links_open():
     link = (RELEASED / "run.txt").read_text("utf-8").strip()
     assert "on Grant" in run("explore", "centralized_lock.dsc", "--text", "--run", link, stdin="quit\n").stdout
@@ -92,6 +93,7 @@ def test_traces_keep_their_verdict():
     assert dscheck.verify(RELEASED / "register_stale.jsonl").outcome is dscheck.TraceOutcome.REJECTED
 
 
+@pytest.mark.second_tier
 def test_certificates_still_prove_their_check():
     process = run("check", "centralized_lock.dsc", "--check", "all", "-v")
     assert process.returncode == 0, process.stderr

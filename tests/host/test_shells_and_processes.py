@@ -16,6 +16,7 @@ from dscheck.host.terminal import shell_command
 pytestmark = pytest.mark.skipif(sys.platform == "win32" or not shutil.which("bash"), reason="needs a POSIX shell")
 
 
+@pytest.mark.second_tier
 @given(st.lists(st.text(st.characters(min_codepoint=1, codec="utf-8")) | st.just("caf\udce9\n'1"), min_size=1))
 def test_a_shell_reads_back_the_quoted_words(words):
     command = shell_command(["printf", r"%s\0", *words])

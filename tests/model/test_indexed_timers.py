@@ -26,6 +26,7 @@ def verdicts(result):
     return dict(result.outcomes), lengths
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("liveness", [False, True])
 @pytest.mark.parametrize("pair_of", [with_constant_indices, random_indexed_spec])
 @pytest.mark.parametrize("seeds", [range(4), pytest.param(range(4, 250), marks=pytest.mark.slow)], ids=["few", "many"])

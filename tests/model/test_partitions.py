@@ -108,6 +108,7 @@ def test_drop_is_a_contextual_word_that_the_formatter_keeps():
     assert system_of(text).settings["network.on_cut"] == "drop"
 
 
+@pytest.mark.second_tier
 def test_heartbeats_that_queue_on_a_failed_link_suggest_drop():
     text = (ROOT / "specs/partition_failover.dsc").read_text("utf-8")
     assert "on_cut = drop" in growth_of(system_of(text.replace("1 drop", "1"))).remedy
@@ -165,6 +166,7 @@ ROUND = (
 )
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("spec", "lines_per_round", "is_accepted"),
     [

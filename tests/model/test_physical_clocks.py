@@ -86,6 +86,7 @@ def test_cuts_that_drop_agree_with_brute_force():
     assert len(list(islice(filter(agrees, range(200)), 20))) == 20
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("generate", "seeds"),
     [
@@ -197,6 +198,7 @@ final: Node.done
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("guard", "violated"),
     [
@@ -302,6 +304,7 @@ def test_timer_that_is_restarted_in_the_past_lets_time_pass():
     assert [run.property for run in check_text(text, CheckOptions()).checks[0].counterexamples] == ["young"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("rounds", "outcome"), [(3, Outcome.HOLDS), (20, Outcome.UNKNOWN)])
 def test_run_that_needs_the_widening_is_never_reported(rounds, outcome):
     text = f"""
@@ -333,6 +336,7 @@ def test_counterexample_shows_readings_and_timestamps():
     assert any("249.5" in reason.text for reason in run.why)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("command", ["export SPEC -o OUT", "simulate SPEC", "generate SPEC", "verify LOG --spec SPEC"])
 def test_other_uses_of_a_spec_are_refused(command, tmp_path, capsys):
     (tmp_path / "run.jsonl").write_text('{"node": "Store", "event": "think"}\n', "utf-8")

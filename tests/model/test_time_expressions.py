@@ -84,6 +84,7 @@ def assert_met(text):
     assert report.exit_code() == 0, report_as_text(report)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("clock", "longest"),
     [

@@ -117,6 +117,7 @@ def named_diagrams(draw):
     return Diagram(draw(TEXTS), tuple(lanes), tuple(events), tuple(arrows))
 
 
+@pytest.mark.second_tier
 @given(named_diagrams())
 def test_labels_are_escaped_in_svg(diagram):
     """Safe for any name: the elements are those of the same diagram with harmless names."""

@@ -168,6 +168,7 @@ class TestLibraries:
         assert load_library(recipe()).answer() == 70
         assert names(cache_folder) == ["sample.so"] * 5
 
+    @pytest.mark.second_tier
     @pytest.mark.parametrize("damage", ["cut", "empty", "garbage", "not ours alone"])
     def test_a_damaged_library_is_rebuilt(self, damage, cache_folder, runs):
         load_library(small(4))
@@ -239,6 +240,7 @@ class TestLibraries:
         with pytest.raises(CompilerProblem, match="no such program"):
             load_library(small(6))
 
+    @pytest.mark.second_tier
     @pytest.mark.parametrize(("most", "message"), [(0, "cannot be written to: File too large"), (2000, "`cc` ")])
     def test_a_full_disk(self, most, message, cache_folder):
         # A file-size limit simulates a full disk: the same calls fail, in dscheck or in the compiler.
@@ -295,6 +297,7 @@ def load_after_barrier(barrier, results) -> None:
     results.put([library.answer() for library in map(load_library, [recipe(), small(3)])])
 
 
+@pytest.mark.second_tier
 def test_processes_share_a_cold_cache(cache_folder):
     context = multiprocessing.get_context("fork")
     barrier, results = context.Barrier(4), context.Queue()

@@ -337,6 +337,7 @@ def test_inferred_messages_create_no_causal_cycle():
     assert explain(puzzle_of(unknowns, [z3.Not(both[0])])) == Explanation(())
 
 
+@pytest.mark.second_tier
 @settings(deadline=None, max_examples=25)
 @given(sheets(), st.integers(1, 5))
 def test_the_first_minimal_explanation_is_reported(case, time):

@@ -107,6 +107,7 @@ def confirm(graph: StepGraph, steps: list[Step], lasso: Lasso, triggers: set[int
     assert is_fair(graph, states, [steps[number] for number in lasso.cycle])
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("block", range(5))
 def test_lasso_is_found_if_and_only_if_one_exists(block: int) -> None:
     found = 0

@@ -27,7 +27,7 @@ CHECKS = [
     if (name, check) not in BLOCKS
 ]
 SMALL = 150  # state limit for the slow reference engine
-MEDIUM = 300  # larger checks are in the second tier
+MEDIUM = 60  # larger checks are in the second tier
 LARGE = 30_000  # larger checks run only with `-m slow`
 
 # Published message costs, as (spec, check, bound).

@@ -42,6 +42,7 @@ def replayed(runs, steps):
         states = after
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("spec", "check"), SMALL)
 def test_every_transition_is_covered(spec, check):
     runs = SpecRuns.of(str(SPECS / f"{spec}.dsc"), check)
@@ -54,6 +55,7 @@ def test_every_transition_is_covered(spec, check):
     assert len({case.name for case in found.cases}) == len(found.cases)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("spec", "check"), SMALL)
 def test_every_action_is_covered(spec, check):
     runs = SpecRuns.of(str(SPECS / f"{spec}.dsc"), check)

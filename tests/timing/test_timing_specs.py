@@ -51,6 +51,7 @@ def blocks(name: str) -> dict[str, BlockResult]:
     return {block.name: block for block in dscheck.check(SPECS / f"{name}.dsc").blocks}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", NAMES)
 def test_every_block_meets_its_expectations(name: str) -> None:
     assert blocks(name)

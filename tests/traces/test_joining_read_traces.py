@@ -179,6 +179,7 @@ def test_joining_some_files_first_never_turns_a_failure_into_a_pass(tmp_path: Pa
         assert in_memory != 0 or by_name == 0, (logs, merge, count)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("earlier", [[], [HEADER, clock(1), HEADER]])
 def test_traces_that_were_read_from_the_same_names_keep_their_own_rotations(
     tmp_path: Path, earlier: list[object]

@@ -195,6 +195,7 @@ def test_leader_and_term_mutations_are_detected_exactly(steps: list[tuple[str, A
         assert finding.kind == "two leaders of a term"
 
 
+@pytest.mark.second_tier
 @settings(deadline=None, max_examples=80)
 @given(st.lists(st.tuples(st.sampled_from("ab"), st.integers(0, 6)), max_size=7), st.integers(0, 2), st.data())
 def test_section_time_mutations_are_detected_exactly(
@@ -270,6 +271,7 @@ def _reject_exactly_what_is_wrong(events: list[Event], seed: int) -> tuple[int, 
     return wrong, right
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["clocks.jsonl", "lock_run.jsonl", "reordered_run.jsonl", "lost_update_run.jsonl"])
 def test_mutations_of_our_own_traces(name: str) -> None:
     (trace,) = read_traces([str(OWN / name)])

@@ -125,6 +125,7 @@ def test_a_stream_survives_a_kill(tmp_path):
     assert dscheck.assert_linearizable(path).traces[0].events == 3
 
 
+@pytest.mark.second_tier
 def test_streaming_needs_constant_memory(tmp_path):
     with dscheck.TraceRecorder(stream_to=tmp_path / "run.jsonl") as recorder:
         tracemalloc.start()

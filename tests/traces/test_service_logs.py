@@ -13,6 +13,7 @@ import dscheck
 LOGS = Path(__file__).parents[1] / "cases" / "logs"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("run", "outcome"), [("healthy", "accepted"), ("violation", "rejected")])
 @pytest.mark.parametrize(
     ("service", "check", "options"),

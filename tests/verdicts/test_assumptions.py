@@ -400,6 +400,7 @@ def watcher(checks, *, after="", guard="true", retires="false"):
     return WATCHER.format(after=after, guard=guard, retires=retires) + checks
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ["reference", "native"])
 @pytest.mark.parametrize("interruption", [{"guard": "not busy"}, {"after": " after silence"}])
 def test_recurring_delay_violates_the_assumption(engine, interruption):

@@ -41,6 +41,7 @@ def test_unfair_cycle_is_not_reported(case):
     assert first_check(CASES[case]).outcome is Outcome.UNKNOWN
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("old", "new"), [("strong fair on", "on"), ("at == began", "at < began")])
 def test_cycle_that_starves_no_strongly_fair_handler_is_reported(old, new):
     assert first_check(CASES["strong_oldest"].replace(old, new)).outcome is Outcome.VIOLATED

@@ -207,6 +207,7 @@ check part: only = {trivial} expect holds
     assert part.assumptions == ("`invoke` and `respond` do not fail (only a check of `linearizable` runs them)",)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("budget", "recoveries", "met"),
     [("8 / N", "", None), ("1 - N / 9", "", None), ("8 / N", ", faults.recover = 0", True), ("N", "", True)],

@@ -8,6 +8,7 @@ from dscheck.results.graph import GraphTooLarge
 SMALL = [("peterson", "two"), ("lamport_mutex", "two"), ("lamport_mutex", "crash"), ("centralized_lock", "two")]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("spec", "check"), SMALL)
 def test_as_many_states_and_steps_as_the_engine_counts(spec, check):
     path = f"specs/{spec}.dsc"

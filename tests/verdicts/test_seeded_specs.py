@@ -8,6 +8,7 @@ from dscheck.cli.commands import run
 from tests.support.fixtures.seeded_specs import BUGS, SPECS, report_text
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("number", range(len(BUGS)))
 def test_seeded_bug_matches_its_golden_report(number, golden):
     golden(f"causes/spec-{number + 1:02}.txt", report_text(*BUGS[number]))

@@ -68,6 +68,7 @@ def lock(clients: int, work: int, *more: str) -> System:
 # --- agreement with the reference ------------------------------------------------------------------------------------
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "path", [case for case in CASES if case.stem.startswith("progress")], ids=lambda loop: loop.stem
 )

@@ -67,6 +67,7 @@ CHANGED = [
 ]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ["auto", "definition"])
 @pytest.mark.parametrize("case", CASES, ids=lambda path: path.stem)
 def test_case_meets_its_expectations(case, engine):

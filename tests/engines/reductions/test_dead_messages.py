@@ -143,6 +143,7 @@ def test_the_states_are_the_unreduced_ones_without_dead_messages():
     assert {state[:-1] for state in less} == set(map(cleared, whole)) != whole.keys()
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("small", "states"), [(300, 53), (24_345, 24_345)])
 def test_only_large_searches_are_reduced_automatically(small, states, monkeypatch):
     monkeypatch.setattr(restarts, "SMALL", small)

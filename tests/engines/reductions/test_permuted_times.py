@@ -65,6 +65,7 @@ def is_symmetric(result):
     return any(note.startswith("symmetry reduction: ") for note in result.notes)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("size", [3, pytest.param(5, marks=pytest.mark.second_tier)])
 def test_a_counterexample_has_real_processes_and_times(size):
     text = f"{LOCK}\ncheck c: N = {size}, MARGIN = 499 expect violates one_holder in 8 steps"

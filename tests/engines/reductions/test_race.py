@@ -40,6 +40,7 @@ def states(monkeypatch):
     return recorded
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("workers", [1, 3])
 def test_proof_in_many_turns_has_the_counts_of_one_turn(workers, request, tmp_path):
     system = system_of(ENDLESS_LOCK)

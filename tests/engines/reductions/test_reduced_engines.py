@@ -48,6 +48,7 @@ def central_lock(clients):
     return systems((PEERS / "central.dsc").read_text("utf-8").replace("= 3 in", f"= {clients} in"))[0]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "text", [TWO_SETS, POINTING.replace("KIND", ""), POINTING.replace("KIND", "ring")], ids=["few", "many", "ring"]
 )

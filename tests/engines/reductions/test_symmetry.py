@@ -165,6 +165,7 @@ def test_a_loop_fails_if_it_does_in_some_order(body, violated, sign):
     assert compared(system, "symmetry")[1].violations.keys() == violated
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("reduce", ["order,symmetry", "values,dead,symmetry", "all"])
 @pytest.mark.parametrize("kind", ["", "ring"])
 def test_a_postponed_failure_is_found_under_symmetry(reduce, kind):

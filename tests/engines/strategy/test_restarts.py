@@ -30,6 +30,7 @@ def test_a_small_check_is_one_unreduced_search():
     assert result.notes == ()
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("store", "workers", "partitions"), [("auto", 1, 1), ("fingerprint", 3, 1), ("compact", 2, 3)])
 def test_a_successful_analysis_restarts_the_search_in_every_store(store, workers, partitions, eager):
     with machine(partitions=partitions):

@@ -63,6 +63,7 @@ async def returned_exception(fail):
     await asyncio.gather(fail(), return_exceptions=True)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("program", [failed_task, failed_gather, returned_exception])
 def test_a_retrieved_exception_keeps_a_generator_open_only_as_long_as_on_a_real_loop(program):
     async def is_closed():

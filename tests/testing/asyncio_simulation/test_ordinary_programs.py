@@ -54,6 +54,7 @@ def test_uuid1_is_unique_and_follows_virtual_time(make):
     assert "uuid" not in str(assert_explored(with_servers(main), bound=0, samples=3).notes)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("uptime", [0, 3600, 1e9])
 def test_uptime_starts_the_monotonic_clocks_later(uptime):
     async def main(node):

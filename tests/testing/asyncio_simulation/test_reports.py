@@ -42,6 +42,7 @@ def test_a_node_that_returns_in_no_run_is_named_with_its_line(server):
     assert (place in str(result)) == (place in str(pytest_summary)) == (not server)
 
 
+@pytest.mark.second_tier
 def test_a_pass_counts_distinct_schedules_and_recommends_faults():
     result = explore_node(lambda node: asyncio.sleep(random.random()), samples=20, delay=1)
     assert (result.runs, result.schedules) == (21, 1)

@@ -53,6 +53,7 @@ def test_the_exception_of_an_outer_handler_ends_the_simulation(error, in_job):
         signal.signal(signal.SIGUSR1, previous)
 
 
+@pytest.mark.second_tier
 def test_the_handler_of_a_signal_from_a_job_runs_on_the_loop():
     async def main(node):
         threads = []

@@ -287,6 +287,7 @@ def test_an_ambiguous_step_does_not_hide_that_nothing_is_observed(spec):
         dscheck.drive(counter, spec, ["Counter add"], spontaneous=["pick"])
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("is_blind", [False, True])
 @pytest.mark.parametrize("runner", ["TestCase", "function"])
 def test_a_machine_must_observe_a_value_in_some_example(spec, is_blind, runner):

@@ -20,6 +20,7 @@ TRACE = """{"format":"dscheck-trace/1","order":"total","model":"cell.dsc"}
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("changed", ["cell.dsc", "runs/cell.dsc"], ids=["edited", "shadowed"])
 def test_a_changed_model_invalidates_the_cached_result(pytester, changed):
     def run():

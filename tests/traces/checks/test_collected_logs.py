@@ -304,6 +304,7 @@ def test_stack_does_not_lose_its_known_system(tmp_path, capsys, case):
     assert dscheck.verify(dscheck.read_trace(path)).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("later", "outcome"), [(TURNS, "accepted"), (OVERLAP, "rejected")])
 @pytest.mark.parametrize(
     ("old", "new", "text"),

@@ -83,6 +83,7 @@ def refuse(error: Exception) -> None:
     raise error
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("sort", [False, True])
 @pytest.mark.parametrize("gaps", [False, True])
 @pytest.mark.parametrize("count", [2, pytest.param(3, marks=pytest.mark.slow), pytest.param(4, marks=pytest.mark.slow)])

@@ -11,6 +11,7 @@ from tests.traces.conformance.test_durations import EVENTS as PING_EVENTS
 RESTART = f"{CRASH}    recover up to 1 of A\n"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "expected"),
     [
@@ -98,6 +99,7 @@ optional event back = "back again" as "action=recover"
 JOB = 'optional event job = "job done" as "action=job"\n'
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("more", "logs", "expected"),
     [
@@ -155,6 +157,7 @@ def test_service_log_without_declarations(node, time, expected, tmp_path):
     assert verdict(conformance(log, spec=tmp_path / "spec.dsc")) == expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("file", "lines", "expected"),
     [

@@ -86,6 +86,7 @@ def test_rejection_across_nodes_names_the_skew():
     assert "--skew" in conformance(CASES / "early_expiry.log", **SILENT_SERVER).reason
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("folder", "omitted", "is_suggested"),
     [("late_renewal", "write", False), ("late_renewal", "release", True), ("short_lease", "release", True)],
@@ -217,6 +218,7 @@ def test_bounds(more, lines, options, expected, tmp_path):
 ACTIONS = "".join(f'optional event {name} = "{{node}} did {name}" as "action={name}"\n' for name in ("arm", "work"))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("more", "declared", "expected"),
     [

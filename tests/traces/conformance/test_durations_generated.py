@@ -58,6 +58,7 @@ def with_units(text, unit):
     return re.sub(r"(?m)^( +(?:timer \S+ = |delay |(?:start|pause) .* for ))(.*)$", duration, text)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seed", SEEDS)
 def test_runs_of_the_explorer_fit_without_slack(seed, tmp_path):
     text = random_timed_spec(seed, liveness=True).partition("progress p0")[0]
@@ -106,6 +107,7 @@ def declaration(process, kind):
     return f'optional event {kind}{process} = "{{node}} {kind}{process}" as "{fields[kind]}"\n'
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seed", SEEDS)
 def test_shifted_runs_get_the_verdict_of_the_oracle(seed, tmp_path, record_property):
     random = Random(f"log {seed}")

@@ -198,6 +198,7 @@ STUCK = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("events", "log", "options"), SETTLED.values(), ids=SETTLED)
 def test_run_that_settles_is_accepted_without_a_note(verify, events, log, options):
     assert conformance(report := verify(events, log, **options)).outcome == "accepted", str(report)
@@ -288,6 +289,7 @@ def test_unseen_deliveries_excuse_no_wrong_step(verify, events, log, options):
     assert verify(events, log, finished=False, **options).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 def test_hold_lines_that_match_no_steps_do_not_prove_a_deadlock(verify):
     waiting = f"{GRANTED}; 0 holds true; {delivered('1 Request 0')}; 0 sends Reply to 1; 0 holds false"
     assert verify("out got holds", waiting, **TWO).outcome == "rejected"

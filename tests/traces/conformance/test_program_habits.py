@@ -83,6 +83,7 @@ def call(asker, peer, request="", reply=""):
     return f"{asking}, {peer} send Reply {asker}, {asker} recv Reply {peer} {reply}"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("events", "declared", "outcome"),
     [

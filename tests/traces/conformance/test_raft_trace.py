@@ -325,6 +325,7 @@ def test_a_mutation_of_a_simulated_run_is_refused(name: str) -> None:
     assert met > 0
 
 
+@pytest.mark.second_tier
 def test_delivery_of_an_unsent_message_is_rejected() -> None:
     trace = simulated(0)
     receipts = [

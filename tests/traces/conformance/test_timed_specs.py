@@ -20,6 +20,7 @@ def verified_runs(spec, check, folder):
     return dscheck.verify(folder / "runs.jsonl")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("name", "check"), [("pause", "short"), ("waiting_timeout", "urgent"), ("waiting_message", "fifo")]
 )

@@ -219,6 +219,7 @@ def test_crash_of_the_holder_of_a_lease(tmp_path, logs, lease, outcome):
     assert report.outcome == outcome, str(report)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("is_long", [False, pytest.param(True, marks=pytest.mark.second_tier)])
 @pytest.mark.parametrize(
     ("opening", "task", "restart"),

@@ -171,6 +171,7 @@ def compare_paths(read: Callable[[], dict[str, Any]], seed: int) -> None:
     assert len(in_blocks) > LINES / 10, seed
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", SEEDS, ids=str)
 def test_declared_events_are_equal_on_both_paths(seeds: range, tmp_path: Path) -> None:
     for seed in seeds:
@@ -178,6 +179,7 @@ def test_declared_events_are_equal_on_both_paths(seeds: range, tmp_path: Path) -
         compare_paths(partial(declared_reading, tmp_path), seed)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", SEEDS, ids=str)
 def test_lines_without_templates_are_equal_on_both_paths(seeds: range, tmp_path: Path) -> None:
     for seed in seeds:

@@ -171,6 +171,7 @@ def test_remedy_names_all_hidden_steps(tmp_path):
     assert "--hidden load --hidden sort" in finding.remedy
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("ids", "nodes", "outcome"),
     [

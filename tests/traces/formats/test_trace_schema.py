@@ -71,6 +71,7 @@ def _reads_of_unknown_fields(tree: ast.AST) -> Iterator[int]:
                 yield node.lineno
 
 
+@pytest.mark.second_tier
 def test_no_code_reads_other_fields_of_a_header() -> None:
     found = {
         f"{path.relative_to(ROOT)}:{line}"

@@ -41,6 +41,7 @@ def check_trace(path: Path, expected: TraceOutcome, **options: Any) -> TraceFind
     return found
 
 
+@pytest.mark.second_tier
 def test_every_log_of_the_etcd_test() -> None:
     rows = [line.split("\t") for line in (CORPUS / "porcupine/verdicts.tsv").read_text().splitlines()[1:]]
     verdicts = {file: linearizable for file, model, _, linearizable in rows if model == "cas-register"}
@@ -49,6 +50,7 @@ def test_every_log_of_the_etcd_test() -> None:
         check_trace(CORPUS / "porcupine" / file, ACCEPTED if linearizable == "true" else REJECTED)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["c01-bad", "c01-ok", "c10-bad", "c10-ok", "c50-bad", "c50-ok"])
 def test_key_value_logs(name: str) -> None:
     path = CORPUS / "porcupine/kv" / f"{name}.txt"
@@ -65,6 +67,7 @@ def test_the_order_of_the_largest_log_explains_it() -> None:
     assert all(is_linearization(result.part, result.order) for result in results)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("verdict", ["good", "bad"])
 def test_every_history_of_knossos(verdict: str) -> None:
     paths = sorted((CORPUS / "knossos/cas-register" / verdict).glob("*.edn"))

@@ -52,6 +52,7 @@ def test_indeterminate_set_updates_do_not_multiply_the_search():
     assert check(history_trace(*lines), nodes=6_000, with_order=False).outcome is TraceOutcome.ACCEPTED
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", SEEDS, ids=len)
 @pytest.mark.parametrize("kind", [kind for kind in UPDATES if kind != "shrinking set"])
 def test_special_case_agrees_with_brute_force(kind, seeds):

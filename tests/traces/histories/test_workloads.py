@@ -231,6 +231,7 @@ def _is_in_bounds(read, updates, is_fresh):
     return min(sums) <= read.value <= max(sums)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(30), pytest.param(range(30, 2000), marks=pytest.mark.slow)], ids=len)
 @pytest.mark.parametrize("workload", WORKLOADS)
 def test_workload_agrees_with_its_rules(workload, seeds):

@@ -158,6 +158,7 @@ def test_successive_processes_are_restarts(key, pids, outcome, verify):
     assert verify(otlp(steps), rules=OWNER).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", EXPORTS)
 def test_streams_of_one_node_must_agree(form, verify):
     def export(job, key="slot", values="ab"):

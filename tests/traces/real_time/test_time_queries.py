@@ -27,6 +27,7 @@ def check_trace(trace: Trace, **model: Any) -> TraceFinding:
 ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.UNKNOWN
 
 
+@pytest.mark.second_tier
 @settings(max_examples=60, deadline=None)
 @given(timed(), st.data())
 def test_could_precede_agrees_with_z3(given_: tuple[Trace, ClockModel], data: st.DataObject) -> None:

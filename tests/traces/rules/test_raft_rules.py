@@ -134,6 +134,7 @@ def test_guide_shows_the_shipped_templates():
     assert shown == re.findall(r'^event (\w+) = "(.*)"', RULES, re.MULTILINE)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "expected"),
     [

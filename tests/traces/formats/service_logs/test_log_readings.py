@@ -296,6 +296,7 @@ def election(leader, follower, second):
     return f"ts={NINE + second} node={leader} role=leader term=2\nts={NINE + second} node={follower} role=x term=2\n"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("texts", "alone", "automatic", "together"),
     [

@@ -274,6 +274,7 @@ def test_the_log_of_termination_detection() -> None:
     assert "not compared" not in conformance(report).reason
 
 
+@pytest.mark.second_tier
 @needs_corpus
 def test_unlogged_deactivations_must_be_hidden(tmp_path: Path) -> None:
     lines = (CORPUS / "ewd998" / "EWD998ChanTrace.ndjson").read_text("utf-8").splitlines(keepends=True)
