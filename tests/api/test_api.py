@@ -29,6 +29,7 @@ def test_printed_report_matches_the_command_line(recorded_calls, golden):
     assert report.checks[0].outcome is dscheck.Outcome.VIOLATED
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("path", "paths"),
     [("a.dsc", ["a.dsc"]), (Path("b/a.dsc"), [str(Path("b/a.dsc"))]), (["a.dsc", Path("c")], ["a.dsc", "c"])],

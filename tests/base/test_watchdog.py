@@ -145,6 +145,7 @@ def test_an_internal_error_in_one_check_keeps_the_others(tmp_path, monkeypatch):
     assert file.diagnostics[0].is_fault
 
 
+@pytest.mark.second_tier
 def test_many_actions_and_variables(tmp_path):
     """Each variable adds an initial statement, and generating a fresh name must take constant time."""
     variables = "".join(f"    var v{n}: bool = false\n" for n in range(1100))

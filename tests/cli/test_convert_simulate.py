@@ -119,6 +119,7 @@ def test_simulation_errors(arguments, message, folder, dscheck):
 # --- convert -------------------------------------------------------------------------------------
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", ["native", "shiviz", "itf"])
 def test_simulated_run_is_independent_of_format_and_folder(form, folder, dscheck):
     Path("specs").mkdir()

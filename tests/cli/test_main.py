@@ -21,6 +21,7 @@ def test_top_level_help_is_short_and_lists_every_command(dscheck):
     assert all(f"dscheck {name}" in out for name in COMMANDS)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("arguments", [["--version"], ["--help"], []])
 def test_starting_imports_nothing_heavy(arguments):
     program = (

@@ -102,6 +102,7 @@ while True:
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_interrupt_prints_partial_results(number):
     process = start(WAITS, stdout=subprocess.PIPE, stderr=subprocess.PIPE)

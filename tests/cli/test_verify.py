@@ -283,6 +283,7 @@ def test_compressed(trace, dscheck):
     assert "the compressed data ends in the middle" in out
 
 
+@pytest.mark.second_tier
 def test_a_pipe(trace):
     data = Path(trace(WRONG_CLOCKS)).read_bytes()
     run = subprocess.run(

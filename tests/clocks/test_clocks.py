@@ -27,6 +27,7 @@ counts = st.dictionaries(st.sampled_from(PROCESSES), st.integers(0, 3))
 vectors = counts.map(VectorClock.of)
 
 
+@pytest.mark.second_tier
 @given(vectors, vectors, vectors)
 def test_vectors_are_a_partial_order(a, b, c):
     assert a.compare(a) is Order.EQUAL

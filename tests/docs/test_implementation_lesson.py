@@ -22,6 +22,7 @@ def test_lesson_shows_the_shipped_declarations() -> None:
     assert shown == [(FOLDER / name).read_text("utf-8") for name in ("lock.dsc", "steps.dsc")]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("subject", "log", "right", "wrong"),
     [
@@ -43,6 +44,7 @@ def test_declarations_of_the_table_find_a_bug(tmp_path: Path, subject: str, log:
         assert report.outcome == outcome, str(report)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("first", [0, 1])
 def test_recipe_for_clients_fits_either_numbering(tmp_path: Path, first: int) -> None:
     (node,) = re.findall(r"`(node=\S+)` to the others", LESSON)

@@ -58,6 +58,7 @@ def first_error(body, declarations=""):
     return f"{error.code} {error.message} {error.help}"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("engine", "reduce"), [("auto", "none"), ("auto", "all"), ("reference", "none")])
 @pytest.mark.parametrize("name", sorted(CASES))
 def test_every_expectation_is_met(name, engine, reduce):

@@ -25,6 +25,7 @@ def test_formatting_preserves_the_spec_tree(spec: syntax.Spec) -> None:
     assert format_spec(SourceFile("x.dsc", text)).replace("\n\n", "\n") == text.replace("\n\n", "\n")
 
 
+@pytest.mark.second_tier
 @settings(max_examples=40, deadline=None)
 @given(expressions)
 def test_formatting_preserves_the_expression_tree(expression: syntax.Expression) -> None:

@@ -92,6 +92,7 @@ def abstract(tmp_path, monkeypatch):
     return path
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("engine", "reduce"), [("auto", "all"), pytest.param("reference", "none", marks=pytest.mark.slow)]
 )
@@ -248,6 +249,7 @@ def test_watch_notices_a_change_of_the_referenced_spec(abstract, monkeypatch, ca
     assert sums == ["1 check: 1 met", "1 check: 1 not met"]
 
 
+@pytest.mark.second_tier
 def test_a_change_of_the_referenced_spec_invalidates_the_pytest_cache(pytester, monkeypatch):
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
     pytester.makefile(".dsc", halves=CONCRETE, clock=ABSTRACT)

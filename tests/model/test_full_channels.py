@@ -51,6 +51,7 @@ def system(full, body="pass", reply="send Pong to q", order="unordered", capacit
     return lower(checked, plans_of(checked, {})[0].configuration)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("order", ["fifo", "unordered"])
 @pytest.mark.parametrize("body", BODIES)
 def test_only_steps_that_send_to_a_full_channel_block(body, order):

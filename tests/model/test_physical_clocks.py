@@ -323,6 +323,7 @@ final: true
     assert check_text(text, CheckOptions()).checks[0].outcome is outcome
 
 
+@pytest.mark.second_tier
 def test_counterexample_shows_readings_and_timestamps():
     text = (ROOT / "specs" / "last_writer_wins.dsc").read_text("utf-8")
     (run,) = check_text(text, CheckOptions(checks=("too_soon",))).checks[0].counterexamples

@@ -85,6 +85,7 @@ def commutes(system, process, steps=12):
     return True
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("body", "formula", "is_symmetric"),
     [

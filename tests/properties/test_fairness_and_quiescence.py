@@ -90,6 +90,7 @@ def test_a_restart_with_another_fault_agrees_with_the_translation(seeds):
     assert_verdicts_of_the_translation(seeds, 4 * MAX_ORACLE_STATES, restarts=True)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=100))
 def test_a_ghost_variable_changes_no_verdict(seeds):
     members = ["ghost var parity: bool = false"]
@@ -98,6 +99,7 @@ def test_a_ghost_variable_changes_no_verdict(seeds):
     )
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=100))
 def test_a_dead_send_changes_no_verdict(seeds):
     def with_dead_send(seed):

@@ -151,6 +151,7 @@ def outcomes(text):
     return ends, set(explore_system(system, "reference", reduce="none").violations)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=50))
 def test_a_hook_counts_and_tears_like_an_action(seeds):
     for seed in seeds:

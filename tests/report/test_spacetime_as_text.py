@@ -114,6 +114,7 @@ def test_the_row_of_an_arrow_is_that_of_its_receiver_or_just_above(diagram):
             assert at - arriving[arrow.end] <= row <= at
 
 
+@pytest.mark.second_tier
 @given(diagrams())
 def test_causes_are_drawn_first(diagram):
     order = drawing_order(diagram)

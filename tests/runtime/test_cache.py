@@ -158,6 +158,7 @@ class TestLibraries:
         assert names(cache_folder) == ["sample.so", "small.so"]
         assert all(path.stat().st_mode & 0o777 == 0o700 for path in cache_folder.iterdir())
 
+    @pytest.mark.second_tier
     def test_the_key_covers_all_inputs(self, cache_folder, fake_compiler):
         fake_compiler('exec cc "$@"')
         load_library(recipe())

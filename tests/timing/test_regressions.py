@@ -196,6 +196,7 @@ NESTED = """
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("condition", "value"),
     [

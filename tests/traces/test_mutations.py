@@ -127,6 +127,7 @@ def test_message_mutations_are_detected_exactly(
     assert finding.outcome == (expected if ends else NOT_ASKED), finding.reason
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(), st.data())
 def test_hybrid_clock_mutations_are_detected_exactly(events: list[Event], data: st.DataObject) -> None:
@@ -153,6 +154,7 @@ def test_hybrid_clock_mutations_are_detected_exactly(events: list[Event], data: 
     assert (causality.check(trace_of(off, skew=skew)).outcome is ACCEPTED) >= right
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(), st.data())
 def test_vector_clocks_and_the_order_of_the_file(events: list[Event], data: st.DataObject) -> None:

@@ -42,6 +42,7 @@ def test_a_file_name_may_give_another_node_beside_other_logs(tmp_path: Path, map
     assert dscheck.verify([*older, *files[2:]], mapping=mapping, merge=True).exit_code() == 3
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("merge", [None, True])
 @pytest.mark.parametrize(
     ("mapping", "pattern"), [(None, None), (CARRY, None), ("node = @file\n", r"role=(?<role>\w+) term=(?<term>\d+)")]

@@ -107,11 +107,13 @@ step stays: old(Client.tries == 5) implies Client.tries == 5
     assert [warning.kind for warning in check.warnings] == ["vacuity", "vacuity"]
 
 
+@pytest.mark.second_tier
 def test_cycle_that_delivers_in_order_is_found_without_more_precision(monkeypatch):
     monkeypatch.setattr(clock_searches, "MAX_DOUBLINGS", 0)
     assert first_check(CASES["stamped_order"]).outcome is Outcome.VIOLATED
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("goal", "is_assumed"), [("Generator.issued", False), ("Generator.issued and Other.done", True)]
 )
@@ -142,6 +144,7 @@ def test_safety_violation_is_found_beyond_an_unconfirmed_cycle():
     assert list(result.violations) == ["idle"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("case", "shown"), [("two_clocks", "apart"), ("restart", "ends_early"), ("restart", "ends_late")]
 )

@@ -112,6 +112,7 @@ def assert_runs_replay(text, **options):
     return report
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("options", [{}, {"reduce": "all"}, {"engine": "reference"}, {"search": "guided"}])
 def test_check_starts_from_the_end_of_its_scenario(options):
     checks = "check a: from first expect violates mutex in 3 steps\ncheck b: from first, CAREFUL = true expect holds\n"

@@ -228,6 +228,7 @@ def test_explanation_makes_no_claim_about_constant_that_is_not_linear():
     assert not [text for text in statements(run.why) if "if BASE" in text or "of BASE" in text]
 
 
+@pytest.mark.second_tier
 def test_missed_deadline_is_explained_with_its_limits():
     run = retry_run("late")
     assert (times(run), run.end_time) == (["0", "0", "100", "120", "120"], "201")

@@ -362,6 +362,7 @@ SHAPES = [
 ]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("case", "state", "length"), SHAPES)
 def test_special_graph_shapes_agree_with_python(careful: Path, case: Case, state: int, length: int | None) -> None:
     history, results = assert_same(careful, case)
@@ -370,6 +371,7 @@ def test_special_graph_shapes_agree_with_python(careful: Path, case: Case, state
         assert len(results[0]) == 2 + 2 * length
 
 
+@pytest.mark.second_tier
 def test_final_rounds_can_be_interrupted(driver: Path) -> None:
     outcome, end = by_driver(driver, line(3, limit=100, back=True), rounds=10)
     assert end == "end"

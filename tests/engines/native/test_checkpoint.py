@@ -248,6 +248,7 @@ def test_a_checkpoint_of_an_earlier_release_with_the_same_layout_continues(saved
     assert notes(resume(saved)) == []
 
 
+@pytest.mark.second_tier
 def test_an_unknown_command_format_is_reported(saved: Path, error_of: Callable[..., str]) -> None:
     changed(saved / "command.json", dscheck="9.9", format=2)
     assert "was written by dscheck 9.9" in error_of("resume", saved)

@@ -169,6 +169,7 @@ def test_states_are_widened_during_the_search(setup, tmp_path):
     confirm_runs(system, result)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("store", ["plain", "cluster"])
 def test_states_are_widened_at_the_depth_limit(store, tmp_path):
     agree(system_of(WIDENING), [Setup(store, 3, False)], ["none"], tmp_path, Limits(max_depth=5))

@@ -169,6 +169,7 @@ def test_a_constraint_is_rejected(run_check):
     ]
 
 
+@pytest.mark.second_tier
 def test_always_reachable_is_never_reported_as_proved(run_check, monkeypatch):
     disable_instance_search(monkeypatch, 1)
     parts = {"claim": "true\nalways reachable again: all(p.x == 0 for p in Node)"}

@@ -61,6 +61,7 @@ def counts(result):
     return result.statistics.states, result.statistics.transitions, result.statistics.depth
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("declaration", "outcome"),
     [

@@ -88,6 +88,7 @@ def test_cycle_ends_infinite_search_with_the_same_counts_everywhere():
     assert counts(searched(IGNORED, "reference", limits=limits)) == counts(one)
 
 
+@pytest.mark.second_tier
 @pytest.mark.usefixtures("early")
 @pytest.mark.parametrize("engine", ["native", "reference"])
 @pytest.mark.parametrize(

@@ -86,6 +86,7 @@ def test_json_has_the_lower_bound():
     assert json.loads(report_as_json(report))["files"][0]["checks"][0]["counterexamples"][0]["lower_bound"] == 3
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("steps", "met"), [(1, False), (39, None), (40, None), (41, False)])
 def test_an_expected_length_needs_proof(steps, met):
     assert run(f"only = low expect violates low in {steps} steps", max_states=50_000).met is met
@@ -117,6 +118,7 @@ def test_eviction_prevents_a_proof(monkeypatch):
     assert result.reason == "stopped at the limit of 120000 states"
 
 
+@pytest.mark.second_tier
 def test_the_seed_decides_the_search():
     def effort(seed):
         return run("only = low expect holds", seed=seed, max_states=50_000).notes[0].partition("with seed")[0]

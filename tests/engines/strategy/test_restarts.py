@@ -39,6 +39,7 @@ def test_a_successful_analysis_restarts_the_search_in_every_store(store, workers
     assert "plan: reduction `order` applies, so the search restarts" in result.notes
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("transitions_per_try", [1, 100])
 def test_the_plan_does_not_depend_on_the_number_of_threads(transitions_per_try, eager, monkeypatch):
     """With several threads the search runs during an analysis, and with one it waits."""
@@ -54,6 +55,7 @@ def test_an_analysis_that_the_search_does_not_pay_for_is_dropped(eager, monkeypa
     same(explore_system(RING), explore_system(RING, reduce="values"))
 
 
+@pytest.mark.second_tier
 def test_a_full_memory_finishes_the_analyses(eager, monkeypatch):
     monkeypatch.setattr(pacing, "TRANSITIONS_PER_TRY", 10**6)
     larger = system_of((PEERS / "cr.dsc").read_text(), N=9)
@@ -62,6 +64,7 @@ def test_a_full_memory_finishes_the_analyses(eager, monkeypatch):
     same(result, explore_system(larger, reduce="all"))
 
 
+@pytest.mark.second_tier
 def test_a_checkpoint_remembers_the_chosen_reductions(eager, monkeypatch, tmp_path):
     options = NativeOptions(checkpoint=tmp_path)
     first = explore_system(RING, native=options)

@@ -94,6 +94,7 @@ def test_an_alarm_for_the_handler_of_a_node_is_unknown():
         explore_node(main)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("set_timer", [signal.alarm, lambda seconds: signal.setitimer(signal.ITIMER_REAL, seconds)])
 def test_an_alarm_for_an_outer_handler_is_unknown(set_timer):
     async def main(seconds):
@@ -131,6 +132,7 @@ def test_a_signal_that_a_node_sends_to_itself_reaches_its_handler(installer, sen
     assert assert_explored(scenario, samples=0).runs
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "steps",
     [

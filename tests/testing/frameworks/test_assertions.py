@@ -94,6 +94,7 @@ def test_missing_file_fails_the_assertion():
 # --- traces and histories -----------------------------------------------------------------------
 
 
+@pytest.mark.second_tier
 def test_conforms():
     report = dscheck.assert_conforms(TRACES / "lock_run.jsonl", LOCK, N=2)
     assert report.ok
@@ -144,6 +145,7 @@ def test_linearizable():
 # --- recorders ----------------------------------------------------------------------------------
 
 
+@pytest.mark.second_tier
 def test_a_recorder_makes_a_causal_trace(tmp_path):
     recorder = dscheck.TraceRecorder()
     recorder.event("Client[0]", "request", mode="waiting")
@@ -204,6 +206,7 @@ def test_a_recorder_records_histories():
 # --- fixtures, tracebacks, clocks ---------------------------------------------------------------
 
 
+@pytest.mark.second_tier
 def test_fixtures(pytester):
     pytester.makepyfile(
         f"""

@@ -44,6 +44,7 @@ class Cell:
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("changed", "text"),
     [("cell.py", PYTHON_MODEL.replace("+ 0", "+ 1")), ("cell_offset.py", "OFFSET = 100")],
@@ -63,6 +64,7 @@ def test_a_changed_python_model_invalidates_the_cached_result(pytester, changed,
     run().assert_outcomes(failed=1)
 
 
+@pytest.mark.second_tier
 def test_each_python_model_imports_the_modules_of_its_own_folder(pytester):
     def run():
         return pytester.runpytest_inprocess("-p", "dscheck.integrations.pytest_plugin")
@@ -97,6 +99,7 @@ def test_a_copy_of_a_project_does_not_inherit_the_result_for_another_python_mode
     run(copy).assert_outcomes(failed=1)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("conftest", ["", "import cell_offset"])
 def test_a_file_that_a_shared_module_reads_on_import_invalidates_every_result(pytester, conftest):
     pytester.makeconftest(conftest)

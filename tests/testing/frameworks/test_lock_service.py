@@ -86,6 +86,7 @@ def test_service_log_is_accepted(adapter, tmp_path, monkeypatch, capsys):
     assert "accepted  conformance" in capsys.readouterr().out
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("bug", BUGS)
 def test_a_bug_is_found_in_the_log(adapter, tmp_path, bug):
     log = recorded_log(adapter(3, bug))

@@ -133,6 +133,7 @@ def test_a_cycle_of_messages_is_found_and_named(events: list[Event], data: st.Da
         assert finding.outcome is not REJECTED
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(), st.data())
 def test_a_file_in_causal_order_has_no_effect_before_its_cause(events: list[Event], data: st.DataObject) -> None:

@@ -50,6 +50,7 @@ OVERTAKING = [{"node": "a", "kind": "send", "msg": m} for m in (1, 2)]
 OVERTAKING += [{"node": "b", "kind": "recv", "msg": m} for m in (2, 1)]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("events", "facts", "check", "outcome"),
     [

@@ -113,6 +113,7 @@ def random_run(rng: random.Random) -> list[dict]:
     return records
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("runs", [300, pytest.param(10_000, marks=pytest.mark.slow)])
 def test_agrees_with_brute_force(runs: int) -> None:
     outcomes: Counter = Counter()

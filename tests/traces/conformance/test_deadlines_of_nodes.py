@@ -186,6 +186,7 @@ def test_unsigned_line_belongs_to_the_node_of_its_container(tmp_path):
     assert verdict(conformance(tmp_path / "run.log", spec=tmp_path / "spec.dsc")) == "A.t long"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("checked", ["run.log", "run.jsonl"])
 def test_last_line_in_the_middle_of_a_long_log(checked, tmp_path):
     padding = THRESHOLDS.get().lines + 100

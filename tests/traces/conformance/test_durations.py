@@ -344,6 +344,7 @@ OUTAGE = [send(0, "a"), step(10, "cut", "network"), step(9000, "heal", "network"
 LINKS = "    cut up to 1\n    heal\n"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("more", "events", "options", "outcome"),
     [

@@ -277,6 +277,7 @@ final: forall p in Node: p.level == 1
     assert (finding.outcome, finding.kind) == ("rejected", "stuck"), finding.reason
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("events", "log", "options"),
     [
@@ -299,6 +300,7 @@ def test_hold_lines_that_match_no_steps_do_not_prove_a_deadlock(verify):
     assert conformance(alone).outcome == "unknown"
 
 
+@pytest.mark.second_tier
 def test_log_cut_before_a_late_send_keeps_its_earlier_answers(verify):
     asked = delivered("1 Election 2")
     log = f"{asked}; {asked}; {delivered('2 Answer 1, 2 Answer 1')}; {asked}; 1 got Answer from 2"

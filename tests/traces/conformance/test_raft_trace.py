@@ -339,6 +339,7 @@ def test_delivery_of_an_unsent_message_is_rejected() -> None:
         assert "cannot be delivered" in found.reason
 
 
+@pytest.mark.second_tier
 def test_an_observation_is_no_step() -> None:
     trace = simulated(0)
     last = trace.events[-1]

@@ -192,6 +192,7 @@ def test_lines_without_templates_are_equal_on_both_paths(seeds: range, tmp_path:
         compare_paths(partial(reading_of_lines, tmp_path, names), seed)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("over", "change", "outcome"),
     [

@@ -167,6 +167,7 @@ def test_bulk_reading_changes_nothing(name, seeds, monkeypatch):
     assert len(added) > len(seeds)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("name", "line", "values"),
     [

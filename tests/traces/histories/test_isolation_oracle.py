@@ -341,6 +341,7 @@ def always_repaired(monkeypatch, always_pruned):
     monkeypatch.setattr(pruning.Pruning, "_inferred_edges", lambda _: ())
 
 
+@pytest.mark.second_tier
 @sweep(12, 3_000)
 @pytest.mark.parametrize("has_runtime", [True, False])
 @pytest.mark.usefixtures("always_repaired")

@@ -167,6 +167,7 @@ def test_queue_shortcut_conflict_is_minimal(seed: int) -> None:
     assert proof.minimal
 
 
+@pytest.mark.second_tier
 @given(st.randoms(use_true_random=True))
 @settings(max_examples=120, deadline=None, database=None)
 def test_revision_order_is_a_valid_linearization(chance: Random) -> None:

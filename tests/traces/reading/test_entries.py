@@ -225,6 +225,7 @@ def test_parts_of_a_line(preamble: str, level: str | None, tmp_path: Path) -> No
     assert trace.events[1].time - trace.events[0].time == 2 * DAY + 5 * SECOND
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(6), pytest.param(range(6, 200), marks=pytest.mark.second_tier)], ids=len)
 def test_blocks_are_read_like_single_lines(seeds: range, tmp_path: Path) -> None:
     log = tmp_path / "app.log"

@@ -99,12 +99,14 @@ def test_short_run_after_healthy_tests(tmp_path, lines, expected):
     assert failures(tmp_path, with_last_test(lines)) == expected
 
 
+@pytest.mark.second_tier
 def test_candidacy_with_the_words_of_a_start_is_no_restart(tmp_path):
     log = with_last_test("1 stands in term 2; 1 votes for 0 in term 2")
     reworded = [text.replace("stands in term", "starts an election in term") for text in (log, RULES)]
     assert failures(tmp_path, *reworded) == {"own_vote"}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("name", "expected"), [("healthy", set()), ("double_vote", {"one_vote"})])
 def test_json_output_of_go_test(tmp_path, name, expected):
     lines = (LOGS / f"{name}.log").read_text("utf-8").splitlines(keepends=True)

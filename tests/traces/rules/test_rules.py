@@ -247,6 +247,7 @@ def with_defaults(line: str, second: int) -> str:
     return " ".join(f"{key}={value}" for key, value in fields.items())
 
 
+@pytest.mark.second_tier
 def test_common_rules_of_the_guide(tmp_path: Path) -> None:
     formulas = re.findall(r"^\|[^|]+\| `(forall .*)` \|$", (ROOT / "docs/rules.md").read_text("utf-8"), re.MULTILINE)
     for formula, (healthy, violation) in zip(formulas, COMMON, strict=True):

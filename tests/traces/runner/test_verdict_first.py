@@ -26,6 +26,7 @@ def never_returns(*_arguments, **_options):
         time.sleep(0.01)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("calls", "line"),
     [
@@ -49,6 +50,7 @@ def test_an_unwritten_value_is_refuted_without_a_search():
     assert finding.counts["nodes"] <= 1
 
 
+@pytest.mark.second_tier
 def test_a_history_that_cannot_be_shrunk_shows_the_last_state():
     calls = [("p", "inc", None, result) for result in [*range(1, 2001), 7]]
     assert "the counter is 2000" in check(sequential_trace(*calls)).reason

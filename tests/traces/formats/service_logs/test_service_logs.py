@@ -104,6 +104,7 @@ def test_a_file_without_events_prevents_acceptance(write):
     assert dscheck.verify(logs, skip_unmatched=True).ok
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("start", ["", "starting\n", '{"format":"dscheck-trace/1"}\n'])
 def test_the_last_line_may_be_cut_anywhere(start):
     last = '{"node":"ä","vars":{"x":[1.5,true]},"role":"leader"}'.encode()

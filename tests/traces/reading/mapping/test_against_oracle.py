@@ -109,6 +109,7 @@ def compare(statements, seed):
                 compare_spans(form, records_for("", random), statement(*first) + second)
 
 
+@pytest.mark.second_tier
 def test_some_statements():
     compare(Random(0).sample(STATEMENTS, 3), 0)
 
