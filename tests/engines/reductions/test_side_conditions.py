@@ -252,6 +252,11 @@ def test_generated_protocols_agree():
     assert sweep(range(12))["dead"] > 3
 
 
+@pytest.mark.second_tier
+def test_reduced_search_may_show_that_a_violated_bound_is_tight():
+    assert sweep([1481])["violated"] == 1
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("first", range(0, 2_100, 50))
 def test_many_generated_protocols_agree(first):

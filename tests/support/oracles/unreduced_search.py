@@ -13,6 +13,7 @@ from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
+from dscheck.results.verdict import Outcome
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.replay import replay
 
@@ -45,10 +46,14 @@ def assert_agreement(system, reduce, whole, less):
     """Assert equal outcomes, coverage and lengths of counterexamples, and that the reduced search shows real runs."""
     if whole.end is SearchEnd.EXHAUSTED:
         assert less.end is whole.end
-        assert dict(less.outcomes) == dict(whole.outcomes)
+        # The rounds of a violated bound end at its first excess, so its tightness is known only if shown before.
+        undecided = {f"tight {name}" for name in whole.violations}
+        for name in undecided.intersection(whole.outcomes):
+            assert Outcome.VIOLATED not in {less.outcomes[name], whole.outcomes[name]}
+        assert without(less.outcomes, undecided) == without(whole.outcomes, undecided)
         assert dict(less.kinds) == dict(whole.kinds)
         assert less.violations.keys() == whole.violations.keys()
-        assert less.witnesses.keys() == whole.witnesses.keys()
+        assert less.witnesses.keys() - undecided == whole.witnesses.keys() - undecided
         if {"dead", "order"}.isdisjoint(reductions_in(reduce)):
             assert lengths(less) == lengths(whole)
         assert lengths(replace(less, witnesses={})) == lengths(replace(whole, witnesses={}))
@@ -62,7 +67,18 @@ def assert_agreement(system, reduce, whole, less):
         replay(system, getattr(run, "schedule", run))
     for prop in system.properties:
         if run := less.witnesses.get(prop.name):
-            assert evaluate(prop.condition, scope_of(system, replay(system, run).states[-1]))
+            replayed = replay(system, run)
+            end = scope_of(system, replayed.states[-1])
+            assert evaluate(prop.condition, end)
+            if prop.kind == "tight":
+                counts = (
+                    factor * step.counts.get(name, 0) for step in replayed.steps for name, factor in prop.counters
+                )
+                assert sum(counts) == evaluate(prop.limit, end)
+
+
+def without(outcomes, names):
+    return {name: outcome for name, outcome in outcomes.items() if name not in names}
 
 
 def written_branches(system, found):
