@@ -14,6 +14,7 @@ from dscheck.language.rules.templates import HOLE
 from dscheck.traces.formats.readers import choose, read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
+from dscheck.traces.formats.service_logs.log_envelopes import WRAPPER
 from dscheck.traces.formats.service_logs.log_lines import TEXT, TextRecord, syslog_header
 from dscheck.traces.formats.sources import open_source
 from dscheck.traces.reading.detection.log_fields import LEVEL_KEYS, TEXT_KEYS, is_time_key
@@ -168,9 +169,11 @@ def _kinds(path: str, form: str | None, options: ReadOptions) -> Counter[_Kind]:
 def _kinds_of_lines(reader: EntryReader) -> Counter[_Kind]:
     """Count the entries of a log. Of the lines that differ only in their numbers and ids, only the first is parsed."""
     counts: Counter[_Kind] = Counter()
-    known: dict[str, _Kind] = {}
+    known: dict[tuple[str, ...], _Kind] = {}
     for line in reader.lines(lambda blocks: chain.from_iterable(block.lines() for block in blocks)):
-        shape = _DATA.sub("0", line[2])
+        _, envelope, text, _, _ = line
+        labels = envelope.get(WRAPPER, ())
+        shape = _DATA.sub("0", text), *labels
         if shape in known:
             counts[known[shape]] += 1
         elif (entry := reader.entry(line)) is None:
@@ -178,7 +181,9 @@ def _kinds_of_lines(reader: EntryReader) -> Counter[_Kind]:
         else:
             kind = _kind_of(entry)
             counts[kind] += entry.repeats or 1
-            if len(known) < _MAX_SHAPES and not (entry.repeats or _DATA.search("".join((kind.action, *kind.keys)))):
+            # `disk1=ok` has the shape of `disk2=ok`, but another key. The shape keeps a label such as `k8s.pod.name`.
+            names = kind.action, *(key for key in kind.keys if key not in labels)
+            if len(known) < _MAX_SHAPES and not (entry.repeats or _DATA.search("".join(names))):
                 known[shape] = kind
     return counts
 

@@ -1,5 +1,6 @@
 """The templates that are listed for whole lines, with their preambles."""
 
+import json
 from pathlib import Path
 
 import pytest
@@ -44,3 +45,15 @@ def test_templates_match_the_lines_that_they_count(tmp_path: Path, lines: list[s
     assert listed(tmp_path, lines) == expected
     for template, count in expected.items():
         assert verified(tmp_path, f'event e = "{template}"\nrule all_found: len(e) == {count}', " ; ".join(lines)).ok
+
+
+@pytest.mark.parametrize("label", ["pod", "k8s_pod_name"])
+def test_equal_lines_of_an_export_keep_their_own_labels(tmp_path: Path, label: str) -> None:
+    streams = [
+        {"stream": labels, "values": [[f"174358080{second}000000000", "job 7 done"]]}
+        for second, labels in enumerate([{label: "a"}, {label: "b"}, {label: "a", "queue": "slow"}])
+    ]
+    path = tmp_path / "loki.json"
+    path.write_text(json.dumps({"status": "success", "data": {"resultType": "streams", "result": streams}}), "utf-8")
+    (kind,) = listing([str(path)], None, ReadOptions())
+    assert (kind.count, kind.fields) == (3, (label, "queue"))
