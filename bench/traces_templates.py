@@ -148,6 +148,7 @@ def main() -> None:
         parser.error("the layout `pairs` needs --cluster")
     with tempfile.TemporaryDirectory() as temporary:
         folder = Path(options.keep or temporary).resolve()
+        folder.mkdir(parents=True, exist_ok=True)
         if options.cluster:
             for name in CLUSTERS:
                 if options.cluster in (name, "all"):
