@@ -57,3 +57,10 @@ def test_equal_lines_of_an_export_keep_their_own_labels(tmp_path: Path, label: s
     path.write_text(json.dumps({"status": "success", "data": {"resultType": "streams", "result": streams}}), "utf-8")
     (kind,) = listing([str(path)], None, ReadOptions())
     assert (kind.count, kind.fields) == (3, (label, "queue"))
+
+
+def test_keys_that_differ_only_in_digits_are_all_listed(tmp_path: Path) -> None:
+    path = tmp_path / "app.log"
+    path.write_text("".join(f"{TIME} INFO disks checked disk{number}=ok\n" for number in (1, 2)), "utf-8")
+    (kind,) = listing([str(path)], None, ReadOptions())
+    assert kind.fields == ("disk1", "disk2")
