@@ -187,6 +187,7 @@ def verify(
     delay_max: Duration | None = None,
     lease: Duration | None = None,
     could_precede: tuple[str, str] | None = None,
+    strict: bool = False,
     timeout: float | None = None,
     max_memory: int | None = None,
     draw_from: int | None = None,
@@ -248,6 +249,7 @@ def verify(
         lease: the maximum time for which a lock is held.
         could_precede: check whether the first of two events can have preceded the second. Each is `:LINE`,
             `NODE#NUMBER` or a unique action. Other checks then run only if `checks` names them.
+        strict: make an acceptance unknown if it has a warning, which says that a violation could not have been seen.
         timeout: seconds for the whole call, including reading. Checks that are undecided by then are unknown.
         max_memory: bytes of resident memory of this process; None for three quarters of the machine's memory.
         draw_from: also draw traces that are not rejected, starting at this line.
@@ -306,6 +308,7 @@ def verify(
         delay_max=delay_max,
         lease=lease,
         could_precede=could_precede,
+        strict=strict,
         timeout=timeout,
         max_memory=max_memory,
         drawn_from=draw_from,

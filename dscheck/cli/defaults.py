@@ -32,6 +32,8 @@ def defaults_for(command: click.Command) -> dict[str, str]:
         UserError: the file cannot be parsed, or the table has an invalid key or value.
     """
     options = {key: parameter for parameter in command.params for key in KEYS if f"--{key}" in parameter.opts}
+    if command.name == "verify":
+        del options["strict"]  # The key is about specs, and must not fail the logs of a project that sets it.
     try:
         path = next(
             candidate

@@ -125,6 +125,7 @@ _CHECK_OPTIONS = (
         metavar="EVENT EVENT",
         help="Only check whether the first event can precede the second. An event is :LINE, NODE#NUMBER or its action.",
     ),
+    click.option("--strict", is_flag=True, help="Report an acceptance that has a warning as unknown. Use this in CI."),
 )
 _RUN_OPTIONS = (
     click.option("--gaps", is_flag=True, help="Events may be missing anywhere, as in a sampled log."),
@@ -266,6 +267,7 @@ def _verify_options(flags: Mapping[str, Any]) -> VerifyOptions:
         finished=flags["finished"],
         check_durations=flags["durations"],
         slack=flags["slack"],
+        strict=flags["strict"],
         strict_null=flags["strict_null"],
         ignored_results=flags["ignored_results"],
         max_memory=flags["max_memory"],

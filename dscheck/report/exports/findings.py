@@ -6,7 +6,7 @@ from typing import Literal
 from dscheck.base.diagnostics import Severity
 from dscheck.base.record import record
 from dscheck.report.text.as_text import result_as_text
-from dscheck.report.text.assumptions import caveats, notes_on_files
+from dscheck.report.text.assumptions import caveats, notes_on_files, warnings_of_trace
 from dscheck.report.text.run_ending import violation_text
 from dscheck.report.text.status import status
 from dscheck.results.counterexample import Counterexample
@@ -103,6 +103,7 @@ def _of_traces(report: TraceReport) -> Iterator[Finding]:
             error.file, "", "error", "file", error.message, error.line, help=error.help, details=error.message
         )
     for trace in report.traces:
+        warnings = [warning.text for warning in warnings_of_trace(trace)]
         for finding in trace.answered:
             first = next(iter((*finding.events, *finding.core)), None)
             file = first.place.file if first is not None and trace.files else trace.file
@@ -114,7 +115,7 @@ def _of_traces(report: TraceReport) -> Iterator[Finding]:
             yield Finding(
                 file, finding.check, kinds[finding.outcome], finding.check, message,
                 0 if first is None else first.place.line, details=details, seconds=finding.seconds,
-                assumptions=(*trace.assumptions, *notes),
+                assumptions=(*warnings, *trace.assumptions, *notes),
             )  # fmt: skip
         if not trace.answered:
             reasons = "".join(f"\n{finding.check}: {finding.reason}" for finding in trace.findings)

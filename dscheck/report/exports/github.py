@@ -6,7 +6,7 @@ https://docs.github.com/actions/reference/workflow-commands-for-github-actions
 import re
 
 from dscheck.report.exports.findings import Finding, findings_of
-from dscheck.report.text.assumptions import caveats_of_passes
+from dscheck.report.text.assumptions import Caveat, caveats_of_passes
 from dscheck.report.text.columns import printable
 from dscheck.results.verdict import Report
 from dscheck.traces.verdict import TraceReport
@@ -21,10 +21,13 @@ def report_as_github(report: Report | TraceReport) -> str:
         for finding in findings_of(report)
         if finding.kind != "met"
     )
-    notices = (
-        _command("notice", "note", str(caveat), caveat.file, caveat.line) for caveat in caveats_of_passes(report)
-    )
-    return "".join((*problems, *notices))
+    return "".join((*problems, *map(_caveat_command, caveats_of_passes(report))))
+
+
+def _caveat_command(caveat: Caveat) -> str:
+    if caveat.is_warning:
+        return _command("warning", "warning", str(caveat), caveat.file, caveat.line)
+    return _command("notice", "note", str(caveat), caveat.file, caveat.line)
 
 
 def _command(name: str, title: str, message: str, file: str, line: int, column: int = 0) -> str:

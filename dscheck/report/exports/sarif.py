@@ -32,7 +32,10 @@ def report_as_sarif(report: Report | TraceReport) -> str:
         "results": [_result(finding, indices[finding.rule]) for finding in findings],
     }
     if caveats := caveats_of_passes(report):
-        notifications = [{"level": "note", "message": _message(str(caveat))} for caveat in caveats]
+        notifications = [
+            {"level": "warning" if caveat.is_warning else "note", "message": _message(str(caveat))}
+            for caveat in caveats
+        ]
         is_complete = all(finding.kind != "error" for finding in findings)
         run["invocations"] = [{"executionSuccessful": is_complete, "toolExecutionNotifications": notifications}]
     return json.dumps({"$schema": SCHEMA, "version": "2.1.0", "runs": [run]}, indent=2) + "\n"

@@ -1,6 +1,7 @@
 """What the passes of a report rest on, for the outputs that omit the details of a pass."""
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from dscheck.base.record import record
@@ -8,7 +9,9 @@ from dscheck.base.wording import counted, listed
 from dscheck.results.verdict import EXIT_MET, BlockResult, CheckResult, FileResult, Report, check_exit_code
 
 if TYPE_CHECKING:
-    from dscheck.traces.verdict import TraceReport
+    from dscheck.traces.verdict import TraceReport, TraceResult
+
+WARNING = "warning: "  # begins the text of a trace's warning
 
 
 @record
@@ -19,6 +22,7 @@ class Caveat:
     text: str
     file: str = ""
     line: int = 0
+    is_warning: bool = False
 
     def __str__(self) -> str:
         return f"{self.name}: {self.text}"
@@ -74,12 +78,25 @@ def caveats_of_passes(report: "Report | TraceReport") -> list[Caveat]:
         )
         return [*of_results, *(Caveat("inputs", text) for text in notes_on_files(report))]
     notes = notes_on_files(report)
-    return merge_equal(
+    assumptions = (
         Caveat(trace.name, text, trace.file)
         for trace in report.traces
         if trace.outcome == "accepted"
         for text in (*trace.assumptions, *notes)
     )
+    warnings = (warning for trace in report.traces for warning in warnings_of_trace(trace))
+    return merge_equal((*warnings, *assumptions))
+
+
+def warnings_of_trace(trace: "TraceResult") -> Iterator[Caveat]:
+    """Yield what the accepting checks of a trace could not have seen, and how to check it."""
+    for finding in trace.findings:
+        for warning in finding.warnings:
+            text = f"{WARNING}{finding.check}: {warning.reason} {warning.remedy}"
+            if warning.place is None:
+                yield Caveat(trace.name, text, trace.file, is_warning=True)
+            else:
+                yield Caveat(trace.name, text, warning.place.file, warning.place.line, is_warning=True)
 
 
 def merge_equal(entries: Iterable[Caveat]) -> list[Caveat]:
@@ -88,8 +105,8 @@ def merge_equal(entries: Iterable[Caveat]) -> list[Caveat]:
     for entry in entries:
         groups.setdefault(entry.text, []).append(entry)
     return [
-        Caveat(first.name + (f" and {len(others):,} more" if others else ""), text, first.file, first.line)
-        for text, (first, *others) in groups.items()
+        replace(first, name=first.name + (f" and {len(others):,} more" if others else ""))
+        for first, *others in groups.values()
     ]
 
 

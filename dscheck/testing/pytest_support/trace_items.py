@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from dscheck.base.source import contents_with_references
-from dscheck.report.text.assumptions import separate_runs_note
+from dscheck.report.text.assumptions import separate_runs_note, warnings_of_trace
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.testing.pytest_support.expected_trace import (
     ExpectedTrace,
@@ -82,6 +82,7 @@ class TraceItem(CheckItem):
             raise NotMet(f"not met: {mismatch}\n\n{traces_as_text(report).rstrip()}\n\n  next  {command}")
         events = sum(trace.events for trace in report.traces)
         self.user_properties.append(("events", events))
+        record_assumptions(self, (warning.text for trace in report.traces for warning in warnings_of_trace(trace)))
         record_assumptions(self, (text for trace in report.traces for text in trace.assumptions))
         record_assumptions(self, (*self.expected.notes(), *rejection_notes(report)))
         record_assumptions(self, [separate_runs_note(report)] if report.apart else [])

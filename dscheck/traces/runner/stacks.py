@@ -7,7 +7,7 @@ from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Ca
 from dscheck.traces.checks import single_leader
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.events.event import LineCounts, Trace
-from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
+from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, warned
 from dscheck.traces.verdict import WORST_FIRST, TraceResult
 
 _RANKS = (*WORST_FIRST, TraceOutcome.NOT_ASKED)
@@ -64,4 +64,5 @@ def _combined(first: TraceFinding, second: TraceFinding) -> TraceFinding:
         return min(first, second, key=lambda finding: _RANKS.index(finding.outcome))
     tested = f"{first.unconditional}; {second.unconditional}"
     assumptions = (one for one in (*first.assumptions, *second.assumptions) if isinstance(one, Assumption))
-    return assuming(replace(first, reason=tested, unconditional=tested, assumptions=()), *assumptions)
+    combined = replace(first, reason=tested, unconditional=tested, assumptions=())
+    return warned(assuming(combined, *assumptions), *second.warnings)

@@ -1,15 +1,20 @@
-"""Reviews the results of `--finished` and `--durations`: each passes only if some check has examined what it asks."""
+"""Reviews the results of `--finished`, `--durations` and `--strict`, which do not pass what no check has examined."""
 
 from dataclasses import replace
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import CONFORMANCE, replicated_log
 from dscheck.traces.checks.evidence import INPUT
-from dscheck.traces.finding import TraceOutcome, unknown
+from dscheck.traces.finding import TraceOutcome, unknown, with_omissions
 from dscheck.traces.runner.delimited_runs import IDLE
 from dscheck.traces.verdict import TraceResult
 
 _EXAMINE_THE_END = (CONFORMANCE, replicated_log.CHECK)
+
+
+def unless_warned(result: TraceResult) -> TraceResult:
+    """Make each acceptance that has a warning unknown."""
+    return replace(result, findings=tuple(with_omissions(finding, *finding.warnings) for finding in result.findings))
 
 
 def unless_end_is_unexamined(result: TraceResult) -> TraceResult:
