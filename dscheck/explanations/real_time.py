@@ -102,8 +102,8 @@ def explain_lateness(prop: Property, times: Times, start: int) -> tuple[Reason, 
 
 
 @explanatory
-def explain_times(described: Counterexample, times: Times, start: int) -> Iterator[Reason]:
-    """Explain how a cycle repeats in time, and for which durations the steps are possible."""
+def explain_times(described: Counterexample, times: Times, start: int, *, with_conditions: bool) -> Iterator[Reason]:
+    """Explain how a cycle repeats in time, and `with_conditions` for which durations the steps are possible."""
     run = times.run
     if run.repeats_from is not None and described.loop_from is not None:
         yield Reason(_repetition_text(times, start + described.loop_from, described.length - described.loop_from), "")
@@ -113,7 +113,7 @@ def explain_times(described: Counterexample, times: Times, start: int) -> Iterat
         yield Reason(
             f"messages have no `delay`, so they may take any time; to bound it, write `{delay}` in `network:`", ""
         )
-    if run.last > MAX_ROUNDED_STEPS:
+    if not with_conditions or run.last > MAX_ROUNDED_STEPS:
         return
     thresholds = Thresholds(run)
     wording = _Wording(run, start, described.length)

@@ -26,7 +26,8 @@ def with_formula(position: Position, formula: str) -> System:
     Raises:
         UserError: the formula is invalid, or needs something that the check's states do not track.
     """
-    system = _lowered(position.system.source, position.address.check, position.address.settings, formula)
+    link = position.address
+    system = _lowered(position.system.source, link.check, link.settings, formula, is_drift_free=link.is_drift_free)
     if system.variables != position.system.variables:
         raise UserError(
             "this check does not track what the formula needs", "add it to the spec as a `reachable` property"
@@ -64,7 +65,9 @@ def values_along(position: Position, text: str) -> list[str]:
 
 
 @lru_cache(maxsize=32)
-def _lowered(source: SourceFile, check: str, overrides: tuple[tuple[str, str], ...], formula: str) -> System:
+def _lowered(
+    source: SourceFile, check: str, overrides: tuple[tuple[str, str], ...], formula: str, *, is_drift_free: bool
+) -> System:
     """Lower the spec with the formula. All process sets become `ordered`, so that it can name any process."""
     text = source.text
     for info in reversed(list(read_spec(source).processes.values())):
@@ -73,7 +76,8 @@ def _lowered(source: SourceFile, check: str, overrides: tuple[tuple[str, str], .
             text = f"{text[:at]} ordered{text[at:]}"
     try:
         checked = read_spec(SourceFile(source.path, f"{text}\nreachable {FORMULA}: {formula}\n"))
-        settings = plans_of(checked, overrides_of(dict(overrides)), check.__eq__, scenarios=True)[0].configuration
+        plan = plans_of(checked, overrides_of(dict(overrides)), check.__eq__, scenarios=True)[0]
+        settings = (plan.without_drift() if is_drift_free else plan).configuration
         return lower(checked, settings if settings.only is None else replace(settings, only=settings.only | {FORMULA}))
     except SpecError as error:
         first = error.diagnostics[0]

@@ -84,9 +84,13 @@ def _is_missed(prop: Property, status: PropertyStatus) -> bool:
 class _Model:
     """The model of one check, with a transition cache, because every request replays the whole run."""
 
-    def __init__(self, source: SourceFile, check: str, settings: tuple[tuple[str, str], ...]) -> None:
+    def __init__(
+        self, source: SourceFile, check: str, settings: tuple[tuple[str, str], ...], *, is_drift_free: bool
+    ) -> None:
         checked = read_spec(source)
         plan = plan_of(checked, check or None, dict(settings))
+        if is_drift_free:
+            plan = plan.without_drift()
         self.check, self.system = plan.name, lower(checked, plan.configuration)
         self.formats = LinkFormats(checked, plan, self.system)
         self.initial, failures = initial_states(self.system)
@@ -135,7 +139,7 @@ class Position:
             raise UserError(
                 f"an interactive run has at most {MAX_STEPS:,} steps", "use `dscheck simulate` for longer runs"
             )
-        model = _cached_model(source, address.check, address.settings)
+        model = _cached_model(source, address.check, address.settings, is_drift_free=address.is_drift_free)
         if address.start >= len(model.initial):
             raise UserError(f"there are only {len(model.initial)} initial states")
         has_format_1 = bool(address.steps or address.start) and not address.spec.endswith(FORMAT_2)

@@ -41,6 +41,13 @@ class Plan:
     prefix: tuple[syntax.Scenario, ...] = ()
     scenario: syntax.Scenario | None = None
 
+    def without_drift(self) -> "Plan":
+        """Return the plan at drift 0, even if the check sets a drift itself."""
+        durations = self.configuration.durations
+        shown = {f"clock.drift.{process}": "0" for process in durations.drift}
+        durations = replace(durations, drift={}, overridden={**durations.overridden, **shown})
+        return replace(self, configuration=replace(self.configuration, durations=durations))
+
 
 def every(_name: str) -> bool:
     """Select every check."""

@@ -40,7 +40,7 @@ def search_trying_deadlines(
     if not _may_try(check):
         return check, search(check)
     is_limited = (check.limits.max_states or inf) <= LARGE
-    small = search(check if is_limited else replace(check, limits=replace(check.limits, max_states=LARGE)))
+    small = search(check.limited_to(LARGE))
     is_large = small.end is SearchEnd.MAX_STATES
     if not is_large and not _needs_larger_searches(check, small):
         return check, small

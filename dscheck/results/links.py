@@ -25,6 +25,7 @@ class RunLink:
         steps: the moves taken from that state.
         spec: the checksum of the spec in which the run was made, followed by `FORMAT_2` if the moves have that format.
         loop: for a lasso, the number of steps before its cycle. It is ignored unless the others are a fair cycle.
+        is_drift_free: whether the run is taken at drift 0. A `--set` could not override the drift of a check.
     """
 
     check: str = ""
@@ -33,9 +34,11 @@ class RunLink:
     steps: tuple[Move, ...] = ()
     spec: str = ""
     loop: int | None = None
+    is_drift_free: bool = False
 
     def __str__(self) -> str:
         parts = [("check", self.check), *(("set", f"{key}={value}") for key, value in self.settings)]
+        parts += [("drift", "0" if self.is_drift_free else "")]
         parts += [("spec", self.spec), ("start", str(self.start or ""))]
         parts += [("steps", ".".join(f"{rule}-{index}" for rule, index in self.steps))]
         parts += [("loop", "" if self.loop is None else str(self.loop))]
@@ -49,16 +52,16 @@ def parse_link(text: str) -> RunLink:
         UserError: the link is malformed.
     """
     parts = parse_qsl(text.strip().rpartition("#")[2], keep_blank_values=True)
-    fields = {"check": "", "set": "", "spec": "", "start": "0", "steps": "", "loop": ""}
+    fields = {"check": "", "set": "", "spec": "", "start": "0", "steps": "", "loop": "", "drift": ""}
     keys_are_known = dict(parts).keys() <= fields.keys()
     fields |= parts
     has_numbers = re.fullmatch("[0-9]{1,9}", fields["start"]) and re.fullmatch("[0-9]{0,9}", fields["loop"])
-    if not (keys_are_known and _STEPS.fullmatch(fields["steps"]) and has_numbers):
+    if not (keys_are_known and _STEPS.fullmatch(fields["steps"]) and has_numbers and fields["drift"] in {"", "0"}):
         raise UserError("this is not a valid link to a run", "copy everything after the # in the URL, and quote it")
     steps = tuple((int(rule), int(index)) for rule, index in re.findall(r"(\d+)-(\d+)", fields["steps"]))
     settings = tuple(value.partition("=")[::2] for key, value in parts if key == "set")
     loop = int(fields["loop"]) if fields["loop"] else None
-    return RunLink(fields["check"], settings, int(fields["start"]), steps, fields["spec"], loop)
+    return RunLink(fields["check"], settings, int(fields["start"]), steps, fields["spec"], loop, bool(fields["drift"]))
 
 
 def spec_checksum(source: SourceFile) -> str:

@@ -11,7 +11,7 @@ Every run is confirmed as a run of the original system, and a property whose run
 from collections.abc import Callable
 from dataclasses import replace
 
-from dscheck.base.limits import SearchEnd
+from dscheck.base.limits import LimitReached, SearchEnd
 from dscheck.model.clock_variants import more_precise, with_diverging_time, with_oldest_copies_delivered
 from dscheck.model.lowering.fairness import takes_message_with_times
 from dscheck.model.system import System
@@ -51,13 +51,7 @@ def with_confirmed_runs(
     assert system.timing is not None
     if not system.timing.clocks:
         return in_real_time(system, first, stops_at, search)
-    searches = _Searches(system, first, stops_at, search)
-    searches.refine()
-    if not searches.is_over() and (steady := without_drift()):
-        searches.take_runs_from(steady)
-    if not searches.is_over():
-        searches.look_beyond_lassos()
-    return searches.result()
+    return _Searches(system, first, stops_at, search).run(without_drift)
 
 
 class _Searches:
@@ -80,7 +74,21 @@ class _Searches:
         self._unfair: dict[str, str] = {}  # why the latest lasso of a property is unfair
         self._is_too_large = False  # whether a limit has ended the search for cycles on which time diverges
         self._note_end(first)
-        self._confirm(system, first)
+
+    def run(self, without_drift: Callable[[], System | None]) -> Exploration:
+        """Run all searches. Raise `LimitReached` if a limit interrupts them before a violation is confirmed."""
+        try:
+            self._confirm(self._system, self._latest)
+            self.refine()
+            if not self.is_over() and (steady := without_drift()):
+                self.take_runs_from(steady)
+            if not self.is_over():
+                self.look_beyond_lassos()
+        except LimitReached as limit:
+            if not self._violations:
+                raise
+            self._ended = limit.end
+        return self.result()
 
     def is_over(self) -> bool:
         """Return whether another search would be useless, or must not begin."""

@@ -1,5 +1,6 @@
 """The command that opens a counterexample or witness for inspection."""
 
+from dataclasses import replace
 from pathlib import Path
 
 from dscheck.base.limits import SearchEnd
@@ -41,12 +42,18 @@ class NextCommands:
 
     Attributes:
         rerun: the command that repeats the check.
+        is_drift_free: whether the runs, and `plan`, are those at drift 0.
     """
 
     checked: CheckedSpec
     plan: Plan
     options: CheckOptions
     rerun: str
+    is_drift_free: bool = False
+
+    def without_drift(self) -> "NextCommands":
+        """Return the commands for the runs at drift 0."""
+        return replace(self, plan=self.plan.without_drift(), is_drift_free=True)
 
     def search_command(self, name: str, exploration: Exploration) -> str:
         """Return the `explore --failure` command for the violation of a property, if that quickly finds the same run.
@@ -88,5 +95,6 @@ class NextCommands:
             steps=moves_of(system, run),
             spec=LinkFormats(self.checked, self.plan, system).checksum,
             loop=None if cycle_length is None else len(run.steps) - cycle_length,
+            is_drift_free=self.is_drift_free,
         )
         return dscheck_command("explore", [source.path], "--run", str(link))

@@ -46,6 +46,11 @@ class RunningCheck:
         """Return the limits, less the time that the check has used."""
         return self.limits.after(time.monotonic() - self.start_time)
 
+    def limited_to(self, max_states: int) -> "RunningCheck":
+        """Return the check whose searches store at most this many states."""
+        limits = replace(self.limits, max_states=min(max_states, self.limits.max_states or max_states))
+        return replace(self, limits=limits)
+
     def stops_at(self) -> Callable[[str], bool]:
         """Return whether a violation of the named property decides the check."""
         return awaited(self.plan.expectation, self.system.assumed)
@@ -93,10 +98,10 @@ class RunningCheck:
 
     def probe(self, variant: System, goal: str, max_states: int) -> Exploration:
         """Like `inquire`, for at most this many states and without the reductions that omit messages or steps."""
-        limits = replace(self.limits, max_states=min(max_states, self.limits.max_states or max_states))
+        limited = self.limited_to(max_states)
 
         def search(reduce: str) -> Exploration:
-            return replace(self, options=replace(self.options, reduce=reduce), limits=limits).inquire(variant, goal)
+            return replace(limited, options=replace(self.options, reduce=reduce)).inquire(variant, goal)
 
         result = search("none")  # Most probes end too early to repay the analyses.
         return search("values,inclusion,symmetry") if result.end is SearchEnd.MAX_STATES else result

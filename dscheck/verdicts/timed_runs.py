@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from dscheck.base.explanation_errors import explaining
 from dscheck.base.internal_errors import NotConfirmed
-from dscheck.base.limits import SearchEnd, end_of
+from dscheck.base.limits import LimitReached, SearchEnd, end_of
 from dscheck.explanations.clock_readings import NumberedRun, readings_in
 from dscheck.explanations.deadlocks import deadlock_reasons
 from dscheck.explanations.descriptions import describe_run
@@ -56,7 +56,12 @@ def in_real_time(
     seconds = exploration.statistics.seconds
     for searches in range(MAX_SEARCHES + 1):
         is_exact = all(pattern.is_exact for pattern in patterns)
-        result, refuted = _with_possible_runs(system, result, searched, found, is_exact=is_exact)
+        try:
+            result, refuted = _with_possible_runs(system, result, searched, found, is_exact=is_exact)
+        except LimitReached:
+            if not result.violations:
+                raise
+            break
         doubtful.update(refuted)
         fresh = [pattern for pattern in refuted.values() if pattern and pattern not in patterns]
         # A complete search has an outcome for every property, so it is worth deciding them all.
@@ -192,15 +197,25 @@ def is_maximal(system: System, violation: Violation) -> bool:
     return all(system.rules[step.rule].is_fault for step in enabled)
 
 
-def timed_violation(system: System, violation: Violation, run: Run, described: Counterexample) -> Counterexample:
-    """Add the times to a counterexample, and what they depend on.
+def timed_violation(
+    system: System, violation: Violation, run: Run, described: Counterexample, *, is_over_limit: bool = False
+) -> Counterexample:
+    """Add the times to a counterexample. Unless `is_over_limit`, round them and say what they depend on.
 
     Raises:
         NotConfirmed: it is impossible in real time.
     """
     if system.timing is None:
         return described
-    return _timed(system, run, described, _claims(system, violation, run), explained=True)
+    # The conditions under which the steps are possible at drift 0 are too narrow for the check.
+    with_conditions = violation.drift_free is None and not is_over_limit
+    claims = _claims(system, violation, run)
+    timed = _timed(
+        system, run, described, claims, explained=True, with_conditions=with_conditions, rounded=not is_over_limit
+    )
+    if violation.drift_free is None:
+        return timed
+    return replace(timed, why=(*timed.why, Reason("this run needs no drift, and is shown at drift 0", "")))
 
 
 def with_real_times(
@@ -210,7 +225,9 @@ def with_real_times(
 
     With `explained`, also add what the times depend on.
     """
-    return _timed(system, run, described, claims_of(system, run, violated), explained=explained)
+    return _timed(
+        system, run, described, claims_of(system, run, violated), explained=explained, with_conditions=explained
+    )
 
 
 def shows_in_real_time(system: System, run: Run, violated: Property | None = None) -> bool:
@@ -219,11 +236,18 @@ def shows_in_real_time(system: System, run: Run, violated: Property | None = Non
 
 
 def _timed(
-    system: System, run: Run, described: Counterexample, claims: Iterable[TimedRun], *, explained: bool
+    system: System,
+    run: Run,
+    described: Counterexample,
+    claims: Iterable[TimedRun],
+    *,
+    explained: bool,
+    with_conditions: bool,
+    rounded: bool = True,
 ) -> Counterexample:
     if system.timing is None or run.initial is None:
         return described
-    times = times_of(claims, rounded=True)
+    times = times_of(claims, rounded=rounded)
     if times is None:
         raise NotConfirmed(f"the run reported for {described.property} is impossible in real time")
     start = timed_run(system, Run(run.initial, ())).last
@@ -235,14 +259,14 @@ def _timed(
             missing = (reason for reason in numbered.assertion(failed) if reason not in described.why)
             described = replace(described, why=(*described.why, *missing))
         with explaining():
-            if explained:
+            if with_conditions:
                 skew = explain_skew(run, times, start)
             described = numbered.with_readings(described, skew.needed)
     why = described.why
     if times.run.wait is not None and (prop := _property(system, times.run.wait.name)):
         why = (*explain_lateness(prop, times, start), *why)
     if explained:
-        why += (*skew.reasons, *explain_times(described, times, start))
+        why += (*skew.reasons, *explain_times(described, times, start, with_conditions=with_conditions))
     return replace(with_times(described, times, start), why=why)
 
 
