@@ -12,8 +12,9 @@ from dscheck.model.effects import Choose, ForEach, LetIn
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Narrow, Read
 from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, Rule, System
+from dscheck.traces.conformance.broadcasts import Multicasts
 from dscheck.traces.conformance.constraints import MessagePattern, RecordedStep
-from dscheck.traces.conformance.step_matcher import Multicasts, StepMatcher
+from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import process_set
 
 Choices = Mapping[int, frozenset[Value]]  # candidate values by parameter position

@@ -26,6 +26,7 @@ from dscheck.traces.causality.happens_before import is_program_log, matching_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.conformance.absences import Absences
+from dscheck.traces.conformance.broadcasts import NO_MULTICASTS
 from dscheck.traces.conformance.candidates import kinds_sent, multicasts
 from dscheck.traces.conformance.constraints import Circumstances
 from dscheck.traces.conformance.coverage import (
@@ -60,7 +61,7 @@ from dscheck.traces.conformance.name_matching import (
 from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.quorum_deliveries import readings, unmarked_tallies, unrecorded_counting
 from dscheck.traces.conformance.search import TOO_MANY
-from dscheck.traces.conformance.step_matcher import NO_MULTICASTS, StepMatcher
+from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Actor, Steps, channels_of, messages_between
 from dscheck.traces.conformance.timed.settings import TimeSettings
 from dscheck.traces.conformance.validation import Validation
@@ -478,7 +479,7 @@ def _validate_steps(
     system = matcher.system
     counts = {"events": len(problem.chosen), "steps": len(grouped.steps)}
     pattern = matcher.variables.initial(trace.header.initial)
-    initial = [state for state in initial_states(system)[0] if not any(matcher.values(pattern, state))]
+    initial = [state for state in initial_states(system)[0] if not any(matcher.variable_mismatches(pattern, state))]
     if not initial:
         shown = ", ".join(f"{one.name} = {text_of(one.recorded)}" for one in pattern) or "no initial state at all"
         reason = f"no run of {system.protocol} starts with the header's initial values: {shown}"

@@ -67,10 +67,12 @@ class SendLedger:
         matching = [sent for sent in own if matcher.is_sent(item.first, sent)]
         for sent in matching:
             if item.first.is_broadcast:
-                yield from (self._releasing(matcher, copies) for copies in matcher.broadcasts(sent, matching))
+                yield from (
+                    self._releasing(matcher, copies) for copies in matcher.broadcasts.containing(sent, matching)
+                )
                 continue
             # An event without a peer may be a multicast.
-            if item.first.message.peer is None and len(copies := matcher.copies(sent, matching)) > 1:
+            if item.first.message.peer is None and len(copies := matcher.broadcasts.copies(sent, matching)) > 1:
                 yield self._releasing(matcher, copies)
             yield self._releasing(matcher, [sent])
 

@@ -93,7 +93,7 @@ class EventTranslator:
         names_everyone = bool(event.peer) and event.peer in BROADCAST_PEERS and event.peer not in self._names.actors
         is_broadcast = event.kind == "send" and names_everyone
         if is_broadcast and kinds:
-            self.matcher.broadcast_kinds.update(kinds)
+            self.matcher.broadcasts.logged_kinds.update(kinds)
         return EventConstraint(
             event,
             rules,

@@ -203,7 +203,9 @@ def unfinished_step(search: ConformanceSearch, end: Explanation) -> Doubt | None
 def _explain_observation(matcher: StepMatcher, item: RecordedStep, states: Sequence[State]) -> TraceFinding:
     """Explain how an observation differs from the closest of the possible states."""
     event = item.first.event
-    nearest = min((list(matcher.values((*item.first.before, *item.first.after), state)) for state in states), key=len)
+    nearest = min(
+        (list(matcher.variable_mismatches((*item.first.before, *item.first.after), state)) for state in states), key=len
+    )
     text = matcher.text.differences(nearest) or "the spec reaches this state, but it is not quiescent"
     head = f"{_where(event)}{matcher.system.protocol} cannot reach the observed state after the preceding steps"
     return rejected("values", joined((head, text)), [witness(event, "refused")], event=item.index, refused=[[text]])

@@ -16,6 +16,7 @@ from dscheck.model.system import Rule
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate, scope_of
 from dscheck.semantics.explain import values_read
 from dscheck.semantics.step import Transition
+from dscheck.traces.conformance.broadcasts import is_torn
 from dscheck.traces.conformance.candidates import Choices, kinds_sent, recorded_parameters
 from dscheck.traces.conformance.constraints import STARTS, Link, MessagePattern, Mismatch, RecordedStep, SentMessage
 from dscheck.traces.conformance.free_clocks import FreeClockSteps
@@ -199,11 +200,11 @@ class NearMisses:
             return
         for sent in (sent for sent in mine if send.rules is None or sent.rule in send.rules):
             of_message = list(matcher.differences(send.message, sent.message, sent.ends))
-            mismatches = [*of_message, *matcher.earlier_values(send, sent.origin, state)]
-            mismatches += matcher.values(send.after, state)
-            if send.torn is not None and send.torn != matcher.is_torn(sent):
+            mismatches = [*of_message, *matcher.earlier_mismatches(send, sent.origin, state)]
+            mismatches += matcher.variable_mismatches(send.after, state)
+            if send.torn is not None and send.torn != is_torn(matcher.system, sent):
                 mismatches.append(Mismatch("`torn`", str(send.torn).lower(), str(not send.torn).lower()))
-            if send.is_broadcast and not matcher.broadcasts(sent, mine):
+            if send.is_broadcast and not matcher.broadcasts.containing(sent, mine):
                 mismatches.append(Mismatch("the other end", "a broadcast", "not every node"))
             name = "on start" if sent.rule in STARTS else self._system.rules[sent.rule].name
             differences = self._text.differences(mismatches) or self._conflict_of_sends

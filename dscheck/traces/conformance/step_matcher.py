@@ -7,12 +7,13 @@ without that field is either a step of its own or a message of the node's previo
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import chain
-from typing import Any, NamedTuple
+from typing import Any
 
 from dscheck.model.domains import Domain, Map, Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.semantics.step import Binding, EvaluatedNote, Transition
+from dscheck.traces.conformance.broadcasts import NO_MULTICASTS, Broadcasts, Multicasts, is_torn
 from dscheck.traces.conformance.constraints import (
     NOBODY,
     START,
@@ -38,21 +39,6 @@ SENT_KINDS = {"sent", "dropped"}
 RECEIVED_KINDS = {"received", "discarded", "heard"}
 
 
-class Multicasts(NamedTuple):
-    """The rules and kinds of message for which `peer=*` means all receivers of the step, however few.
-
-    Attributes:
-        of_one_message: as in `send Reply to deferred`.
-        of_one_kind: those, and loops such as `for q in live: send Update(q) to q`.
-    """
-
-    of_one_message: Collection[tuple[int, str]] = ()
-    of_one_kind: Collection[tuple[int, str]] = ()
-
-
-NO_MULTICASTS = Multicasts()
-
-
 class StepMatcher:
     """Checks the transitions of one system against the constraints of recorded steps.
 
@@ -61,13 +47,11 @@ class StepMatcher:
         ids: the values of the ids in `events` that stand for integers.
         arguments: for each rule, the names of its parameters and choices.
         choices_of_sends: the arguments of send events that may be choices of their steps.
-        broadcast_kinds: the messages that some event sends with `peer=*`.
     """
 
     def __init__(
         self, system: System, names: Naming, events: Sequence[Event] = (), multicasts: Multicasts = NO_MULTICASTS
     ) -> None:
-        self._multicasts = multicasts
         self.system = system
         self.names = names
         self.ignored: dict[str, None] = {}
@@ -89,7 +73,7 @@ class StepMatcher:
         self.arguments = tuple(map(argument_names, system.rules))
         self._aliases = tuple(map(aliases, system.rules))
         self.choices_of_sends: set[str] = set()
-        self.broadcast_kinds: set[str] = set()
+        self.broadcasts = Broadcasts(system, self.kinds, multicasts)
 
     def ignore(self, what: str) -> None:
         """Report something that is recorded but not compared."""
@@ -102,7 +86,7 @@ class StepMatcher:
             failure = step.failed.failure.message.replace("{value}", step.failed.value)
             yield Mismatch("the outcome", "success", f"a failure ({failure})")
             return
-        yield from self.values(item.first.before, before)
+        yield from self.variable_mismatches(item.first.before, before)
         constraint = item.first
         differences: list[Mismatch] = []
         if constraint.message is not None:
@@ -112,10 +96,10 @@ class StepMatcher:
         if constraint.involves and constraint.involves.isdisjoint(note.message[0] for note in step.notes):
             yield Mismatch("the message", " or ".join(sorted(constraint.involves)), "neither sent nor handled")
         yield from self._argument_mismatches(constraint, step)
-        yield from self.values(constraint.after, step.successor)
+        yield from self.variable_mismatches(constraint.after, step.successor)
         for send in item.sends:
-            yield from self.earlier_values(send, before, step.successor)
-            yield from self.values(send.after, step.successor)
+            yield from self.earlier_mismatches(send, before, step.successor)
+            yield from self.variable_mismatches(send.after, step.successor)
             if send.event.kind != "send":  # such as two actions with the same `step`
                 yield Mismatch("the step", f"{send.recorded_name()} after another event of it", "recorded by one event")
                 return
@@ -139,7 +123,7 @@ class StepMatcher:
     def _incomplete_broadcast(self, send: EventConstraint, step: Transition) -> Iterator[Mismatch]:
         """Yield a difference if the log says `peer=*`, but the step sends that message to only some processes."""
         matching = [one for one in self.sent(step) if self.is_sent(send, one)]
-        is_broadcast = any(self.broadcasts(one, matching) for one in matching)
+        is_broadcast = any(self.broadcasts.containing(one, matching) for one in matching)
         if matching and not is_broadcast:
             yield Mismatch("what is sent", self.text.pattern(send), ", ".join(map(self.text.message, matching)))
 
@@ -149,7 +133,7 @@ class StepMatcher:
 
     # Variables
 
-    def values(self, recorded: Sequence[ObservedValue], state: State) -> Iterator[Mismatch]:
+    def variable_mismatches(self, recorded: Sequence[ObservedValue], state: State) -> Iterator[Mismatch]:
         """Yield the recorded variables that differ from a state."""
         for observed in recorded:
             value = state[observed.slot]
@@ -158,14 +142,14 @@ class StepMatcher:
             else:
                 yield Mismatch(observed.name, observed.recorded, value, observed.domain, is_variable=True)
 
-    def earlier_values(self, send: EventConstraint, origin: State | None, state: State) -> list[Mismatch]:
+    def earlier_mismatches(self, send: EventConstraint, origin: State | None, state: State) -> list[Mismatch]:
         """Compare `vars_before` of a send that does not begin its step.
 
         They may have been read before the step, in the state `origin`, or just before the event, in `state`.
         """
-        if not send.before or not any(self.values(send.before, state)):
+        if not send.before or not any(self.variable_mismatches(send.before, state)):
             return []
-        return list(self.values(send.before, state if origin is None else origin))
+        return list(self.variable_mismatches(send.before, state if origin is None else origin))
 
     # Sent messages
 
@@ -182,8 +166,7 @@ class StepMatcher:
         """Return what a transition has `sent`, and one entry for each of its multicasts that reached nobody."""
         sent = self.sent(step, origin)
         for message, receivers in step.multicasts:
-            kind = message[0]
-            may_be_logged = kind in self.broadcast_kinds and (step.rule, kind) in self._multicasts.of_one_kind
+            may_be_logged = self.broadcasts.may_reach_nobody(step.rule, message[0])
             if may_be_logged and not any(one.message[: len(message)] == message for one in sent):
                 process = self.system.rules[step.rule].process
                 assert process is not None
@@ -199,57 +182,13 @@ class StepMatcher:
         sent = self.sent(Transition(START, (), state, notes=notes))
         return [replace(one, rule=TORN_START) if one.sender in crashed else one for one in sent]
 
-    def copies(self, sent: SentMessage, others: Iterable[SentMessage]) -> list[SentMessage]:
-        """Return a message, and for each other receiver one of the `others` that has the same declared fields."""
-        # The kind and the declared fields come first. Those that the lowering adds, such as clocks, have a mark.
-        width = 1 + sum(not name.startswith(("@", "·")) for name, _ in self.kinds[sent.message[0]].fields)
-        copies = {sent.receiver: sent}
-        for other in sorted(others, key=lambda one: one.message != sent.message):  # Prefer the same causal past.
-            if other.message[:width] == sent.message[:width]:
-                copies.setdefault(other.receiver, other)
-        return list(copies.values())
-
-    def broadcasts(self, sent: SentMessage, others: Sequence[SentMessage]) -> list[list[SentMessage]]:
-        """Return the broadcasts that a message forms with `others`, which match the same event.
-
-        These are its `copies`, and the messages of its step that differ only in fields which the event omits.
-        """
-        if sent.reaches_nobody:
-            return [[sent]]
-        others = [one for one in others if not one.reaches_nobody]
-        kind = sent.message[0]
-        copies = self.copies(sent, others)
-        of_kind = {one.receiver: one for one in copies}
-        for other in others:
-            if (other.rule, other.step, other.message[0]) == (sent.rule, sent.step, kind):
-                of_kind.setdefault(other.receiver, other)
-        widest = list(of_kind.values())
-        found = [widest] if self._is_broadcast(widest, self._multicasts.of_one_kind) else []
-        if len(copies) < len(widest) and self._is_broadcast(copies, self._multicasts.of_one_message):
-            found.append(copies)
-        return found
-
-    def _is_broadcast(self, copies: Sequence[SentMessage], multicasts: Collection[tuple[int, str]]) -> bool:
-        """Return whether some messages of one step form a broadcast.
-
-        A broadcast reaches every other process of the sets that it is sent to, or of the whole spec if it is sent
-        only to singletons. A crash may cut it short.
-        """
-        sent = copies[0]
-        reached = {sent.sender, *(one.receiver for one in copies)}
-        sizes = self.system.processes
-        sets = {one.receiver[0] for one in copies} - self.system.singletons or sizes.keys()
-        is_complete = all((name, index) in reached for name in sets for index in range(sizes[name]))
-        is_complete |= (sent.rule, sent.message[0]) in multicasts
-        return is_complete or self.is_torn(sent)
-
     def is_sent(self, constraint: EventConstraint, sent: SentMessage) -> bool:
         """Return whether a send event matches a sent message, and the choices of the step that sent it."""
         pattern = constraint.message
         names_another_step = constraint.rules is not None and sent.rule not in constraint.rules
         if pattern is None or names_another_step:
             return False
-        if constraint.torn is not None and constraint.torn != self.is_torn(sent):
+        if constraint.torn is not None and constraint.torn != is_torn(self.system, sent):
             return False
         if sent.reaches_nobody:
             if not constraint.is_broadcast:
@@ -257,10 +196,6 @@ class StepMatcher:
             if len(sent.message) == 1:  # `Update(q)` has no value if the loop over `q` is empty.
                 pattern = replace(pattern, fields={})
         return not any(self._with_choices(pattern, sent.choices, sent.message, sent.ends))
-
-    def is_torn(self, sent: SentMessage) -> bool:
-        """Return whether the sender of a message crashed in the step that sent it."""
-        return sent.rule == TORN_START or (sent.rule != START and self.system.rules[sent.rule].torn)
 
     # Contents of messages
 
