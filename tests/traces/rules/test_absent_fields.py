@@ -1,0 +1,30 @@
+"""The warning about a rule whose `!= none` excludes every event."""
+
+import pytest
+
+import dscheck
+
+EVENTS = 'event job = "job {id}"\noptional event done = "done {id}"\noptional event lost = "lost {id}"\n'
+TOO_LARGE = "forall j in job: not exists d in done: d.id == j.id and d.size != none and d.size > 9"
+
+
+@pytest.mark.parametrize(
+    ("rule", "pairs", "warns"),
+    [
+        (TOO_LARGE, "", True),
+        (TOO_LARGE, "size=3", False),
+        (TOO_LARGE.replace("done", "lost"), "", False),
+        ("forall d in done: d.size != none implies d.size < 9", "", True),
+        ("not exists d in done: none != d.coupon and d.id > 0", "", True),
+        ("sum(d.size for d in done if d.size != none) < 9", "", True),
+        ("forall d in done: d.error == none", "", False),
+        ("forall j in job: not exists d in done: d.id == j.id and d.error != none", "", False),
+        ("forall j in job: j.id == 1 or (exists d in done: d.size != none and d.size > 9)", "", False),
+        (f"(forall j in job: j.id == 1) and ({TOO_LARGE})", "", True),
+    ],
+)
+def test_rule_warns_if_a_violation_needs_an_absent_field(tmp_path, rule, pairs, warns):
+    (tmp_path / "run.log").write_text(f'msg="job 1"\nmsg="done 1" {pairs}\n', "utf-8")
+    (tmp_path / "rules.dsc").write_text(f"{EVENTS}rule r: {rule}\n", "utf-8")
+    (finding,) = dscheck.verify(tmp_path / "run.log", rules=tmp_path / "rules.dsc").traces[0].answered
+    assert (finding.outcome, bool(finding.warnings)) == ("accepted", warns)
