@@ -61,9 +61,10 @@ def test_recipe_for_clients_fits_either_numbering(tmp_path: Path, first: int) ->
 
 
 @pytest.mark.second_tier
-def test_sidecar_passes_in_pytest() -> None:
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", FOLDER / "fixed.trace.toml"]
-    assert "1 passed" in subprocess.run(command, capture_output=True, encoding="utf-8", check=False).stdout
+def test_sidecars_pass_in_pytest() -> None:
+    sidecars = [FOLDER / "fixed.trace.toml", ROOT / "traces" / "raft" / "healthy.trace.toml"]
+    command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", *sidecars]
+    assert "2 passed" in subprocess.run(command, capture_output=True, encoding="utf-8", check=False).stdout
 
 
 @pytest.mark.slow

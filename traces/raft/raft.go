@@ -13,6 +13,7 @@ var (
 	doubleVote  = flag.Bool("double-vote", false, "bug: a restart loses the vote")
 	staleVote   = flag.Bool("stale-vote", false, "bug: voters do not compare logs")
 	earlyCommit = flag.Bool("early-commit", false, "bug: the leader commits without a majority")
+	oldCommit   = flag.Bool("old-commit", false, "bug: the leader commits an entry of an earlier term by counting copies")
 )
 
 const nobody = -1
@@ -108,6 +109,11 @@ func (s *server) propose(command string) {
 		return
 	}
 	s.log = append(s.log, entry{s.term, command})
+	s.heartbeat()
+}
+
+// heartbeat sends the leader's last entry and its commit index.
+func (s *server) heartbeat() {
 	s.match[s.id] = s.lastIndex()
 	for peer := range s.size {
 		s.replicate(peer, s.lastIndex()-1)
@@ -175,8 +181,8 @@ func (s *server) onAppendEntries(from int, a appendEntries) {
 			s.log = append(s.log[:index], e)
 		}
 	}
-	s.commit = max(s.commit, min(a.commit, index))
 	s.print("stores up to %d in term %d", index, s.term)
+	s.applyUpTo(min(a.commit, index))
 	s.send(from, appended{true, index})
 }
 
@@ -196,8 +202,17 @@ func (s *server) onAppended(from int, a appended) {
 		}
 	}
 	enough := 2*copies > s.size || *earlyCommit
-	if enough && a.index > s.commit && s.log[a.index].term == s.term {
-		s.commit = a.index
-		s.print("commits up to %d in term %d", s.commit, s.term)
+	ownTerm := s.log[a.index].term == s.term || *oldCommit
+	if enough && ownTerm && a.index > s.commit {
+		s.print("commits up to %d in term %d", a.index, s.term)
+		s.applyUpTo(a.index)
+	}
+}
+
+// applyUpTo advances the commit index.
+func (s *server) applyUpTo(index int) {
+	for s.commit < index {
+		s.commit++
+		s.print("applies %q at index %d", s.log[s.commit].command, s.commit)
 	}
 }

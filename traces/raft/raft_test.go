@@ -75,4 +75,13 @@ func TestRejoin(t *testing.T) {
 	c.campaign(2)
 	c.campaign(1)
 	c.mustCommit(t, 1, "x=2")
+
+	// The leader rejoins with an entry that reached nobody, and replicates it in a later term.
+	c.servers[1].propose("x=3")
+	c.deliver(0, 2)
+	c.restart(1)
+	c.campaign(1, 2)
+	c.servers[1].heartbeat()
+	c.deliver(2)
+	c.mustCommit(t, 1, "x=4")
 }

@@ -14,6 +14,9 @@ RULES = (ROOT / "specs" / "rules" / "raft_rules.dsc").read_text("utf-8")
 LOGS = ROOT / "traces" / "raft"
 HEALTHY = (LOGS / "healthy.log").read_text("utf-8")
 WITHOUT_TERM = RULES.replace("wins term {term}", "wins")
+WIN = "0 stands in term 2; 1 votes for 0 in term 2; 0 wins term 2"
+WIN_WITH_OLD_ENTRY = "0 stands in term 2; 1 votes for 0 in term 2, last entry 1 of term 1; 0 wins term 2"
+COMMIT = "0 commits up to 1 in term 2"
 
 
 def failures(folder: Path, log: str, rules: str = RULES) -> set[str]:
@@ -28,10 +31,10 @@ def failures(folder: Path, log: str, rules: str = RULES) -> set[str]:
 
 
 def with_last_test(lines: str) -> str:
-    """Return the healthy log, followed by a test of three servers in which `; ` separates the lines."""
+    """Return a healthy test, followed by a test of three servers in which `; ` separates the lines."""
     text = "".join(f"server {line}\n" for line in f"0 starts; 1 starts; 2 starts; {lines}".split("; "))
-    text = re.sub(r"votes for .*", r"\g<0>, last entry 0 of term 0", text)
-    return f"{HEALTHY}=== RUN   TestLast\n{text}"
+    text = re.sub(r"votes for [^,\n]*(?=\n)", r"\g<0>, last entry 0 of term 0", text)
+    return f"{HEALTHY[HEALTHY.rindex('=== RUN') :]}=== RUN   TestLast\n{text}"
 
 
 @pytest.mark.parametrize("rules", [RULES, WITHOUT_TERM], ids=["as shipped", "wins without a term"])
@@ -42,6 +45,7 @@ def with_last_test(lines: str) -> str:
         ("double_vote", {"one_vote"}),
         ("stale_vote", {"up_to_date", "complete_leader"}),
         ("early_commit", {"stored_first"}),
+        ("old_commit", {"own_term"}),
     ],
 )
 def test_logs_of_the_example(tmp_path, rules, name, expected):
@@ -93,10 +97,35 @@ def test_planted_bug_is_rejected(tmp_path, bug, rule):
         ("0 stands in term 1; 0 votes for 0 in term 1; 0 wins term 1", {"elected"}),
         ("0 stores up to 1 in term 1; 0 commits up to 1 in term 1", {"stored_first"}),
         ("2 stores up to 1 in term 2; 1 commits up to 1 in term 2; 0 commits up to 1 in term 1", {"stored_first"}),
+        (f"{WIN_WITH_OLD_ENTRY}; 1 stores up to 1 in term 2; {COMMIT}; 1 stores up to 2 in term 2", {"own_term"}),
+        (f"{WIN_WITH_OLD_ENTRY}; 1 stores up to 2 in term 2; {COMMIT}", set()),
+        (f"{WIN_WITH_OLD_ENTRY}; 1 stores up to 1 in term 2; 2 stores up to 1 in term 2; {COMMIT}", set()),
+        ('0 applies "set x 1" at index 1; 1 applies "set x 2" at index 1', {"same_command"}),
     ],
 )
 def test_short_run_after_healthy_tests(tmp_path, lines, expected):
     assert failures(tmp_path, with_last_test(lines)) == expected
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("rules", [RULES, WITHOUT_TERM], ids=["as shipped", "wins without a term"])
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        (f"2 stands in term 2; 2 votes for 2 in term 2; {WIN}; 2 votes for 0 in term 2", set()),
+        (f"2 votes for 1 in term 2; 2 votes for 0 in term 2; {WIN}", {"one_vote"}),
+        (f"{WIN}; 2 votes for 0 in term 2; 2 votes for 1 in term 2", {"one_vote"}),
+        (f"{WIN}; 0 stands in term 3; 2 stands in term 3; 2 votes for 0 in term 3", {"own_vote"}),
+    ],
+)
+def test_second_vote_is_accepted_only_after_its_candidate_has_won(tmp_path, rules, lines, expected):
+    assert failures(tmp_path, with_last_test(lines), rules) == expected
+
+
+@pytest.mark.parametrize(("wording", "expected"), [("wins", "one_vote"), ("leads", "one_vote?")])
+def test_double_vote_is_rejected_without_replication_unless_wins_are_unread(tmp_path, wording, expected):
+    log = with_last_test(f"{WIN}; 1 votes for 2 in term 2").partition("TestLast\n")[2]
+    assert expected in failures(tmp_path, log.replace("wins", wording))
 
 
 @pytest.mark.second_tier
@@ -115,9 +144,9 @@ def test_json_output_of_go_test(tmp_path, name, expected):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("event", ["stands", "voted", "counted", "won", "stored", "committed"])
+@pytest.mark.parametrize("event", ["stands", "voted", "counted", "won", "stored", "committed", "applied"])
 def test_event_can_be_deleted_with_the_rules_that_its_comment_names(tmp_path, event):
-    ((advice, declaration),) = re.findall(rf"Without it, (.*)\n(?:#.*\n)?(event {event} .*)", RULES)
+    ((advice, declaration),) = re.findall(rf"Without it, (.*)\n(?:#.*\n)?((?:optional )?event {event} .*)", RULES)
     names = set(re.findall(r"`(\w+)`", advice))
     if "all rules but" in advice:
         names = set(re.findall(r"^rule (\w+)", RULES, re.MULTILINE)) - names
@@ -131,9 +160,12 @@ def test_stated_size_fails_only_for_larger_runs(tmp_path, log, expected):
     assert failures(tmp_path, log, rules) == expected
 
 
-def test_guide_shows_the_shipped_templates():
-    shown = re.findall(r"^\| `(\w+)` \| `(.*?)` \|", (ROOT / "docs" / "raft.md").read_text("utf-8"), re.MULTILINE)
-    assert shown == re.findall(r'^event (\w+) = "(.*)"', RULES, re.MULTILINE)
+@pytest.mark.parametrize("call", ["log.Printf(", "logging.info(f"])
+def test_guide_prints_the_shipped_templates(call):
+    printed = re.findall(rf'^{re.escape(call)}"(.*)"', (ROOT / "docs" / "raft.md").read_text("utf-8"), re.MULTILINE)
+    templates = re.findall(r'event \w+ = "(.*)"', RULES)
+    value = re.compile(r"%\w|\{.*?\}")
+    assert [value.sub("_", line) for line in printed] == [value.sub("_", template) for template in templates]
 
 
 @pytest.mark.second_tier
