@@ -129,7 +129,7 @@ class Deadlines:
 
     def commit(self) -> Effects:
         """Apply the recorded changes. Doing so once per step keeps intermediate zones out of memory."""
-        advance = Write(ZONE, (), Apply("advance", (self.zone, self.changes), self.zone.domain))
+        advance = Write(ZONE, (), Apply("advance", (self.zone, self.changes), self.zone.domain), mark="commit")
         return advance, Write(CHANGES, (), empty_collection(self.changes.domain))
 
     def commit_observing(self, observers: Sequence[Apply]) -> Effects:

@@ -46,7 +46,7 @@ class Renumbering:
         entries = [self._for_each(variable, (), self._renumber) for variable in variables]
         if isinstance(self._deadlines, MonotonicDeadlines):
             entries.append(self._deadlines.renumbering(self._numbering_time))
-        forget = Write(NUMBERS.variable, (), empty_collection(NUMBERS.domain))
+        forget = Write(NUMBERS.variable, (), empty_collection(NUMBERS.domain), mark="renumbering")
         return (forget, *(effect for effects in entries for effect in effects), forget)
 
     def _for_each(

@@ -130,7 +130,7 @@ class _Observer:
         def observe(effect: Effect) -> Effects | None:
             match effect:
                 case Write(value=value) if value == commit:
-                    return self._update(), effect
+                    return self._update(), Write(ZONE, (), value)  # Without its mark, since the flags read the changes.
                 case If(Apply("is_due", (_, key, _)) as is_overdue) if self._pattern.not_overdue is not None:
                     # Its deadline then stays in the zone and holds time back, which is right: time cannot reach it.
                     is_meant = Apply("==", (key, Literal(self._pattern.not_overdue, key.domain)), BOOL)
