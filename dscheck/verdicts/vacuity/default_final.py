@@ -16,16 +16,17 @@ _MAX_OMITTED = 3
 
 
 def with_accepted_ends(
-    result: CheckResult, system: System, default: Property, expectation: syntax.Expectation, deadline: Deadline
+    result: CheckResult, system: System, default: Property, expectation: syntax.Expectation, deadline: Deadline | None
 ) -> CheckResult:
     """Qualify the result of a search in which the `default` final condition held.
 
     A check that expects another violation gets only the note, because its verdict does not rest on the ends.
+    So does one without a `deadline` for finding them.
     """
     is_silent = not any(variable.role in {"channel", "due", "timer"} for variable in system.variables)
     note = "any end is accepted" if is_silent else "any end with an empty network is accepted"
     remarks: tuple[Caution, ...] = ()
-    if not isinstance(expectation, syntax.ExpectViolates):
+    if deadline is not None and not isinstance(expectation, syntax.ExpectViolates):
         bound = None if result.statistics.complete else depth_bound(expectation)
         ends = end_states(system, default.condition, bound, deadline)
         if ends.complete and not ends.kinds and system.constraint is None:

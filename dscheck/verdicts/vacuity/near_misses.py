@@ -4,7 +4,7 @@ import time
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
-from math import ceil
+from math import ceil, inf
 
 from dscheck.base.explanation_errors import explaining, explanatory
 from dscheck.base.limits import LimitReached, guarded
@@ -74,12 +74,19 @@ class NearMisses:
         self._goals = {prop.name: _Goal(system, prop.condition) for prop in unreachable}
         self._sample = StateSample(system)
         self._misses: set[int] = set()
+        self._deadline = inf  # the CPU time at which all descriptions end; set with the sample
+
+    def _fill_sample(self) -> None:
+        """Explore the sample on its first use. A branch that compares times needs none."""
+        if self._deadline < inf:
+            return
         with explaining(), suppress(LimitReached), guarded(Limits(timeout=_SECONDS), time.process_time):
             self._sample.explore(lambda state: sum(goal.distance(state) for goal in self._goals.values()))
         self._deadline = time.process_time() + _SECONDS
 
     @contextmanager
     def _in_time(self) -> Iterator[None]:
+        self._fill_sample()
         remaining = max(0.01, self._deadline - time.process_time())
         with explaining(), suppress(LimitReached), guarded(Limits(timeout=remaining), time.process_time):
             yield
@@ -121,9 +128,12 @@ class NearMisses:
 
     def of_branch(self, branch: int) -> str:
         """Describe the condition of an `if` that always goes one way. `branch` indexes `System.branches`."""
+        deciding = dict(self._deciding_rules(branch))
+        if not deciding:
+            return ""
         attempts = []
         with self._in_time():
-            for decision, process, number in self._decisions(branch):
+            for decision, process, number in self._decisions(branch, deciding):
                 remoteness = distance(decision.statement.test, decision.scope, wanted=not decision.truth)
                 attempts.append((remoteness, number, process, decision))
         if not attempts:
@@ -134,8 +144,9 @@ class NearMisses:
             return f"closest: at {process}, {branch_of(decision, process).statement}"
         return ""
 
-    def _decisions(self, branch: int) -> Iterator[tuple[Decision, str, int]]:
-        """Yield evaluations of one `if`, each with its process and the visit after its step."""
+    @explanatory
+    def _deciding_rules(self, branch: int) -> Iterator[tuple[int, list[Expression]]]:
+        """Yield the rules in which a state decides one `if`, each with the formulas on which that depends."""
         system = self._system
         for index, rule in enumerate(system.rules):
             effects = list(effects_in(rule.body))
@@ -145,6 +156,14 @@ class NearMisses:
                 continue
             formulas += [effect.value for effect in effects if isinstance(effect, LetIn)]
             formulas += [parameter.over for parameter in rule.parameters]
+            yield index, formulas
+
+    def _decisions(self, branch: int, deciding: dict[int, list[Expression]]) -> Iterator[tuple[Decision, str, int]]:
+        """Yield evaluations of one `if`, each with its process and the visit after its step."""
+        system = self._system
+        for index, formulas in deciding.items():
+            rule = system.rules[index]
+            assert rule.process is not None
             for number in self._candidates(self._sample.sources[index], formulas, rule.subject):
                 state = self._sample.visits[number].state
                 for step in rule_transitions(system, index, state):
@@ -159,6 +178,7 @@ class NearMisses:
     def closest_run(self, prop: Property, opener: NextCommands) -> Iterator[Counterexample]:
         """Yield a run to the closest state to an unreachable goal, unless the time or memory for it ran out."""
         system = self._system
+        self._fill_sample()
         ranking: list[tuple[tuple[float, ...], int]] = []
         with suppress(LimitReached), guarded(Limits(timeout=_SECONDS), time.process_time):
             for entry in self._ranking(self._goals[prop.name]):
