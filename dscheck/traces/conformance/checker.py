@@ -63,6 +63,7 @@ from dscheck.traces.conformance.quorum_deliveries import readings, unmarked_tall
 from dscheck.traces.conformance.search import TOO_MANY
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Actor, Steps, channels_of, messages_between
+from dscheck.traces.conformance.timed.observability import is_time_observable
 from dscheck.traces.conformance.timed.settings import TimeSettings
 from dscheck.traces.conformance.validation import Validation
 from dscheck.traces.event_descriptions import listed_values
@@ -491,7 +492,8 @@ def _validate_steps(
         problem.steps, matcher, hidden, grouped, sends_only=problem.sends_only, habits=problem.habits, unseen=unseen
     )
     end_check = _end_check(problem, grouped, moves, properties, initial)
-    finding = Validation(trace, grouped, moves, properties, initial, problem.effort, end_check).run(problem.time)
+    time = _time_settings(problem, grouped, moves)
+    finding = Validation(trace, grouped, moves, properties, initial, problem.effort, end_check).run(time)
     finding = replace(finding, counts={**counts, **finding.counts})
     if finding.outcome is TraceOutcome.REJECTED and grouped.detached:
         place = grouped.events[grouped.detached[0]].place
@@ -521,7 +523,15 @@ def _validate_steps(
     assumptions += limitations(*_unchecked(system))
     tested = f"{counted(len(grouped.steps), 'step')} of {system.protocol}: {', '.join(compared)}"
     of_search = (one for one in finding.assumptions if isinstance(one, Assumption))
-    return accepted(NAME, tested, *of_search, *assumptions, counts=finding.counts, data=data)
+    return accepted(NAME, tested, *of_search, *assumptions, counts=finding.counts, data=data, warnings=finding.warnings)
+
+
+def _time_settings(problem: _Problem, grouped: GroupedSteps, moves: Moves) -> TimeSettings | None:
+    if problem.time is None:
+        return None
+    recordable = _recordable(problem, moves.matcher, grouped)
+    is_observable = is_time_observable(moves, recordable, grouped.steps.values(), problem.time.durations)
+    return replace(problem.time, is_observable=is_observable, lists_crashes=problem.is_finished)
 
 
 def _recordable(problem: _Problem, matcher: StepMatcher, grouped: GroupedSteps) -> Recordable:

@@ -11,7 +11,7 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import NAMES
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.checks.evidence import INPUT
-from dscheck.traces.durations import NANOSECONDS, has_unit
+from dscheck.traces.durations import NANOSECONDS, has_unit, in_unit
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import ORDERS, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in
@@ -71,6 +71,12 @@ def require_valid_options(options: VerifyOptions) -> None:
         raise WrongQuestion(f"{flag} and --gaps contradict each other", "keep --gaps only if events may be missing")
     if options.slack is not None and not options.check_durations:
         raise WrongQuestion("--slack has no effect without --durations", "add --durations")
+    try:
+        in_unit(options.slack or 0, "ns")
+    except (ValueError, TypeError, OverflowError) as error:
+        raise WrongQuestion(
+            f"the slack {options.slack!r} is not a duration", 'give it a unit, as in "250ms"'
+        ) from error
 
 
 def require_valid_header(trace: Trace, file: str, options: VerifyOptions) -> None:

@@ -136,7 +136,7 @@ def declared_reading(folder: Path) -> dict[str, Any]:
         "trace": (trace.header, trace.time_bases, trace.edges.lines, trace.edges.numbered, trace.edges.facts),
         "logs": trace.node_logs,
         "lives": {node: output.lives_of(node) for node in output.names()},
-        "last lines": output.last_lines(),
+        "last lines": output.log_spans(),
     }
 
 

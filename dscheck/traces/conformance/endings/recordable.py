@@ -32,6 +32,7 @@ class Recordable:
         ignored: the actions and messages whose events are skipped.
 
     Attributes:
+        named_rules: the rules that the `action` of a declaration can name.
         declared: the messages whose sends or deliveries would be recorded.
         recorded: those for which some event does so.
         observed: for each process, the slots of its variables that a declaration observes.
@@ -50,7 +51,7 @@ class Recordable:
         self._words = words
         self._ignored = ignored
         self._has_declarations = bool(declarations)
-        self._named_rules: set[int] = set()
+        self.named_rules: set[int] = set()
         self.declared: _Traffic = {"send": set(), "recv": set()}
         self.recorded: _Traffic = {"send": set(), "recv": set()}
         self.observed: defaultdict[Actor, set[int]] = defaultdict(set)
@@ -58,7 +59,7 @@ class Recordable:
         for template in declarations:
             self._declare({field.key: field for field in template.fields})
         if _has_unnamed_sections(declarations):
-            self._named_rules.update(at for at, rule in enumerate(self._system.rules) if rule.kind == "action")
+            self.named_rules.update(at for at, rule in enumerate(self._system.rules) if rule.kind == "action")
         for step in {step.index: step for step in steps}.values():
             self._record(step)
 
@@ -71,7 +72,7 @@ class Recordable:
         if not self._has_declarations:
             return frozenset()
         rules = enumerate(self._system.rules)
-        return frozenset(at for at, rule in rules if at not in self._named_rules and self._happens_unseen(rule))
+        return frozenset(at for at, rule in rules if at not in self.named_rules and self._happens_unseen(rule))
 
     def _happens_unseen(self, rule: Rule) -> bool:
         inbox = (rule.process, rule.about)
@@ -124,7 +125,7 @@ class Recordable:
             kinds = self._messages(fields.get("message") or fields.get("action"), direction)
             self.declared[direction].update((process, name) for process in processes for name in kinds)
         if action := fields.get("action"):
-            self._named_rules.update(at for at in self._rules(action) if self._system.rules[at].process in processes)
+            self.named_rules.update(at for at in self._rules(action) if self._system.rules[at].process in processes)
         names_a_step = action or directions  # unlike `vars.leader={id}` alone
         if "observes" in fields or not names_a_step:
             self._observe({key.removeprefix("vars."): field for key, field in fields.items()}, processes)
