@@ -1,5 +1,7 @@
 """The Python API for reading and verifying traces."""
 
+import os
+import re
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
@@ -24,6 +26,7 @@ from dscheck.traces.input_files import (
     working_directory,
 )
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
+from dscheck.traces.reading.mapping.named_mappings import mapping_names
 from dscheck.traces.runner.verification import verify as verify_traces
 from dscheck.traces.runs.grouping import Runs, raised, with_repeat_doubts
 from dscheck.traces.trace_inputs import TraceLike, trace_sources
@@ -51,7 +54,7 @@ def read_trace(
         path: a plain or compressed file, a directory, or several of these.
         merge: whether several files are one run; detected by default.
         format: the name of the format; detected by default.
-        mapping: the text or `Path` of a mapping file, or the name of a shipped one, such as `etcd`.
+        mapping: the path or the text of a mapping file, or the name of a shipped one, such as `etcd`.
         pattern: a regular expression with named groups, for a text log.
         delimiter: a regular expression for the lines that split a log into runs, such as `^=== RUN`.
         skip_unmatched: skip and count lines that are damaged or not understood, even if they may be events.
@@ -144,6 +147,8 @@ def _reading(
 ) -> ReadOptions:
     if problem := times.problem():
         raise WrongQuestion(problem)
+    if isinstance(mapping, str) and _names_mapping_file(mapping):
+        mapping = Path(mapping)
     return ReadOptions(
         pattern=pattern,
         delimiter=delimiter,
@@ -153,6 +158,14 @@ def _reading(
         merge=merge,
         times=times,
     )
+
+
+def _names_mapping_file(mapping: str) -> bool:
+    """Return whether a string is a path, rather than the text of a mapping or the name of a shipped one."""
+    if mapping in mapping_names():
+        return False
+    is_like_path = re.fullmatch(r"[^=#\n]*[./][^=#\n]*", mapping) is not None  # A rule has `=`, and a comment `#`.
+    return is_like_path or os.path.isfile(mapping)  # noqa: PTH113 - Path.is_file raises for overlong names
 
 
 def verify(
@@ -257,7 +270,7 @@ def verify(
         order: overrides the header's order of the lines: `total`, `causal` or `per-node`.
         merge: whether several files are one run; detected by default. Recorders are one run by default.
         format: the name of the file format; detected by default.
-        mapping: the text or `Path` of a mapping file, or the name of a shipped one, such as `etcd`.
+        mapping: the path or the text of a mapping file, or the name of a shipped one, such as `etcd`.
         pattern: a regular expression with named groups, for a text log.
         delimiter: a regular expression for the lines that split a log into runs, such as `^=== RUN`.
         skip_unmatched: skip and count lines that are damaged or not understood, even if they may be events.

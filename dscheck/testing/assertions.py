@@ -3,13 +3,15 @@
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from inspect import signature
 from os import PathLike, fspath
 from pathlib import Path
 from typing import Any, NoReturn
 
 from dscheck import pipeline
+from dscheck.api.traces import verify
 from dscheck.base.diagnostics import SpecError
-from dscheck.base.options import CheckOptions, Limits, SearchMode, names_in, setting_text, setting_texts
+from dscheck.base.options import CheckOptions, Limits, SearchMode, setting_text, setting_texts
 from dscheck.base.source import SourceFile, contents_with_references
 from dscheck.language.analysis import read_spec
 from dscheck.language.inputs import find_specs
@@ -17,19 +19,18 @@ from dscheck.model.timing_parameters import declared_parameters
 from dscheck.report.text.as_text import report_as_text, result_as_text
 from dscheck.report.text.assumptions import caveats_in_file, caveats_of_passes
 from dscheck.report.text.status import TextOptions
-from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import EXIT_INTERRUPTED, CheckResult, FileResult, Outcome, Report
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.traces.durations import Duration
+from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.header_fields import resolve_spec_path
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.input_files import trace_files
-from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
-from dscheck.traces.runner import verification as trace_verification
-from dscheck.traces.trace_inputs import TraceLike, trace_sources
+from dscheck.traces.options import UNSET, IsolationLevel
+from dscheck.traces.trace_inputs import OneRun, TraceLike, trace_sources
 from dscheck.traces.verdict import TraceReport
 
 Setting = int | bool | str
@@ -200,7 +201,7 @@ def _timing_parameters(path: Path) -> set[str]:
     """Return the names of a spec's timing parameters, with and without their block. An invalid spec has none."""
     try:
         checked = read_spec(SourceFile.read(path))
-    except SpecError:
+    except (SpecError, OSError):
         return set()
     declared = [(block.name.name, param.name.name) for block, param in declared_parameters(checked)]
     return {key for block, name in declared for key in (name, f"{block}.{name}")} - checked.constants.keys()
@@ -232,7 +233,7 @@ def assert_conforms(
     slack: Duration | None = None,
     skew: Duration | None = None,
     timeout: float | None = None,
-    **constants: Setting,
+    **constants: Any,
 ) -> TraceReport:
     """Assert that a recorded trace is a behaviour of a spec and satisfies its invariants.
 
@@ -256,8 +257,9 @@ def assert_conforms(
         slack: with `durations`, how much a logged interval may differ from the spec's; by default `"100ms"`.
         skew: the maximum offset of a clock from real time, such as `"50ms"`.
         timeout: time limit in seconds. Reaching it fails the assertion.
-        constants: overrides of the spec's constants. If the spec has a constant named `complete`, `finished`,
-            `durations`, `slack` or `skew`, that keyword sets the constant; `verify` takes both.
+        constants: overrides of the spec's constants, and further keywords of `verify` except `checks`. If the spec has
+            a constant with the name of such a keyword, or of `complete`, `finished`, `durations`, `slack` or `skew`,
+            the keyword sets the constant; `verify` takes both.
 
     Raises:
         AssertionError: the trace is rejected or the result is unknown.
@@ -266,41 +268,53 @@ def assert_conforms(
     # A spec may have a constant named `rules`, whose value is never a path.
     if isinstance(rules, int) or (isinstance(rules, str) and not {".", "/"} & {*rules} and not Path(rules).is_file()):
         constants, rules = {**constants, "rules": rules}, None
-    sources, _ = trace_sources(trace, ReadOptions())
-    keywords = {"complete": complete, "finished": finished, "durations": durations, "slack": slack, "skew": skew}
-    given: dict[str, Any] = {name: value for name, value in keywords.items() if value is not None}
-    if given:
-        for name in sorted(given.keys() & _constant_names(spec, sources)):
-            constants[name] = given.pop(name)
-    options = VerifyOptions(
-        checks=("conformance",) if rules is None or spec is not None else (),
-        rules=None if rules is None else fspath(rules),
-        spec=None if spec is None else fspath(spec),
-        spec_check=check,
-        constants=setting_texts(constants, settings),
-        hidden=names_in(hidden),
+    if isinstance(trace, Iterator):  # Its headers may be read before it is verified.
+        trace = list(trace)
+    named = {"complete": complete, "finished": finished, "durations": durations, "slack": slack, "skew": skew}
+    options: dict[str, Any] = {name: value for name, value in named.items() if value is not None}
+    further = constants.keys() & signature(verify).parameters
+    if options or further:
+        specs = _spec_paths(spec, trace)
+        of_spec = {name for path in specs for name in _constant_names(path)}
+        for name in sorted(options.keys() & of_spec):
+            constants[name] = options.pop(name)
+        for name in further.difference(of_spec, *map(_timing_parameters, specs), {"rules"}):
+            options[name] = constants.pop(name)
+    overrides = setting_texts({**(options.pop("constants", None) or {}), **constants}, settings)
+    return _assert_accepted(
+        trace,
+        "conformance" if rules is None or spec is not None else None,
+        rules=rules,
+        spec=spec,
+        check=check,
+        constants=overrides,
+        hidden=hidden,
         sends_only=sends_only,
-        ignored=names_in(ignored),
-        words=words or {},
-        processes=processes or {},
-        complete=bool(given.get("complete")),
-        finished=bool(given.get("finished")),
-        check_durations=bool(given.get("durations")),
-        slack=given.get("slack"),
-        skew=given.get("skew"),
+        ignored=ignored,
+        words=words,
+        processes=processes,
         timeout=timeout,
+        **options,
     )
-    return _assert_sources_accepted(sources, options)
 
 
-def _constant_names(spec: str | PathLike[str] | None, sources: Sequence[str | Trace]) -> set[str]:
-    """Return the names of the constants of `spec`, or else of the specs that the headers name."""
-    names: set[str] = set()
-    paths = set(_specs_in_headers(sources)) if spec is None else {fspath(spec)}
-    for path in paths:
-        with suppress(SpecError, OSError):  # The verification reports it.
-            names.update(read_spec(SourceFile.read(Path(path))).constants)
-    return names
+def _spec_paths(spec: str | PathLike[str] | None, trace: TraceLike) -> set[Path]:
+    """Return `spec`, or else the specs that the headers name."""
+    if spec is not None:
+        return {Path(spec)}
+    try:
+        sources, _ = trace_sources(trace, ReadOptions())
+    except TraceError:  # The records may need a mapping. Otherwise the verification reports it.
+        return set()
+    return set(map(Path, _specs_in_headers(sources)))
+
+
+def _constant_names(path: Path) -> set[str]:
+    """Return the names of a spec's constants. An invalid spec has none."""
+    try:
+        return set(read_spec(SourceFile.read(path)).constants)
+    except (SpecError, OSError):
+        return set()
 
 
 def _specs_in_headers(sources: Sequence[str | Trace]) -> Iterator[str]:
@@ -322,6 +336,7 @@ def assert_rules(
     finished: bool = False,
     skew: Duration | None = None,
     timeout: float | None = None,
+    **options: Any,
 ) -> TraceReport:
     """Assert that a log or a recorded trace satisfies the rules of a rule file.
 
@@ -335,27 +350,30 @@ def assert_rules(
         finished: the run came to rest, and the logs hold all of it, so its end is checked. It implies `complete`.
         skew: the maximum offset of a clock from real time, such as `"50ms"`.
         timeout: time limit in seconds. Reaching it fails the assertion.
+        options: further keywords of `verify`, such as `strict` or `mapping`, except `checks`.
 
     Raises:
         AssertionError: a rule is violated or its result is unknown.
     """
     __tracebackhide__ = True
-    options = VerifyOptions(rules=fspath(rules), complete=complete, finished=finished, skew=skew, timeout=timeout)
-    return _assert_accepted(trace, options)
+    return _assert_accepted(
+        trace, None, rules=fspath(rules), complete=complete, finished=finished, skew=skew, timeout=timeout, **options
+    )
 
 
-def assert_causal(trace: TraceLike, *, complete: bool = False) -> TraceReport:
+def assert_causal(trace: TraceLike, *, complete: bool = False, **options: Any) -> TraceReport:
     """Assert that the logical clocks and messages of a trace are consistent with causality.
 
     Args:
         trace: a file, trace or recorder, or event records.
         complete: no log was cut at its start, so nothing before a node's first line excuses a violation.
+        options: further keywords of `verify`, such as `strict` or `mapping`, except `checks`.
 
     Raises:
         AssertionError: they are inconsistent, or the trace has neither clocks nor messages.
     """
     __tracebackhide__ = True
-    return _assert_accepted(trace, VerifyOptions(checks=("causality",), complete=complete))
+    return _assert_accepted(trace, "causality", complete=complete, **options)
 
 
 def assert_linearizable(
@@ -365,6 +383,7 @@ def assert_linearizable(
     initial: Any = UNSET,
     complete: bool = False,
     timeout: float | None = None,
+    **options: Any,
 ) -> TraceReport:
     """Assert that a history of operations is linearizable.
 
@@ -377,14 +396,15 @@ def assert_linearizable(
         initial: the initial value of every object.
         complete: no log was cut at its start, so nothing before a node's first line excuses a violation.
         timeout: time limit in seconds. Reaching it fails the assertion.
+        options: further keywords of `verify`, such as `strict` or `mapping`, except `checks`.
 
     Raises:
         AssertionError: the history is not linearizable or the result is unknown.
     """
     __tracebackhide__ = True
-    options = VerifyOptions(checks=("linearizability",), initial=initial, complete=complete, timeout=timeout)
-    options = replace(options, object=model) if isinstance(model, type) else replace(options, model=model)
-    return _assert_accepted(history, options)
+    return _assert_accepted(
+        history, "linearizability", model=model, initial=initial, complete=complete, timeout=timeout, **options
+    )
 
 
 def assert_isolated(
@@ -395,6 +415,7 @@ def assert_isolated(
     initial: Any = UNSET,
     complete: bool = False,
     timeout: float | None = None,
+    **options: Any,
 ) -> TraceReport:
     """Assert that a history of transactions satisfies an isolation level.
 
@@ -407,41 +428,38 @@ def assert_isolated(
         initial: the initial value of each key, such as `{"x": 0}`. Other keys start as null or as an empty list.
         complete: no log was cut at its start, so nothing before a node's first line excuses a violation.
         timeout: time limit in seconds. Reaching it fails the assertion.
+        options: further keywords of `verify`, such as `strict` or `mapping`, except `checks`.
 
     Raises:
         AssertionError: the history has an anomaly that the level forbids, or the result is unknown.
     """
     __tracebackhide__ = True
-    options = VerifyOptions(
-        checks=("isolation",),
+    options.setdefault("with_order", False)
+    return _assert_accepted(
+        history,
+        "isolation",
         isolation=level,
         session_order=session_order,
         initial=initial,
         complete=complete,
         timeout=timeout,
-        with_order=False,
+        **options,
     )
-    return _assert_accepted(history, options)
 
 
-def _assert_accepted(trace: TraceLike, options: VerifyOptions) -> TraceReport:
+def _assert_accepted(trace: TraceLike, built_in_check: str | None, /, **options: Any) -> TraceReport:
+    """Verify the inputs as one run, with keywords of `verify`."""
     __tracebackhide__ = True
-    sources, _ = trace_sources(trace, options.reading)
-    return _assert_sources_accepted(sources, options)
-
-
-def _assert_sources_accepted(sources: Sequence[str | Trace], options: VerifyOptions) -> TraceReport:
-    __tracebackhide__ = True
-    options = replace(options, reading=replace(options.reading, presumes_one_run=len(sources) > 1))
-    report = trace_verification.verify(sources, options)
+    if "checks" in options:
+        raise TypeError("an assertion chooses its own check; to pass `checks`, call `dscheck.verify`")
+    report = verify(OneRun(trace), checks=built_in_check, **options)
     if report.interrupted:
         raise KeyboardInterrupt
-    text = traces_as_text(report).rstrip("\n")
     if not report.ok:
         wrong = report.outcome if report.outcome is not TraceOutcome.UNKNOWN else "not accepted"
-        raise AssertionError(f"the trace is {wrong}\n\n{text}")
+        raise AssertionError(f"the trace is {wrong}\n\n{report}")
     _log_caveats(report)
-    return replace(report, text=text)
+    return report
 
 
 # --- Session cache ---

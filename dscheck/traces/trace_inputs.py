@@ -7,6 +7,7 @@ from os import PathLike, fspath
 from pathlib import Path
 from typing import Any, Protocol, runtime_checkable
 
+from dscheck.base.record import record
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.header_fields import resolve_spec_path, with_specs
 from dscheck.traces.formats.logging_records import as_json_lines
@@ -26,8 +27,15 @@ class CapturedLog(Protocol):
         """What has been logged."""
 
 
+@record
+class OneRun:
+    """Inputs that are presumed to be one run, as those of an assertion are."""
+
+    inputs: "TraceLike"
+
+
 Recorded = str | PathLike[str] | Trace | TraceRecorder
-TraceLike = Recorded | Iterable[Recorded] | Iterable[Mapping[str, Any]] | Iterable[LogRecord] | CapturedLog
+TraceLike = Recorded | Iterable[Recorded] | Iterable[Mapping[str, Any]] | Iterable[LogRecord] | CapturedLog | OneRun
 _RECORDS = "records"
 
 
@@ -41,6 +49,9 @@ def trace_sources(given: TraceLike, options: ReadOptions) -> tuple[list[str | Tr
         TraceError: a record is invalid.
         TypeError: the argument has another type, or mixes records with other inputs.
     """
+    if isinstance(given, OneRun):
+        sources, _ = trace_sources(given.inputs, options)
+        return sources, replace(options, presumes_one_run=len(sources) > 1)
     if isinstance(given, CapturedLog) and not isinstance(given, Iterable | TraceRecorder):
         return [_captured(given.records)], options
     items: list[Any] = [given] if isinstance(given, str | PathLike | Trace | TraceRecorder | Mapping) else list(given)

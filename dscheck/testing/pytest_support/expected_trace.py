@@ -6,7 +6,7 @@
     line = 6                    # the line of the offending event
 
 Other keys are options of `dscheck verify`. A sidecar may name a trace in another format, `trace = "n1.log"`, or
-all files of one run: `trace = ["n1.log", "n2.log"]`, `trace = "n*.log"`.
+all files of one run: `trace = ["n1.log", "n2.log"]`, `trace = "n*.log"`, or a folder: `trace = "logs"`.
 """
 
 import json
@@ -37,6 +37,7 @@ from dscheck.traces.formats.readers import choose, itf, json_lines, read_source,
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import open_source
 from dscheck.traces.histories.models.catalogue import MODELS
+from dscheck.traces.input_files import trace_files
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.reading.mapping.named_mappings import mapping_names
@@ -72,7 +73,7 @@ class ExpectedTrace:
     """A trace with its expected result.
 
     Attributes:
-        traces: the files of the run.
+        traces: the files or folders of the run.
         question: the verification options.
         outcome: accepted or rejected.
         by: the check that must reject the trace; empty allows any.
@@ -129,25 +130,30 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
             beside = path.name.removesuffix(SIDECAR)
             raise WrongSidecar(f'{shown}: there is no {beside}.trace.jsonl, and no line `trace = "FILE"` names another')
         names = [table["trace"]] if isinstance(table["trace"], str) else table["trace"]
+        folders = [shown.parent / name for name in names if (shown.parent / name).is_dir()]
         matches = tuple(file for name in names for file in _files_called(name, shown))
     else:
+        folders = []
         _refuse_misnamed_sidecar(shown)
         matches = (shown,)
         if table.get("trace", path.name) not in (path.name, [path.name]):
             raise WrongSidecar(
                 f"{sidecar_of(shown)} belongs to {path.name}, so `trace` cannot name other files; rename it"
             )
-    traces = tuple(file for file in matches if not file.is_dir())
+    traces = tuple(file for file in matches if file in folders or not file.is_dir())
     reading = replace(_parsed(table, shown).reading, presumes_one_run=len(traces) > 1)
-    found = [(file, header) for file in map(str, traces) for header in headers_in(file, table.get("format"), reading)]
+    files = trace_files(map(str, traces))
+    found = [(file, header) for file in files for header in headers_in(file, table.get("format"), reading)]
     specs = {resolve_spec_path(file, header.spec) for file, header in found if header.spec}
     _refuse_renamed_check(table, specs, shown)
     headers = [header.other for _, header in found]
     table = {**_expectation_in(headers, table, shown), **table}
     if not is_sidecar and (ignored := _ignored_in(headers, shown)):
         table["ignored"] = [*ignored, *table.get("ignored", ())]
-    expected = _expected(traces, (sidecar, *map(Path, sorted(specs))), shown, table, reading, timeout)
-    unread = (file for file in matches if file.is_dir() and not any(file in trace.parents for trace in traces))
+    expected = _expected(
+        traces, (*map(Path, files), sidecar, *map(Path, sorted(specs))), shown, table, reading, timeout
+    )
+    unread = (file for file in matches if file not in traces and not any(file in trace.parents for trace in traces))
     return replace(expected, directories=tuple(map(str, unread)))
 
 
@@ -193,8 +199,10 @@ def _files_in(table: Mapping[str, Any], shown: Path) -> dict[str, Path]:
 
 
 def _files_called(name: str, shown: Path) -> Iterable[Path]:
-    """Resolve a file name or glob pattern relative to the sidecar. A pattern may match directories too."""
+    """Resolve a file, folder or glob pattern relative to the sidecar. A pattern may match directories too."""
     file = shown.parent / name
+    if file.is_dir():
+        return [file]
     matches: list[Path] = []
     if "*" in name and not Path(name).is_absolute():
         with suppress(ValueError):  # An invalid pattern matches nothing.
@@ -213,7 +221,7 @@ def _files_called(name: str, shown: Path) -> Iterable[Path]:
 
 def _expected(
     traces: tuple[Path, ...],
-    other_files: tuple[Path, ...],
+    inputs: tuple[Path, ...],
     shown: Path,
     table: Mapping[str, Any],
     reading: ReadOptions,
@@ -226,7 +234,7 @@ def _expected(
         raise WrongSidecar(f'{shown}: `by` and `line` say what rejects the trace, so they need `expect = "rejected"`')
     options = _parsed(table, shown)
     options = replace(options, reading=reading, timeout=options.timeout or timeout)
-    files = tuple(path for path in (*traces, *other_files, *_files_in(table, shown).values()) if path.is_file())
+    files = tuple(path for path in (*inputs, *_files_in(table, shown).values()) if path.is_file())
     return ExpectedTrace(
         traces,
         options,

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from dscheck.base.source import contents_with_references
-from dscheck.report.text.assumptions import separate_runs_note, warnings_of_trace
+from dscheck.report.text.assumptions import notes_on_files, warnings_of_trace
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.testing.pytest_support.expected_trace import (
     ExpectedTrace,
@@ -20,6 +20,7 @@ from dscheck.testing.pytest_support.options import CheckItem, NotMet, display_pa
 from dscheck.testing.pytest_support.settings import record_assumptions
 from dscheck.testing.pytest_support.trace_detection import has_nothing_to_check
 from dscheck.traces.checks.definition import WrongQuestion
+from dscheck.traces.input_files import trace_files
 from dscheck.traces.runner import verification as trace_verification
 
 if TYPE_CHECKING:
@@ -59,6 +60,9 @@ class TraceItem(CheckItem):
             self.run_check()  # No key covers what Python code depends on, such as data loaded before the check.
             return
         settings = {"trace": self.expected.command(), "expect": str(self.expected.outcome)}
+        if any(path.is_dir() for path in self.expected.traces):  # The name of a file may be that of its node.
+            skipped: list[str] = []
+            settings["files"] = "\0".join([*trace_files(map(str, self.expected.traces), skipped), *skipped])
         if self.expected.directories:  # The cached result includes the note on them.
             settings["directories"] = "\0".join(self.expected.directories)
         self.run_cached(
@@ -85,7 +89,7 @@ class TraceItem(CheckItem):
         record_assumptions(self, (warning.text for trace in report.traces for warning in warnings_of_trace(trace)))
         record_assumptions(self, (text for trace in report.traces for text in trace.assumptions))
         record_assumptions(self, (*self.expected.notes(), *rejection_notes(report)))
-        record_assumptions(self, [separate_runs_note(report)] if report.apart else [])
+        record_assumptions(self, notes_on_files(report))
         return {"events": events}
 
     def reportinfo(self) -> tuple[PathLike[str], int, str]:
