@@ -1,6 +1,7 @@
 """CPU time and peak memory of two rules and of `dscheck events` on a Celery log, beside DuckDB's answers.
 
     python bench/traces_templates.py [--megabytes 100] [--layout text] [--baseline OTHER/bin/dscheck] [--keep FOLDER]
+    python bench/traces_templates.py --prefix kubectl
     python bench/traces_templates.py --export loki --export elasticsearch --export otlp [--lines 100000] [--layout text]
     python bench/traces_templates.py --cluster all --megabytes 50 [--layout text] [--per-node] [--violated]
 
@@ -59,6 +60,11 @@ RULES_ON_EXPORTS = {
     "lines": 'rule r: forall e in lines: e.level != "ERROR"\n',
 }
 DUCKDB = "import duckdb, sys; sys.exit(bool(duckdb.execute(sys.argv[1], {'file': sys.argv[2]}).fetchall()))"
+PREFIXES = {
+    "none": "",
+    "compose": "worker-{pod}  | ",
+    "kubectl": "[pod/worker-{pod}/celery] {time:%Y-%m-%dT%H:%M:%S.%f}417Z ",  # with --prefix --timestamps
+}
 TASKS = ("shop.tasks.charge", "shop.tasks.send_receipt", "reports.rebuild", "images.resize")
 
 
@@ -90,10 +96,11 @@ def log_lines(layout: str) -> Iterator[tuple[datetime, str, str]]:
         yield time, level, line
 
 
-def write_log(path: Path, size: float, layout: str) -> None:
+def write_log(path: Path, size: float, layout: str, prefix: str) -> None:
     with path.open("w", encoding="utf-8") as log:
-        for _, _, line in log_lines(layout):
-            size -= log.write(f"{line}\n")
+        for number, (time, _, line) in enumerate(log_lines(layout)):
+            collected = time + timedelta(microseconds=number * 397 % 2000)
+            size -= log.write(f"{prefix.format(pod=number % 3, time=collected)}{line}\n")
             if size <= 0:
                 return
 
@@ -134,6 +141,7 @@ def main() -> None:
     parser = comparison_parser(__doc__)
     parser.add_argument("--megabytes", type=float, default=100)
     parser.add_argument("--layout", choices=("text", "json", "pairs"), default="text", help="`pairs` has `node=n1`")
+    parser.add_argument("--prefix", choices=PREFIXES, default="none", help="of each line of the Celery log")
     parser.add_argument("--keep", type=Path, help="write the log and the rules to this folder")
     parser.add_argument("--only", choices=(*RULES_ON_EXPORTS, "as and a rule", "events"), action="append")
     parser.add_argument("--export", choices=EXPORTS, action="append")
@@ -159,7 +167,7 @@ def main() -> None:
                 compare_on_export(export, folder, options)
             return
         log = folder / f"celery-{options.layout}.log"
-        write_log(log, options.megabytes * 1e6, options.layout)
+        write_log(log, options.megabytes * 1e6, options.layout, PREFIXES[options.prefix])
         for name, (formula, query) in QUESTIONS.items():
             if options.only and name not in options.only:
                 continue
@@ -173,6 +181,10 @@ def main() -> None:
                 if costs[0].status:
                     raise ProgramFailed(costs[0].end())
                 print(f"{'  DuckDB':40}{formatted(costs)}", flush=True)
+        if not options.only or "lines" in options.only:
+            rules = folder / "lines.dsc"
+            rules.write_text(RULES_ON_EXPORTS["lines"], "utf-8")
+            compare("lines", [log, "--rules", rules], options)
         if not options.only or "events" in options.only:
             compare("dscheck events", [log], options, command="events")
 

@@ -21,7 +21,7 @@ from dscheck.traces.reading.signals import LOSS_WORDS, reports_lost_lines
 
 _MARKS = ("\0", "\x1b", SYSLOG_ESCAPE, "message repeated")  # These change the text of a line.
 _KEYS_OF_OBJECTS = HOST_OBJECTS.union(PAYLOAD_KEYS)
-_SAMPLE = 50  # lines that show whether a block has JSON records
+_SAMPLE = 50  # lines
 
 
 class EntryBlock(ABC):
@@ -196,9 +196,14 @@ def are_plain_fields(keys: tuple[str, ...]) -> bool:
     return not has_part and not has_nested_fields(keys) and layout.fields == keys
 
 
+def sample_lines(block: LineBlock) -> list[str]:
+    """Return the first lines of a block, from which its layout is guessed."""
+    return [line for _, line in block.split(_SAMPLE)[0].lines()]
+
+
 def has_ordinary_records(block: LineBlock) -> bool:
     """Return whether a `RecordBlock` can read most of the first lines of a block."""
-    lines = [line for _, line in block.split(_SAMPLE)[0].lines()]
+    lines = sample_lines(block)
     records = (object_or_none(line) or {} for line in lines if line.startswith("{"))
     return 2 * sum(_ordinary_layout(record) is not None for record in records) > len(lines)
 

@@ -14,6 +14,7 @@ from typing import Any
 
 from dscheck.traces.events.event import NOTHING
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
+from dscheck.traces.formats.service_logs.log_envelopes import may_have_second_prefix
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
     HOST,
@@ -89,8 +90,7 @@ class TextBlock(EntryBlock):
         texts = lines
         if has_prefixes:
             texts = [line[head.start :] for line, head in zip(lines, heads, strict=True)]
-            # If a line end was lost, a line has the prefix of a second container.
-            unusual += [at for at, text in enumerate(texts) if "| " in text or "[pod/" in text]
+            unusual += [at for at, text in enumerate(texts) if may_have_second_prefix(text)]
         super().__init__(block, lines, texts, unusual)
 
     def read_fields(self, indices: Sequence[int], are_plain: dict[tuple[str, ...], bool]) -> None:

@@ -120,17 +120,17 @@ def generated(chance, layout):
         yield at + timedelta(microseconds=chance.choice([-300, 0, 300, 90_000])), labels, line
 
 
-def seen(path, rules):
+def seen(path, rules, form="export"):
     """Return all that the checks can see of a file."""
     reader = RuleReader(rules)
-    (trace,) = reader.read([str(path)], "export", ReadOptions())
+    (trace,) = reader.read([str(path)], form, ReadOptions())
     names = sorted({*Needs(rules).fields, STREAM, MATCH})
     events = [
         (one.place.line, one.node, one.seq, one.action, one.time, *(at_path(one.other, name) for name in names))
         for one in trace.events
     ]
     ends = reader.ends(trace, str(path)) or [0]
-    printed = reader.printed_lines(trace.name, str(path), None)
+    printed = reader.printed_lines(trace.name, str(path), None if rules.has_fields else ())
     lines = [(one.number, printed.sources[one.writer], one.time, one.process, one.shape) for one in printed.lines]
     doubts = (trace.unparsed, reader.doubts)
     return events, lines, doubts, trace.time_bases, trace.node_logs, set(trace.notes), min(ends), max(ends)

@@ -74,6 +74,12 @@ _ERRORS = ("stderr P ", "stderr F ")  # CRI's marks of a partial and a full line
 _DOCKER_ERRORS = '"stream":"stderr"'
 _NODE = lazy_pattern(r"""\bnode(?:_id|_name)?(?:=|["']: ?)["']?([^\s"',}]+)""")  # `node=n1` or `"node_id": "n1"`
 _WITH_EXPONENT = lazy_pattern(r"1\.(\d{9})(\d{0,9})\d*+e\+09\s")  # zap's `1.7419464002e+09`
+# Two times, as in `2025-03-14T10:00:01.250456789Z 2025-03-14 10:00:01,250`.
+_IN_ONE_MINUTE = lazy_pattern(
+    r"(?P<day>\d{4}-\d\d-\d\d)T(?P<minute>\d\d:\d\d:)[0-5]\d\.\d{9}Z "
+    r"(?P=day)[T ](?P=minute)(?P<second>[0-5]\d)(?:[.,](?P<fraction>\d{1,8}))?Z?",
+    re.ASCII,
+)
 _DOCKER_PART = 4096  # characters; Docker splits a line after 16 KiB
 _MEAN_YEAR = 146_097 * DAY // 400  # The Gregorian calendar has this many days in 400 years.
 
@@ -107,7 +113,7 @@ def unwrapped_lines(lines: Iterable[tuple[int, str]], skipped: SkippedLines) -> 
         start = ""
         if TIME in prefix:
             # A part with custom fields is not joined. `_unwrapped` examines it instead.
-            if _is_part(line, text) and not has_own_fields(prefix):
+            if is_part(line, text) and not has_own_fields(prefix):
                 open_lines.setdefault(_stream({}, prefix, line, text), []).append((number, line))
                 continue
             if open_lines and (parts := open_lines.pop(_stream({}, prefix, line, text), None)):
@@ -137,7 +143,7 @@ def text_in_plain_envelope(line: str) -> str | None:
         has_custom_fields = len(prefix) > 1
         if has_custom_fields or repeated_keys(line, object_or_none(line) or {}):
             return None
-    return text if prefix[TIME] and not _is_part(line, text) else None
+    return text if prefix[TIME] and not is_part(line, text) else None
 
 
 def _unwrapped(
@@ -152,14 +158,13 @@ def _unwrapped(
     prefix, text = split or split_prefix(line)
     if TIME in prefix:
         stream = _stream(envelope, prefix, line, text)
-        skipped.watch_for_split(number, envelope, text, is_continued=_is_part(line, text), writer=stream)
+        skipped.watch_for_split(number, envelope, text, is_continued=is_part(line, text), writer=stream)
         if line.startswith("{"):
             members = object_or_none(line) or {}
             if repeated := [*repeated_keys(line, members), *contradicted_keys(envelope, prefix)]:
                 skipped.doubt(number, f"gives `{min(repeated)}` two values", Cause.AMBIGUOUS)
     text = start + text
-    may_have_second_prefix = CONTAINER in prefix and ("| " in text or "[pod/" in text)  # `db-1 | ... db-2 | ...`
-    if may_have_second_prefix and _has_prefix_like(prefix[CONTAINER], text):
+    if CONTAINER in prefix and may_have_second_prefix(text) and _has_prefix_like(prefix[CONTAINER], text):
         skipped.doubt(number, "names a second container, as if a line end was lost")
     if "\x1b" in text or SYSLOG_ESCAPE in text:  # colour codes, which the envelope had escaped
         text = plain_text(text.replace(SYSLOG_ESCAPE, "\x1b["))
@@ -181,6 +186,11 @@ def contradicted_keys(envelope: dict[str, Any], inner: dict[str, Any]) -> list[s
     return [key for key in given if str(envelope[key]).lower() != str(inner[key]).lower()]
 
 
+def may_have_second_prefix(text: str) -> bool:
+    """Return whether a line end may have been lost before another container's line: `db-1 | ... db-2 | ...`."""
+    return "| " in text or "[pod/" in text
+
+
 def _has_prefix_like(container: str, text: str) -> bool:
     """Return whether a text has an event and the prefix of another replica of a container."""
     stem = re.escape(container.rstrip("0123456789"))
@@ -188,7 +198,7 @@ def _has_prefix_like(container: str, text: str) -> bool:
     return any(container not in pair for pair in names) and may_hold_event(text)
 
 
-def _is_part(line: str, text: str) -> bool:
+def is_part(line: str, text: str) -> bool:
     """Return whether the envelope of a CRI runtime or of Docker says that the next line continues its text."""
     if line.startswith("{"):
         return len(line) > _DOCKER_PART and not (object_or_none(line) or {}).get("log", "").endswith("\n")
@@ -323,12 +333,28 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
 
 def time_of_writing(time: str, written: str | None) -> str:
     """Like `without_delay`, for the time of an exported record. A Unix time becomes a date."""
+    if written and (corrected := _corrected_as_text(time, written)):
+        return corrected
     unix_time = parse_unix_time(time)
     if own := _parsed(written):
         collected = unix_time or _correctable(time)
         if collected and (corrected := _corrected(collected, own)):
             return corrected
     return date_text(unix_time) if unix_time else time
+
+
+def _corrected_as_text(collected: str, written: str) -> str | None:
+    """Correct the nanoseconds of a container runtime by a coarser time in the same minute, without parsing either.
+
+    Return None for any other pair of times, and if the written one is later.
+    """
+    match = _IN_ONE_MINUTE.fullmatch(f"{collected} {written}")
+    if match is None:
+        return None
+    own = f"{match['day']}T{match['minute']}{match['second']}.{match['fraction'] or ''}"
+    if collected.startswith(own):
+        return collected
+    return own.ljust(len(collected) - 1, "9") + "Z" if own < collected else None
 
 
 def _corrected(collected: Timestamp, own: Timestamp) -> str | None:
