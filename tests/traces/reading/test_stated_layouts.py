@@ -213,3 +213,15 @@ def test_complete_mapping_keeps_the_stated_parts(part, field, value, outcome, ve
     lines = [{"who": "a", "state": "leader", "x": one} for one in ("info", value)]
     rule = f'rule r: forall e in events: e.{field} != "error"'
     assert verify(lines, rules=rule, mapping=f"node = who\nrole = state\n{part} = x").outcome == outcome
+
+
+@pytest.mark.parametrize(
+    "start",
+    ["2025-03-14 10:00:01", "<11>Mar 14 10:00:02 box1 store[7]:", "[   12.500]", "starting up\n2025-03-14 10:00:01"],
+)
+def test_no_proposed_pattern_takes_the_timestamp_for_the_level(start, tmp_path):
+    (tmp_path / "app.log").write_text(f"{start} the disk is full\n", "utf-8")
+    (tmp_path / "rules.dsc").write_text('rule r: forall e in lines: e.level != "ERROR"', "utf-8")
+    (finding,) = dscheck.verify(tmp_path / "app.log", rules=tmp_path / "rules.dsc").traces[0].findings
+    assert finding.outcome == "unknown"
+    assert "--pattern '" not in finding.remedy
