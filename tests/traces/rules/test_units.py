@@ -1,0 +1,36 @@
+"""A line that differs from a template in a larger unit is a near match."""
+
+import pytest
+
+import dscheck
+from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, fast_path
+
+IN_SECONDS = 'event slow = "took {t}s"\n'
+
+
+@pytest.mark.parametrize(
+    ("template", "line", "more", "outcome"),
+    [
+        ("took {t}ms", "took 1.2s", "", "unknown"),
+        ("took {t}ms", "took 0.7s", "", "unknown"),
+        ("took {t}ms", "took 1m0.5s", "", "unknown"),
+        ("took {t} milliseconds", "took 2 seconds", "", "unknown"),
+        ("read {t}ms, wrote {u}ms", "read 1.2s, wrote 3.4s", "", "unknown"),
+        ("heap {t}MB", "heap 1.1GB", "", "unknown"),
+        ("took {t}ms", "query took 1.2s", 'optional event query = "query"\n', "unknown"),
+        ("took {t}ms", "took 0s", "", "accepted"),
+        ("took {t}ms", "took 0.0s", "", "accepted"),
+        ("took {t}ms", "took 870µs", "", "accepted"),
+        ("took {t}ms", "took 3 steps", "", "accepted"),
+        ("took {t}ms", "overtook 2s", "", "accepted"),
+        ("took {t}ms", "took 1.2s", IN_SECONDS, "accepted"),
+        ("took {t}ms", "took 1.2s", 'event whole = "took {d}"\nrule w: forall e in whole: e.d < 500ms', "rejected"),
+    ],
+)
+def test_only_an_unread_larger_unit_is_unknown(template, line, more, outcome, tmp_path):
+    usual = [template.format(t=20, u=30)] * 3
+    (tmp_path / "db.log").write_text("".join(f"10:00:01 INFO {text}\n" for text in (*usual, line, *usual)), "utf-8")
+    (tmp_path / "rules.dsc").write_text(f'event q = "{template}"\nrule fast: forall e in q: e.t < 500\n{more}', "utf-8")
+    for thresholds in (NEVER, AT_ONCE):
+        with fast_path(thresholds):
+            assert dscheck.verify(tmp_path / "db.log", rules=tmp_path / "rules.dsc").outcome == outcome
