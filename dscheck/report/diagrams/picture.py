@@ -8,6 +8,7 @@ from dscheck.base.source import SourceFile
 from dscheck.report.diagrams.dependency_cycle import CycleStep, cycle_of
 from dscheck.report.diagrams.history.captions import history_title
 from dscheck.report.errors import NoSuchResult
+from dscheck.report.text.assumptions import warnings_of_trace
 from dscheck.report.text.columns import printable
 from dscheck.report.text.decimal_times import with_approximation, with_decimals
 from dscheck.report.text.run_ending import violation_text
@@ -182,7 +183,7 @@ def _of_traces(report: TraceReport) -> Iterator[Figure]:
             if finding.diagram is not None:
                 shown = finding.events or finding.core
                 place = str(shown[0].place) if shown else ""
-                why = (Reason(finding.reason, ""),)
+                why = (Reason(finding.reason, ""), *(Reason(one.text, "") for one in warnings_of_trace(trace)))
                 figure = _of_diagram(f"{trace.name} · {finding.check}", finding.diagram, place, "", why)
                 title = history_title(finding.timelines[0]) if finding.timelines else figure.title
                 yield replace(figure, title=title, timelines=finding.timelines, cycle=cycle_of(finding))

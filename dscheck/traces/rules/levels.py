@@ -3,8 +3,11 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from dscheck.language.rules.terms import Field, Operation, Term, Value
+from dscheck.language.rules.terms import ALL_LINES, Field, Operation, RuleFile, Term, Value, terms_of
+from dscheck.traces.events.event import Place
+from dscheck.traces.finding import Omission, TraceFinding, warned
 from dscheck.traces.formats.level_names import level_named
+from dscheck.traces.rules.needs import may_mean_lines
 
 Scale = Mapping[str, str]  # the level of each number
 _OF_SYSLOG = ("debug", "info", "notice", "warning", "error", "critical", "alert", "emergency")
@@ -34,6 +37,20 @@ def level_test(term: Term) -> LevelTest | None:
             if level := level_named(text):
                 return LevelTest(field, level)
     return None
+
+
+def with_traceback_warning(finding: TraceFinding, rules: RuleFile, place: Place) -> TraceFinding:
+    """Warn that a rule on the levels of all lines cannot see the uncaught exception at `place`."""
+    tests_all_lines = any(
+        test.field.variable.over == ALL_LINES or may_mean_lines(claim, rules)
+        for claim in rules.rules[finding.check]
+        for test in filter(None, map(level_test, terms_of(claim)))
+    )
+    if not tests_all_lines:
+        return finding
+    reason = f"The traceback at {place} looks like an uncaught exception, but has the level of the line before it."
+    remedy = "Log such exceptions as errors in `sys.excepthook`. If that line has logged it, pass --skip-unmatched."
+    return warned(finding, Omission("uncaught exception", reason, remedy, place=place))
 
 
 def possible_scales(numbers: set[str], keys: set[str]) -> list[Scale]:

@@ -1,0 +1,101 @@
+"""A check that could not have seen a violation warns in every output, and is unknown with `strict`."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+import dscheck
+from dscheck.cli.defaults import defaults_for
+from dscheck.cli.verify import verify
+from dscheck.report.formats import render_report
+from dscheck.report.text.status import TextOptions
+from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
+
+CALM = 'rule calm: forall e in lines: e.level != "ERROR"\n'
+INFO = "2025-03-14 10:00:01,100 INFO export begins\n"
+CHAINED = "\nDuring handling of the above exception, another exception occurred:\n\n"
+GROUP = (
+    "  + Exception Group Traceback (most recent call last):\n"
+    '  |   File "job.py", line 9, in <module>\n'
+    "  | ExceptionGroup: unhandled errors (1 sub-exception)\n"
+)
+
+
+def traceback(*functions, exception="KeyError: 3"):
+    frames = "".join(f'  File "job.py", line 9, in {name}\n    step()\n' for name in functions)
+    return f"Traceback (most recent call last):\n{frames}{exception}\n"
+
+
+UNCAUGHT = INFO + traceback("<module>", "main")
+INTERRUPT = traceback("<module>", exception="KeyboardInterrupt")
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def verified(log=UNCAUGHT, rules=CALM, **options):
+    Path("job.log").write_text(log, "utf-8")
+    Path("rules.dsc").write_text(rules, "utf-8")
+    return dscheck.verify("job.log", rules="rules.dsc", **options)
+
+
+TRACEBACKS = {
+    "script": (UNCAUGHT, True),
+    "module": (INFO + traceback("_run_module_as_main", "<module>"), True),
+    "chained": (INFO + traceback("main") + CHAINED + traceback("<module>"), True),
+    "group": (INFO + GROUP, True),
+    "container": ("".join(f"job-1  | {line}\n" for line in UNCAUGHT.splitlines()), True),
+    "long log": (INFO * 5000 + UNCAUGHT + INFO, True),
+    "later interrupt": (UNCAUGHT + INFO.replace("01,", "02,") + INTERRUPT, True),
+    "later interrupt without times": ((UNCAUGHT + INFO + INTERRUPT).replace(INFO, "INFO:root:begins\n"), True),
+    "logged": (UNCAUGHT.replace("INFO", "WARNING"), False),
+    "caught import": (INFO + traceback("load", "<module>"), False),
+    "interrupt": (INFO + INTERRUPT, False),
+    "interrupted handler": (UNCAUGHT + CHAINED + INTERRUPT, False),
+}
+
+
+@pytest.mark.parametrize(("log", "warns"), TRACEBACKS.values(), ids=TRACEBACKS)
+def test_only_an_uncaught_exception_is_unknown_with_strict(log, warns):
+    assert verified(log).ok
+    assert verified(log, strict=True).outcome == ("unknown" if warns else "accepted")
+
+
+@pytest.mark.parametrize(
+    ("rules", "outcome"),
+    [
+        (CALM.replace("lines", "events"), "unknown"),
+        ('rule r: forall e in lines: e.message != "lost"', "accepted"),
+        (CALM.replace("ERROR", "INFO"), "rejected"),
+    ],
+)
+def test_only_an_accepted_rule_on_levels_warns(rules, outcome):
+    assert verified(rules=rules, strict=True).outcome == outcome
+
+
+def test_warning_belongs_to_the_run_with_the_traceback():
+    rules = CALM.replace("e.level !=", "e.level == none or e.level !=")
+    report = verified(f"=== RUN A\n{INFO}=== RUN B\n{UNCAUGHT}", rules, delimiter="^=== RUN", strict=True)
+    assert [trace.outcome for trace in report.traces] == ["accepted", "unknown"]
+
+
+def test_skip_unmatched_removes_the_warning():
+    assert verified(strict=True, skip_unmatched=True).ok
+
+
+def test_warning_is_in_every_format():
+    report = verified(draw_from=1)
+    assert summary_of_traces(report).endswith("1 warning")
+    assert "excepthook" in traces_as_text(report, TextOptions(quiet=True))
+    assert render_report(report, "github").startswith("::warning file=job.log,line=2")
+    assert json.loads(render_report(report, "json"))["checks"][0]["warnings"][0]["kind"] == "uncaught exception"
+    for form in ("junit", "sarif", "html"):
+        assert "excepthook" in render_report(report, form), form
+
+
+def test_strict_in_pyproject_does_not_apply_to_logs():
+    Path("pyproject.toml").write_text("[tool.dscheck]\nstrict = true\n", "utf-8")
+    assert defaults_for(verify) == {}
