@@ -9,10 +9,12 @@ from dscheck.base.record import record
 from dscheck.explanations.disabled_actions import DisabledStep, disabled_at
 from dscheck.explanations.obstacles import Obstacles, cycle_sample, obstacles_to
 from dscheck.explanations.temporal import TemporalExplanation, after_step
+from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.domains import Clock, Message, Stamp
-from dscheck.model.expressions import Expression
+from dscheck.model.expressions import Expression, Read
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.timers import ODD_EPOCH
+from dscheck.model.physical_time import LIVENESS_FLAG
 from dscheck.model.system import Instance, Property, Rule, System
 from dscheck.model.values import show, show_message
 from dscheck.results.counterexample import Reason
@@ -86,22 +88,14 @@ def explain_lasso(
             if not _is_implied(system, condition, conditions) and not _changes_epoch(condition, conditions)
         ]
     fairness += _restarted_entries(system, conditions, loop, steps, label)
-    goal: Expression | None = instance.goal
-    if instance.formula is None:
-        why = _why(system, prop, instance, loop, run)
-    else:
-        infinite = InfiniteRun(system, states[:-1] if steps else states, loop.begins)
-        if infinite.truths(instance.formula)[0]:
-            raise NotConfirmed(f"the run reported for {prop.name} satisfies its formula")
-        why = ()
-        goal = None
-        with explaining():
-            explained = TemporalExplanation(infinite, instance.formula)
-            why = explained.reasons
-            goal = explained.missed_goal
+    why, goal = _missed_goal(system, prop, instance, loop, run)
     if is_brief:
         return LassoExplanation(why, tuple(fairness), Obstacles())
-    obstacles = Obstacles() if goal is None else obstacles_to(system, goal, run, loop.begins)
+    if isinstance(goal, Read) and goal.variable.startswith(LIVENESS_FLAG):  # No statement of the spec assigns it.
+        read = read_by(system, prop.declared_instances[loop.instance].atoms)
+        obstacles = Obstacles(slots=[slot for slot, (variable, _) in enumerate(layout.slots) if variable.name in read])
+    else:
+        obstacles = Obstacles() if goal is None else obstacles_to(system, goal, run, loop.begins)
     fairness += _never_enabled(system, conditions, cycle_sample(run, loop.begins), obstacles)
     if not steps:
         fairness += _unfair_steps(system, cycle[0], label)
@@ -111,6 +105,34 @@ def explain_lasso(
         obstacles.reasons += tuple(islice(_starved_steps(system, conditions, obstacles, label), _MAX_UNFAIR_STEPS))
     bindings = (Reason(f"for {name} = {value}", "") for name, value in instance.bindings.items())
     return LassoExplanation((*bindings, *why), tuple(fairness), obstacles)
+
+
+def explain_as_written(system: System, prop: Property, loop: Loop, run: Run) -> tuple[Reason, ...]:
+    """Confirm and explain a property that compares stored times without its flags, on a run whose times are numbers.
+
+    Raises:
+        NotConfirmed: the run satisfies the property.
+    """
+    instance = prop.declared_instances[loop.instance]
+    _confirm_goal_is_missed(system, prop, instance, loop, run)
+    why, _ = _missed_goal(system, prop, instance, loop, run)
+    return why
+
+
+def _missed_goal(
+    system: System, prop: Property, instance: Instance, loop: Loop, run: Run
+) -> tuple[tuple[Reason, ...], Expression | None]:
+    """Return how a lasso violates an instance, and the state formula that it awaits in vain, if there is one."""
+    if instance.formula is None:
+        return _why(system, prop, instance, loop, run), instance.goal
+    has_cycle = loop.begins < len(run.steps)
+    infinite = InfiniteRun(system, run.states[:-1] if has_cycle else run.states, loop.begins)
+    if infinite.truths(instance.formula)[0]:
+        raise NotConfirmed(f"the run reported for {prop.name} satisfies its formula")
+    with explaining():
+        explained = TemporalExplanation(infinite, instance.formula)
+        return explained.reasons, explained.missed_goal
+    return (), None
 
 
 def _confirm_goal_is_missed(system: System, prop: Property, instance: Instance, loop: Loop, run: Run) -> None:

@@ -30,6 +30,7 @@ from dscheck.model.expressions import (
     Read,
 )
 from dscheck.model.layout import State
+from dscheck.model.physical_time import LIVENESS_FLAG
 from dscheck.model.real_time import WAITING
 from dscheck.model.system import System
 from dscheck.model.values import show
@@ -324,7 +325,7 @@ class _Explanation:
                     yield from inner._operand(argument, scope)
             case Collected():
                 yield from self._members(expression, scope)
-            case Read():
+            case Read(variable) if not variable.startswith(LIVENESS_FLAG):  # A flag has the span of its formula.
                 yield from self._read(expression, scope)
             case Bound(name) if name in self.given:
                 yield from self.given[name]()

@@ -19,7 +19,7 @@ from dscheck.model.layout import layout_of
 from dscheck.model.system import Property, System
 from dscheck.results.counterexample import Counterexample, Reason
 from dscheck.results.verdict import Outcome
-from dscheck.search.exploration import Exploration, Violation
+from dscheck.search.exploration import Exploration, Loop, Violation
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.fairness import is_fair_cycle, passed_over, starved_message
@@ -211,7 +211,14 @@ def timed_violation(
     with_conditions = violation.drift_free is None and not is_over_limit
     claims = _claims(system, violation, run)
     timed = _timed(
-        system, run, described, claims, explained=True, with_conditions=with_conditions, rounded=not is_over_limit
+        system,
+        run,
+        described,
+        claims,
+        explained=True,
+        with_conditions=with_conditions,
+        rounded=not is_over_limit,
+        loop=violation.loop,
     )
     if violation.drift_free is None:
         return timed
@@ -244,6 +251,7 @@ def _timed(
     explained: bool,
     with_conditions: bool,
     rounded: bool = True,
+    loop: Loop | None = None,
 ) -> Counterexample:
     if system.timing is None or run.initial is None:
         return described
@@ -254,7 +262,7 @@ def _timed(
     skew = Skew()
     if system.timing.clocks:
         numbered = NumberedRun(run, times, start)
-        described = _with_readings(system, numbered.run, described, explained=explained)
+        described = _with_readings(system, numbered.run, described, loop, explained=explained)
         if run.steps and (failed := run.steps[-1].failed):
             missing = (reason for reason in numbered.assertion(failed) if reason not in described.why)
             described = replace(described, why=(*described.why, *missing))
@@ -278,7 +286,9 @@ def _deadlock_with_readings(system: System, final: Property, run: Run, shown: Co
     return deadlock_reasons(replace(system, rules=rules), final, run.states[-1], shown.steps)
 
 
-def _with_readings(system: System, run: Run, described: Counterexample, *, explained: bool) -> Counterexample:
+def _with_readings(
+    system: System, run: Run, described: Counterexample, loop: Loop | None, *, explained: bool
+) -> Counterexample:
     """Describe a run again, whose times are numbers. With `explained`, confirm and explain its property with them."""
     shown, why = describe_run(system, described.property, run), described.why
     prop = _property(system, described.property) if explained else None
@@ -291,6 +301,11 @@ def _with_readings(system: System, run: Run, described: Counterexample, *, expla
         why += readings_in(system, formula, last, why)
     elif prop is not None and prop.kind == "final" and prop.declared is not None:
         why = _deadlock_with_readings(system, replace(prop, condition=prop.declared), run, shown)
+    elif prop is not None and prop.declared_instances and loop is not None:
+        from dscheck.explanations.lasso import explain_as_written
+
+        written = {reason.text: reason for reason in explain_as_written(system, prop, loop, run)}
+        why = tuple(written.get(reason.text, reason) for reason in why)
     return replace(
         described, initial=shown.initial, initial_json=shown.initial_json, steps=shown.steps, sent=shown.sent, why=why
     )

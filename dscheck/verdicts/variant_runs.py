@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from dscheck.model.domains import Value
 from dscheck.model.layout import State, layout_of
-from dscheck.model.physical_time import CHECKING, STUCK
+from dscheck.model.physical_time import CHECKING, LIVENESS_FLAG, STUCK
 from dscheck.model.system import System
 from dscheck.search.exploration import Loop, Violation
 from dscheck.semantics.moves import numbered_transitions
@@ -66,9 +66,11 @@ def _lasso(
 
 
 def _initial_states_like(system: System, variant: System, run: Run) -> list[State]:
+    flags = STUCK.variable, LIVENESS_FLAG
+
     def without_zone(of: System, state: State) -> list[Value]:
         slots = zip(layout_of(of).slots, state, strict=True)
-        return [value for (variable, _), value in slots if variable.role != "time" or variable.name == STUCK.variable]
+        return [value for (variable, _), value in slots if variable.role != "time" or variable.name.startswith(flags)]
 
     wanted = without_zone(variant, run.states[0])
     return [state for state in dict.fromkeys(initial_states(system)[0]) if without_zone(system, state) == wanted]

@@ -1,6 +1,6 @@
 """Compares liveness and deadlines with clocks with brute force on a grid of time.
 
-`python -m tests.support.oracles.clock_liveness 1000` compares that many protocols, and counts the outcomes.
+`python -m tests.support.oracles.clock_liveness 1000` compares that many protocols of each kind.
 """
 
 import sys
@@ -13,7 +13,7 @@ from dscheck.engines.strategy import explore_system
 from dscheck.model.clock_variants import more_precise
 from dscheck.results.verdict import Outcome
 from dscheck.verdicts.clock_searches import with_confirmed_runs
-from tests.support.generators.protocols.clock_cycles import cyclic_protocol, spec_with
+from tests.support.generators.protocols.clock_cycles import cyclic_protocol, protocol_comparing_stored_times, spec_with
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.interpreter.clock_cycles import violated_claims
 from tests.support.oracles.interpreter.clocks import TooLarge
@@ -22,9 +22,9 @@ MAX_GRID_STATES = 3_000
 MAX_ZONES = 5_000
 
 
-def compare(seed):
+def compare(seed, generate):
     """Assert that the verdicts on a protocol agree. Return the kind and outcome of each, or raise `TooLarge`."""
-    protocol, claims = cyclic_protocol(seed)
+    protocol, claims = generate(seed)
     text = spec_with(protocol, claims)
     on_grid = violated_claims(protocol, claims, 2, MAX_GRID_STATES)
     outcomes = _outcomes(text, is_precise=seed % 4 == 0)
@@ -53,18 +53,20 @@ def _outcomes(text, *, is_precise):
     return with_confirmed_runs(system, search(system), lambda _: False, search, without_drift).outcomes
 
 
-def compare_many(wanted, first_seed=0):
+def compare_many(wanted, first_seed=0, generate=cyclic_protocol):
     """Compare protocols until `wanted` were small enough. Return the counts."""
     counts = Counter()
     seeds = count(first_seed)
     while counts["compared"] < wanted:
         try:
-            counts.update(["compared", *compare(next(seeds))])
+            counts.update(["compared", *compare(next(seeds), generate)])
         except TooLarge:
             counts["too large"] += 1
     return counts
 
 
 if __name__ == "__main__":
-    for what, number in sorted(compare_many(int(sys.argv[1])).items()):
-        print(f"{number:6} {what}")
+    for generator in (cyclic_protocol, protocol_comparing_stored_times):
+        print(generator.__name__)
+        for what, number in sorted(compare_many(int(sys.argv[1]), generate=generator).items()):
+            print(f"{number:6} {what}")

@@ -8,9 +8,19 @@ from typing import NamedTuple
 
 from tests.support.generators.protocols.clocks import GREATEST, OPERATORS, Protocol, Role, spec_of
 
+FORMS = ("progress", "eventually", "always eventually", "eventually always", "temporal")
+
+
+class Stored(NamedTuple):
+    """The atom that `x` of `A` and the copy that `owner` has stored exist, and that `x operator copy + amount`."""
+
+    operator: str
+    owner: str
+    amount: int
+
 
 class Claim(NamedTuple):
-    """A property. `left` and `right` are pairs of a mark and its value; only `progress` has a left side."""
+    """A property. `left` and `right` are pairs of a mark or `Stored` and its value. Only `progress` has `left`."""
 
     form: str
     left: tuple
@@ -74,18 +84,49 @@ def cyclic_protocol(seed):
         left = rng.choice([(right[0], not right[1]), (1 - right[0], rng.random() < 0.5)])
         return Claim(form, left, right, within)
 
-    form = rng.choice(("progress", "eventually", "always eventually", "eventually always", "temporal"))
+    form = rng.choice(FORMS)
     claims = {"live": claim(form), "soon": claim("progress", rng.randint(1, 5))}
     if rng.random() < 0.25:
         claims["also"] = claim("progress", rng.choice((None, 2, 4)))
     return protocol, claims
 
 
+def protocol_comparing_stored_times(seed):
+    """Like `cyclic_protocol`, with a second stored time, and liveness properties that compare the two."""
+    protocol, _ = cyclic_protocol(seed)
+    rng = random.Random(f"stored {seed}")
+    is_shared = not protocol.is_monotonic and ("pass", ("now", 0)) in protocol.roles["A"].bodies["start"]
+    owner = "B" if is_shared else "A"
+    bodies = protocol.roles[owner].bodies
+    for event, body in bodies.items():
+        if (body or event == "start") and rng.random() < 0.7:
+            base = rng.choice(("now", "ts")) if event == "message" else "now"
+            body.append(("put", (base, 0), 0))
+    faults = {"crash": 1, "recover": 1} if rng.random() < 0.15 else protocol.faults
+    goals = [((), (">", (("now", "A", 0), 0), (("x", "A", 0), 0)))] if rng.random() < 0.3 else []  # an observation
+
+    def side():
+        atom = Stored(rng.choice(OPERATORS), owner, rng.choice((0, 0, -1, 1)))
+        return atom if rng.random() < 0.85 else 0, rng.random() < 0.5
+
+    claims = {name: Claim(rng.choice(FORMS), side(), side()) for name in ("live", "also")}
+    return protocol._replace(collection="map", faults=faults, goals=goals), claims
+
+
+def _side_text(atom, value):
+    if isinstance(atom, Stored):
+        copies = f"{atom.owner}[0].m"
+        text = f"(A[0].x != none and 0 in {copies} and A[0].x - {copies}[0] {atom.operator} {atom.amount})"
+    else:
+        text = f"mark{atom}"
+    return text if value else f"(not {text})"
+
+
 def spec_with(protocol, claims):
     """Return the text of a protocol with these properties. `temporal` is `progress` written as a general formula."""
     lines = []
     for name, claim in claims.items():
-        left, right = (f"mark{mark}" if value else f"(not mark{mark})" for mark, value in (claim.left, claim.right))
+        left, right = (_side_text(*side) for side in (claim.left, claim.right))
         if claim.form == "temporal":
             lines.append(f"progress {name}: always ({left} implies eventually {right})")
         elif claim.form != "progress":

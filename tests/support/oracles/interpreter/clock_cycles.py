@@ -58,8 +58,14 @@ class _Graph(GridSearch):
                 yield "action", p
         yield from (channel for channel in self.channels if channel in state and link_of(channel) not in state)
 
-    def where(self, mark, value):
-        return {index for index, state in enumerate(self.states) if (("mark", mark) in state) == value}
+    def where(self, atom, value):
+        return {index for index, state in enumerate(self.states) if self.is_true(atom, state) == value}
+
+    def is_true(self, atom, state):
+        if isinstance(atom, int):
+            return ("mark", atom) in state
+        times = {"x": state.get(("x", ("A", 0))), "copy": state.get(("x", (atom.owner, 0), 0))}
+        return self.test((atom.operator, ("x", 0), ("copy", atom.amount)), times)
 
     def violates(self, claim):
         everywhere = set(range(len(self.states)))
