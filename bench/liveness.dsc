@@ -53,4 +53,4 @@ progress served for c in Client: c.place == waiting ~> c.place == section
 always eventually idle for c in Client: c.place == idle
 final: true
 
-check lock expect holds
+check lock: expect holds

@@ -51,4 +51,4 @@ final: not Primary.serving
 check repaired: expect holds
 check split_brain: REPEAT = false expect violates one_primary
 # The capacity bounds the heartbeats that wait.
-check waiting: REPEAT = false, network.on_cut = wait, network.capacity = 2 drop expect holds
+check waiting: REPEAT = false, network.on_cut = wait, network.capacity = 2, network.full = drop expect holds

@@ -1,7 +1,9 @@
 protocol SymmetricLiveness "every node gets the one chosen value"
 
 const N = 5
+
 enum Value = x | y | z
+
 shared var chosen: Value? = none
 
 process Node[N]:
