@@ -36,14 +36,22 @@ def test_documented_specs_meet_their_expectations(spec: str) -> None:
 TRANSCRIPTS = {name: text for name, text in blocks("console") if not name.startswith("README")}
 
 
+@pytest.fixture(scope="module")
+def examples(tmp_path_factory):
+    """Return a folder with the files that a user without a clone has."""
+    folder = tmp_path_factory.mktemp("examples")
+    subprocess.run([sys.executable, "-m", "dscheck", "examples", "--all"], cwd=folder, check=True)
+    return folder
+
+
 @pytest.mark.second_tier
 @pytest.mark.parametrize("text", TRANSCRIPTS.values(), ids=TRANSCRIPTS)
-def test_documented_transcripts_match_the_output(text: str) -> None:
+def test_documented_transcripts_match_the_output(text: str, examples: Path) -> None:
     command, _, expected = text.partition("\n")
     words = shlex.split(command.removeprefix("$ dscheck "))
     run = subprocess.run(
         [sys.executable, "-m", "dscheck", *words],
-        capture_output=True, text=True, cwd=ROOT, check=False, env={**os.environ, "NO_COLOR": "1"},
+        capture_output=True, text=True, cwd=examples, check=False, env={**os.environ, "NO_COLOR": "1"},
     )  # fmt: skip
     assert SECONDS.sub("… s", run.stdout).strip() == SECONDS.sub("… s", expected).strip()
 
@@ -62,6 +70,12 @@ def test_links_name_existing_headings(page: Path) -> None:
 
     links = re.findall(r"\]\(([^)#:]*\.md)?#([^)]*)\)", page.read_text("utf-8"))
     assert not [(name, anchor) for name, anchor in links if anchor not in anchors(page.parent / (name or page.name))]
+
+
+@pytest.mark.second_tier
+def test_shipped_specs_are_formatted():
+    files = [str(path) for folder in ("specs", "traces", "docs") for path in (ROOT / folder).rglob("*.dsc")]
+    assert commands.run(["format", "--check", *files]) == 0
 
 
 def test_the_readme_has_its_two_commands() -> None:
