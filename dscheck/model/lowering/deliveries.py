@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
+from typing import NamedTuple
 
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
@@ -16,7 +17,14 @@ from dscheck.model.lowering.context import BOOL, TRUE, Lowering, conjunction, ne
 from dscheck.model.lowering.expressions import lower_condition
 from dscheck.model.lowering.failure_conditions import true_or_failing
 from dscheck.model.lowering.happens_before import receive_knowledge
-from dscheck.model.lowering.persistent_messages import all_mailboxes, count, handlers_of, mailbox_of, may_repeat
+from dscheck.model.lowering.persistent_messages import (
+    Mailbox,
+    all_mailboxes,
+    count,
+    handlers_of,
+    mailbox_of,
+    may_repeat,
+)
 from dscheck.model.lowering.rules import (
     ProcessStep,
     bodies,
@@ -104,35 +112,66 @@ def has_ordinary_handler(lowering: Lowering, kind: str, pair: tuple[str, str]) -
     return any(one.message.name == kind and not one.threshold for one in handlers_of(lowering, pair))
 
 
+class _Pending(NamedTuple):
+    """The messages that a delivery chooses from, the chosen one, and the effects that count it for a quorum."""
+
+    messages: Expression
+    chosen: Bound
+    counted: Effects
+
+
 def _honest_deliveries(
     lowering: Lowering, info: ProcessInfo, handler: syntax.Handler, role: str
 ) -> Iterator[ProcessStep]:
-    kind = handler.message.name
-    pair = (role, info.name)
-    mail = mailbox_of(lowering, kind, pair)
-    ends = ends_of(lowering, pair)
-    due = mail.single.due
-    counted: Effects = ()
+    yield from _first_deliveries(lowering, info, handler, role)
+    yield from _repeated_deliveries(lowering, info, handler, role)
+
+
+def _pending(lowering: Lowering, mail: Mailbox) -> _Pending:
+    """Describe the set that keeps all messages of a mailbox, or else its channel."""
+    ends = ends_of(lowering, mail.pair)
     if mail.kept.stored:
-        available = mail.kept.at(ends)
-        message = Bound("message", lowering.kind_domain(kind))
-        yield from _delivery(
-            lowering, info, handler, role, due.at(ends) if due.stored else available, due.take(ends, message)
-        )
-    else:
-        where = channel(lowering, pair, *ends)
-        available = deliverable(where)
-        message = Bound("message", element_of(where.domain))
-        counted = count(mail, ends, bare(lowering, kind, message)) if mail.quorums else ()
-        yield from _delivery(lowering, info, handler, role, available, (take_from_channel(where, message), *counted))
-    if due.stored or (lowering.is_persistent(kind) and not mail.kept.stored):
-        plain = bare(lowering, kind, message)
-        mark = mail.single.repeated.put(ends, plain)
-        allowed = (is_kind(message, kind), negation(due.has(ends, plain)), may_repeat(mail.single, ends, plain))
-        for again in _delivery(lowering, info, handler, role, available, counted):
-            if not again.rule.forges:
-                lowering.listeners.setdefault(due.variable.name, []).append(again.rule)
-            yield again.varied(conjunction(*allowed), if_effective(lowering, again, mark), "repeat")
+        return _Pending(mail.kept.at(ends), Bound("message", lowering.kind_domain(mail.kind)), ())
+    where = channel(lowering, mail.pair, *ends)
+    message = Bound("message", element_of(where.domain))
+    counted = count(mail, ends, bare(lowering, mail.kind, message)) if mail.quorums else ()
+    return _Pending(deliverable(where), message, counted)
+
+
+def _first_deliveries(
+    lowering: Lowering, info: ProcessInfo, handler: syntax.Handler, role: str
+) -> Iterator[ProcessStep]:
+    """Lower the deliveries that take a message from its channel, or from the set of those that are still due."""
+    mail = mailbox_of(lowering, handler.message.name, (role, info.name))
+    ends = ends_of(lowering, mail.pair)
+    pending = _pending(lowering, mail)
+    if mail.kept.stored:
+        due = mail.single.due
+        messages = due.at(ends) if due.stored else pending.messages
+        return _delivery(lowering, info, handler, role, messages, due.take(ends, pending.chosen))
+    take = take_from_channel(channel(lowering, mail.pair, *ends), pending.chosen)
+    return _delivery(lowering, info, handler, role, pending.messages, (take, *pending.counted))
+
+
+def _repeated_deliveries(
+    lowering: Lowering, info: ProcessInfo, handler: syntax.Handler, role: str
+) -> Iterator[ProcessStep]:
+    """Lower the further deliveries of a persistent message. They leave it in place, and are faults."""
+    kind = handler.message.name
+    mail = mailbox_of(lowering, kind, (role, info.name))
+    due = mail.single.due
+    is_persistent_in_channel = lowering.is_persistent(kind) and not mail.kept.stored
+    if not (due.stored or is_persistent_in_channel):  # A set without `due` does not distinguish the first delivery.
+        return
+    ends = ends_of(lowering, mail.pair)
+    pending = _pending(lowering, mail)
+    plain = bare(lowering, kind, pending.chosen)
+    mark = mail.single.repeated.put(ends, plain)
+    allowed = (is_kind(pending.chosen, kind), negation(due.has(ends, plain)), may_repeat(mail.single, ends, plain))
+    for again in _delivery(lowering, info, handler, role, pending.messages, pending.counted):
+        if not again.rule.forges:
+            lowering.listeners.setdefault(due.variable.name, []).append(again.rule)
+        yield again.varied(conjunction(*allowed), if_effective(lowering, again, mark), "repeat")
 
 
 def if_effective(lowering: Lowering, step: ProcessStep, mark: Effects) -> Effects:

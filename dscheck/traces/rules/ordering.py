@@ -1,4 +1,12 @@
-"""The order of blocks of events, and the time between them."""
+"""The order of blocks of events, and the time between them.
+
+A *block* is a node of a `trees.Tree`: one event at `level` 0, and a group of events at a higher level. A comparison of
+two blocks is `sure` if it holds for every pair of their events, and `possible` unless it fails for every pair.
+
+`columns.Order` defines the columns. An event's *position* is its place in one order that the log allows, and all events
+below its `FLOOR` are known to precede it. *Twins* are the events of a line that matches several templates; neither
+precedes the other.
+"""
 
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.rules.bounds import Bounds, Truth
