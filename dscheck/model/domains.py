@@ -96,6 +96,11 @@ class Record:
         """The domains of the fields."""
         return tuple(field for _, field in self.fields)
 
+    @cached_property
+    def declared_fields(self) -> tuple[tuple[str, "Domain"], ...]:
+        """The fields that the spec declares. The lowering appends clocks (`@`) and other data (`·`) to a message."""
+        return tuple(field for field in self.fields if not field[0].startswith(("@", "·")))
+
 
 @record
 class Tuple:

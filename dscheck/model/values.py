@@ -62,9 +62,9 @@ def show(value: Value, domain: Domain, singletons: frozenset[str] = frozenset())
 
 def show_message(value: Value, domain: domains.Message, singletons: frozenset[str] = frozenset()) -> str:
     """Format a message as `Request(3)`. A clock field is appended as `@3`, and other generated fields are hidden."""
-    fields = domain.kind(value[0]).fields
-    shown = [(name, show(field, of, singletons)) for (name, of), field in zip(fields, value[1:], strict=True)]
-    plain = ", ".join(text for name, text in shown if not name.startswith(("@", "·")))
+    kind = domain.kind(value[0])
+    shown = [(name, show(field, of, singletons)) for (name, of), field in zip(kind.fields, value[1:], strict=True)]
+    plain = ", ".join(text for _, text in shown[: len(kind.declared_fields)])
     hidden = "".join(f" @{text}" for name, text in shown if name.startswith("@"))
     return f"{value[0]}({plain}){hidden}" if plain else f"{value[0]}{hidden}"
 

@@ -236,8 +236,7 @@ class _Recorder:
         name, *values = observed.message
         fields = {
             field: self._json(value, of)
-            for (field, of), value in zip(messages.kind(name).fields, values, strict=True)
-            if not field.startswith(("@", "·"))  # These are internal, and not declared in the spec.
+            for (field, of), value in zip(messages.kind(name).declared_fields, values, strict=False)
         }
         sender, receiver = ends_of(observed)
         peer = self._system.process_name(*(receiver if kind == "send" else sender))

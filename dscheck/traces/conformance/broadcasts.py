@@ -42,8 +42,7 @@ class Broadcasts:
 
     def copies(self, sent: SentMessage, others: Iterable[SentMessage]) -> list[SentMessage]:
         """Return a message, and for each other receiver one of the `others` that has the same declared fields."""
-        # The kind and the declared fields come first. Those that the lowering adds, such as clocks, have a mark.
-        width = 1 + sum(not name.startswith(("@", "·")) for name, _ in self._kinds[sent.message[0]].fields)
+        width = 1 + len(self._kinds[sent.message[0]].declared_fields)  # The kind comes first.
         copies = {sent.receiver: sent}
         for other in sorted(others, key=lambda one: one.message != sent.message):  # Prefer the same causal past.
             if other.message[:width] == sent.message[:width]:

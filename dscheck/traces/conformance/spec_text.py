@@ -39,8 +39,8 @@ class SpecText:
 
     def content(self, content: Value) -> str:
         """Format the declared fields of a message, which may lack the others: `Request(3)`."""
-        fields = zip(self._kinds[content[0]].fields, content[1:], strict=False)
-        values = ", ".join(self.value(value, of) for (name, of), value in fields if not name.startswith(("@", "·")))
+        fields = zip(self._kinds[content[0]].declared_fields, content[1:], strict=False)
+        values = ", ".join(self.value(value, of) for (_, of), value in fields)
         return f"{content[0]}({values})" if values else str(content[0])
 
     def pattern(self, constraint: EventConstraint) -> str:

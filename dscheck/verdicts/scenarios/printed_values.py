@@ -138,11 +138,11 @@ class ValueReader:
     def message(self, kinds: Sequence[domains.Record]) -> tuple[str, Fields]:
         """Read a message with any of its fields. A kind may be listed once for each set of timestamps it carries."""
         name = self.one_of([kind.name for kind in kinds], "a message")
-        variants = [kind.fields for kind in kinds if kind.name == name]
-        declared = [field for field in variants[0] if not field[0].startswith(("@", "·"))]
+        variants = [kind for kind in kinds if kind.name == name]
+        declared = variants[0].declared_fields
         # Parentheses after a message without fields enclose the choices of the step.
         fields = set(self._fields(name, declared) if declared and self.peek() == "(" else ())
-        for count in range(max(sum(field.startswith("@") for field, _ in variant) for variant in variants)):
+        for count in range(max(sum(field.startswith("@") for field, _ in variant.fields) for variant in variants)):
             if self.accept("@"):
                 stamp = self._vector() if self.peek() == "[" else self._integer()
                 fields.add((f"@{count}", stamp))
