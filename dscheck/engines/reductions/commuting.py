@@ -6,7 +6,9 @@ that could overtake it. Either the other move fails after it, in which case the 
 repeated without the reduction. Or every result of taking it second is also a result of taking it first, and it
 can still be prioritised after the other move.
 
-docs/reductions.md shows why a search that takes only such a move misses no violation.
+A search that takes only such a move misses no violation. If a run to one contains the move, put it first: the rest is
+shorter. Otherwise the move is still enabled at the end, and preserves the violation, so it can be put first too. Moves
+that can form a cycle are never prioritised, so this second case cannot repeat forever.
 """
 
 from collections import defaultdict
