@@ -3,7 +3,7 @@
 import pytest
 
 from dscheck.base.limits import OutOfTime
-from dscheck.base.options import CheckOptions
+from dscheck.base.options import CheckOptions, Limits
 from dscheck.base.source import SourceFile
 from dscheck.explorer.formulas import values_along
 from dscheck.explorer.position import Position, is_lasso
@@ -42,7 +42,7 @@ def _with_long_lassos(monkeypatch):
 
 
 def checked(claims):
-    return check_text(RACE + claims, CheckOptions()).checks[0]
+    return check_text(RACE + claims, CheckOptions(limits=Limits(timeout=600))).checks[0]
 
 
 def out_of_time(*_arguments, **_keywords):

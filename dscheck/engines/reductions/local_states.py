@@ -6,7 +6,7 @@ it reads. This over-approximates the system but stays small, typically a few hun
 global ones.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache
 from itertools import count, product
@@ -37,6 +37,10 @@ from dscheck.search.stepper import Formulas
 
 InFlight = tuple[int, Value]  # The slot of a channel, and a message in it.
 
+# An exploration that needs more local steps seldom ends within the budget. So a search must earn its steps several
+# times over, which bounds the share of a check that is lost when the analysis gives up.
+LONG_EXPLORATION = 100_000
+_LONG_SURCHARGE = 4
 _LOOK_AHEAD_EVERY = 16  # Local states between estimates of the remaining work.
 _MAX_LOCAL_INPUTS = 2_000_000  # Pairs of a local state and an input, for one process.
 
@@ -209,6 +213,7 @@ class LocalAnalysis:
         max_states: float = inf,
         *,
         new_stepper: LocalStepperFactory = LocalStepper,
+        is_search_small: Callable[[], bool] | None = None,
     ) -> None:
         """Run the analysis.
 
@@ -217,12 +222,15 @@ class LocalAnalysis:
             steps: The budget in local steps, or None for no limit.
             max_states: The maximum number of local states of one process.
             new_stepper: Creates what runs the steps.
+            is_search_small: Called once, if the exploration gets long. It is given up if the result is true.
 
         Raises:
             Refused: The analysis does not apply, or the budget was not sufficient.
         """
         self._left = inf if steps is None else steps
         self._max_states = max_states
+        self._is_search_small = is_search_small
+        self._explored_steps = 0
         initial, _ = PythonStepper(system, Formulas()).initial()
         if not initial:
             raise Refused("there is no initial state")
@@ -278,6 +286,7 @@ class LocalAnalysis:
         process = graph.process
         if self._is_abandoned(graph):
             return True
+        self._pay_for_exploring(0)  # Listing the inputs already takes long if there are many.
         before = paid = graph.steps
         graph.actions.extend_to(Input(process.actions, around) for around in self._around(process.sees_acting))
         arriving = self._around(process.sees_arriving)
@@ -293,10 +302,21 @@ class LocalAnalysis:
             if number % _LOOK_AHEAD_EVERY == 0 or number == len(graph.states) - 1:
                 if self._is_abandoned(graph):
                     return True
-                foreseen = sum(self._least_steps(other) - other.steps for other in self.graphs if other.process.sends)
-                self.spend(graph.steps - paid, foreseen, per_try=STEPS_PER_TRY)
+                self._pay_for_exploring(graph.steps - paid)
                 paid = graph.steps
         return graph.steps > before
+
+    def _pay_for_exploring(self, steps: int) -> None:
+        """Like `spend`, for steps of the fixed point and those that are certain to follow."""
+        self._explored_steps += steps
+        foreseen = sum(self._least_steps(graph) - graph.steps for graph in self.graphs if graph.process.sends)
+        per_try = STEPS_PER_TRY
+        if self._explored_steps + foreseen > LONG_EXPLORATION:
+            if self._is_search_small is not None and self._is_search_small():
+                raise Refused("its analysis would take longer than the search; `--reduce order` runs it anyway")
+            self._is_search_small = None
+            per_try //= _LONG_SURCHARGE
+        self.spend(steps, foreseen, per_try=per_try)
 
     def _expand(self, graph: LocalGraph, number: int, inputs: _Inputs) -> None:
         local = graph.states[number]
