@@ -17,10 +17,13 @@ from dscheck.host.files import path_relative_to
 from dscheck.results.verdict import EXIT_MET
 from dscheck.traces.causality.history_order import why_files_overlap
 from dscheck.traces.causality.vector_clocks import with_vector_clocks
+from dscheck.traces.checks import mutual_exclusion, single_leader
 from dscheck.traces.checks.histories import guesses_types, may_start_with_data
+from dscheck.traces.declared.crashes import may_depend_on_other_lines
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.events.packed_events import kinds_of
+from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.header_fields import (
     ANY_INITIAL,
     GUESSED,
@@ -83,8 +86,11 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
             parts = runs.of(files, lambda file: read_traces([file], given["source_format"], runs.reading))
             read = [_moved(with_repeat_doubts(run.trace), run.file, folder) for run in parts]
             _refuse_stacks(read)
+            options = VerifyOptions(format=given["source_format"], reading=reading_from(given))
             if any(Fact.BY_COUNTER in trace.edges.facts for trace in read):
-                _refuse_two_times(files, VerifyOptions(format=given["source_format"], reading=reading_from(given)))
+                _refuse_two_times(files, options)
+            if any(map(may_depend_on_other_lines, read)):
+                _refuse_other_verdict(files, read, options)
             doubts = (text for trace in read for text in (*trace.unparsed, trace.unit_doubt, why_files_overlap(trace)))
             if problems := list(filter(None, doubts)):
                 raise UserError(problems[0])  # the converted trace would look complete
@@ -124,6 +130,19 @@ def _refuse_two_times(files: list[str], options: VerifyOptions) -> None:
         for finding in result.findings:
             if finding.kind == TWO_TIMES:
                 raise UserError(f"{result.name}: {finding.check} is {finding.reason}")
+
+
+def _refuse_other_verdict(files: list[str], traces: list[Trace], options: VerifyOptions) -> None:
+    """Raise `UserError` if a verdict depends on the lines that show how long a process ran, which a trace lacks."""
+    options = replace(options, checks=(single_leader.CHECK, mutual_exclusion.CHECK))
+    of_logs = {(one.name, own.check): own.outcome for one in verify(files, options).traces for own in one.findings}
+    for trace in filter(may_depend_on_other_lines, traces):
+        for result in verify([trace], VerifyOptions(checks=options.checks)).traces:
+            for finding in result.findings:
+                outcome = of_logs.get((result.name, finding.check), TraceOutcome.NOT_ASKED)
+                if outcome not in (finding.outcome, TraceOutcome.NOT_ASKED):
+                    problem = f"{trace.name}: {finding.check} is {outcome}, but would become {finding.outcome}"
+                    raise UserError(problem, "verify the log as it is: only its lines show how long each process ran")
 
 
 def _moved(trace: Trace, file: str, folder: Path) -> Trace:

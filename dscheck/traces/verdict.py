@@ -135,6 +135,7 @@ class TraceReport(ShownInNotebooks):
         apart: why the files were treated as separate runs; empty if they were merged or `--separate` was given.
         text: the output of the command line.
         skipped: the files in the searched directories that are not traces, such as specs and scripts.
+        skipped_parts: the parts of delimited logs in which there was nothing to check.
     """
 
     version: str
@@ -145,6 +146,7 @@ class TraceReport(ShownInNotebooks):
     apart: str = ""
     text: str = field(default="", compare=False)
     skipped: tuple[str, ...] = ()
+    skipped_parts: tuple[str, ...] = ()
 
     @property
     def outcome(self) -> TraceOutcome:

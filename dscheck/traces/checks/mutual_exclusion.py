@@ -11,6 +11,7 @@ With a lease, a lock also expires without a release, so the check uses the real-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from operator import attrgetter
+from typing import NamedTuple
 
 from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
@@ -54,6 +55,19 @@ from dscheck.traces.time_formatting import format_duration
 CHECK = "mutual-exclusion"
 ACQUIRED_TWICE = "acquired twice"
 NOT_HELD = "released but not held"
+
+
+class _LockStep(NamedTuple):
+    """The return of an operation that acquires a lock, or the call of one that releases it.
+
+    Attributes:
+        lock: None if the operation names none.
+        call: the index of the operation's invocation.
+    """
+
+    lock: str | None
+    call: int
+    is_acquire: bool
 
 
 def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
@@ -121,7 +135,7 @@ def _acquires_without_hold(trace: Trace, locks: set[str | None], words: Mapping[
         yield Omission("missing field", f"Operations that acquire a lock cannot be paired: {error}.", remedy)
         return
     events = trace.events
-    steps: dict[int, tuple[str | None, int | None]] = {}
+    steps: dict[int, _LockStep] = {}
     uses = [
         (one, one.returned, _key_name(one.key), events[one.returned].lock or events[one.call].lock)
         for one in history
@@ -133,13 +147,10 @@ def _acquires_without_hold(trace: Trace, locks: set[str | None], words: Mapping[
         lock = named or (None if key is None else by_key.get(key, key))
         if lock is None or lock in locks:
             is_acquire = operation.function.lower() in ACQUIRE
-            if is_acquire:
-                steps[returned] = lock, operation.call
-            else:
-                steps[operation.call] = lock, None
+            steps[returned if is_acquire else operation.call] = _LockStep(lock, operation.call, is_acquire)
     if (at := _unmatched_return(trace, steps)) is not None:
         end = events[at]
-        reason = f"{end.node} acquires {steps[at][0] or 'a lock'} in an operation ({end.place}), but without `hold`."
+        reason = f"{end.node} acquires {steps[at].lock or 'a lock'} in an operation ({end.place}), but without `hold`."
         yield Omission("missing field", reason, remedy, place=end.place)
 
 
@@ -147,11 +158,15 @@ def _key_name(key: object) -> str | None:
     return None if key is None else str(field_value("lock", key) or key)
 
 
-def _unmatched_return(trace: Trace, steps: Mapping[int, tuple[str | None, int | None]]) -> int | None:
+def _unmatched_return(trace: Trace, steps: Mapping[int, _LockStep]) -> int | None:
     """Find an acquiring operation without a `hold: true` of its own between its call and the next step of its lock.
 
-    Args:
-        steps: by event index, `(lock, call)` for the return of an acquire, and `(lock, None)` for a call of release.
+    `steps` and the result are by event index. Here the result is 1, since `hold` comes only after the release::
+
+        0  kind=invoke f=acquire key=L
+        1  kind=ok     f=acquire key=L
+        2  kind=invoke f=release key=L
+        3  lock=L hold=true
     """
     row = columns_of(trace).row
     acquires = {at for at in acquires_and_releases(trace) if trace.events[at].holds}
@@ -163,10 +178,10 @@ def _unmatched_return(trace: Trace, steps: Mapping[int, tuple[str | None, int | 
         if not any(waiting.pop(holder, None) is not None for holder in holders):
             spare |= dict.fromkeys(holders, row[at])
         if at in steps:
-            lock, call = steps[at]
+            lock, call, is_acquire = steps[at]
             if (node, lock) in waiting:
                 return waiting[node, lock]
-            if call is not None and spare.pop((node, lock), -1) < row[call]:
+            if is_acquire and spare.pop((node, lock), -1) < row[call]:
                 waiting[node, lock] = at
     return min(waiting.values(), default=None)
 

@@ -95,7 +95,7 @@ class FilledFields:
         shared: dict[tuple[str, ...], tuple[str, ...]] = {}
         return (shared.setdefault(texts, texts) for texts in zip(*self._texts.values(), strict=True))
 
-    def counts(self) -> Iterable[list[int] | None]:
+    def listed_clocks(self) -> Iterable[list[int] | None]:
         """Return the vector clock of each match if that is a list, such as `[2 0 1]`."""
         if "vc" not in self._texts:
             return repeat(None, self._size)
@@ -103,7 +103,7 @@ class FilledFields:
         return (clock if isinstance(clock, list) else None for clock in clocks)
 
     def attributes(self) -> dict[str, Iterable[Any]]:
-        """Return a column for the node and each declared attribute of `Event`, except the time and the `counts`."""
+        """Return a column for the node and each declared attribute of `Event`, except time and `listed_clocks`."""
         columns: dict[str, Iterable[Any]] = {"node": self._holes["node"]}
         members: defaultdict[str, dict[str, Iterable[Any]]] = defaultdict(dict)
         for key, texts in self._texts.items():

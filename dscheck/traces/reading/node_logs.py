@@ -347,6 +347,12 @@ def process_id(logged: Mapping[str, Any]) -> str:
     return process_in_tag(str(logged[TEXT])) if TEXT in logged else ""
 
 
+def add_process_id(logged: dict[str, Any]) -> None:
+    """Set `@pid` for a mapping that reads it, if the record shows its process."""
+    if process := process_id(logged):
+        logged.setdefault(PID, process)
+
+
 def process_in_tag(text: str, start: int = 0) -> str:
     """Return the process id in a tag such as `app[12]:` at a position, or an empty string."""
     tag = SYSLOG_TAG.match(text, start)

@@ -91,6 +91,19 @@ def pattern_query(pattern: re.Pattern[str] | KeywordPattern) -> Query:
     return _sequence_query(_parser.parse(pattern.pattern, pattern.flags), follows_break=False)[0]
 
 
+def required_text(pattern: re.Pattern[str]) -> str:
+    """Return a text that is in every match of an expression, and that JSON does not escape. It may be empty.
+
+    >>> required_text(re.compile(r'^=== RUN +"(Test|Fuzz)'))
+    '=== RUN'
+    """
+    if pattern.flags & re.IGNORECASE:
+        return ""
+    items = _parser.parse(pattern.pattern, pattern.flags)
+    literals = "".join(chr(argument) if operator is _parser.LITERAL else "\n" for operator, argument in items)
+    return max(re.findall(r"[\w =#*:-]+", literals, re.ASCII), key=len, default="")
+
+
 def within_words(query: Query) -> Query:
     """Return the query for a part of a line, which may begin or end in the middle of a word."""
     if isinstance(query, Word):

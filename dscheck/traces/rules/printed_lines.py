@@ -13,6 +13,9 @@ from typing import Any, NamedTuple
 from dscheck.language.rules.matches import Match
 from dscheck.language.rules.templates import Template, problem_of, template_of
 from dscheck.traces.events.packed_events import Numbering
+from dscheck.traces.events.suites import LineNumbers
+from dscheck.traces.formats.log_splitting import GO_OUTPUT
+from dscheck.traces.formats.service_logs.log_lines import leading_time
 from dscheck.traces.reading.detection.log_fields import message_text
 from dscheck.traces.reading.detection.writers import Writer
 from dscheck.traces.reading.entries import LocatedMessage, LogEntry, Selection
@@ -114,11 +117,17 @@ class PrintedLines:
         process = own[-1].process if own else process_id(entry.record)
         time = None if matches else entry.time
         body = message_text(entry.record)
+        text = entry.texts[0]
+        message = entry.located_message()
+        if message.text is None and GO_OUTPUT in entry.record:
+            text = str(entry.record[GO_OUTPUT]).strip()
+            message = LocatedMessage(text, has_preamble=True, time=leading_time(text))
+            body = message.read() or ""
         if "=" not in body:
             for key in sorted(entry.record.keys() & _WORKER_KEYS):  # {"msg": "Starting worker", "worker": 2}
                 body += f" {key}={entry.record[key]}"
-        line = PrintedLine(entry.line, self.writers[entry.writer], (), time, process, entry.located_message(), body)
-        self._single.append((line, entry.texts[0], own))
+        line = PrintedLine(entry.line, self.writers[entry.writer], (), time, process, message, body)
+        self._single.append((line, text, own))
 
     def add_events(
         self, block: EntryBlock, indices: Sequence[int], writers: Sequence[Writer], matches: Sequence[Match]
@@ -167,12 +176,12 @@ class PrintedLines:
             return line._replace(names=tuple(map(intern, self._names(text, message))), message=LocatedMessage(message))
         return line
 
-    def within(self, numbers: range) -> "PrintedLines":
+    def within(self, numbers: LineNumbers) -> "PrintedLines":
         """Return the lines that have these numbers."""
-        start = bisect_left(self.lines, numbers.start, key=lambda line: line.number)
-        stop = bisect_left(self.lines, numbers.stop, key=lambda line: line.number)
+        start = bisect_left(self.lines, numbers.extent.start, key=lambda line: line.number)
+        stop = bisect_left(self.lines, numbers.extent.stop, key=lambda line: line.number)
         part = copy(self)
-        part.lines = self.lines[start:stop]
+        part.lines = [line for line in self.lines[start:stop] if line.number in numbers]
         return part
 
     def selection(self, wanted: Sequence[WantedLines] | None) -> Selection:

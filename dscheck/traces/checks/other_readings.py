@@ -1,0 +1,41 @@
+"""Withholds a verdict that depends on a guess, such as which lines belong to one node or to one run.
+
+If a log gives evidence for another reading, the check is repeated on that. The verdict stands unless it changes.
+"""
+
+from collections.abc import Callable, Iterable
+from typing import NamedTuple
+
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
+
+
+class OtherReading(NamedTuple):
+    """Another way to read a log.
+
+    Attributes:
+        doubt: the evidence for it, and how the user can state which reading is right.
+        check: repeats the check on it.
+        may_acquit: a rejection stands only if this reading is rejected too.
+        must_decide: an acceptance does not stand if this reading is unknown, unless nothing could have failed in it.
+    """
+
+    doubt: Doubt
+    check: Callable[[], TraceFinding]
+    may_acquit: bool = False
+    must_decide: bool = False
+
+
+def unless_readings_differ(finding: TraceFinding, kind: str, readings: Iterable[OtherReading]) -> TraceFinding:
+    """Return a finding, or an unknown one of this `kind` that explains the violation in one of the readings."""
+    if finding.outcome is TraceOutcome.ACCEPTED:
+        for reading in readings:
+            other = reading.check()
+            is_undecided = other.outcome is TraceOutcome.UNKNOWN and other.cause is not Cause.VACUOUS
+            if other.outcome is TraceOutcome.REJECTED or (is_undecided and reading.must_decide):
+                return unconfirmed(other, kind, reading.doubt)
+    elif finding.outcome is TraceOutcome.REJECTED:
+        for reading in readings:
+            if reading.may_acquit and reading.check().outcome is not TraceOutcome.REJECTED:
+                return unconfirmed(finding, kind, reading.doubt)
+    return finding

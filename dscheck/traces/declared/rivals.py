@@ -1,0 +1,133 @@
+"""Repeats an accepted check of leaders or locks with other nodes, since a node cannot conflict with itself."""
+
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.checks.other_readings import OtherReading, unless_readings_differ
+from dscheck.traces.declared.crashes import with_crash_effects
+from dscheck.traces.declared.node_output import NodeOutput
+from dscheck.traces.declared.restarts import Line, successions
+from dscheck.traces.declared.silences import crash_after, with_presumed_crashes
+from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.packed_events import at_nodes, nodes_in, packed
+from dscheck.traces.events.role_names import is_leader
+from dscheck.traces.finding import TraceFinding
+from dscheck.traces.formats.service_logs.log_lines import PID
+from dscheck.traces.rules.guessed_nodes import OtherNodes
+
+
+def unless_nodes_hide_rivals(
+    acceptance: TraceFinding,
+    trace: Trace,
+    choices: Iterable[OtherNodes],
+    output: NodeOutput,
+    check: Callable[[Trace], TraceFinding],
+) -> TraceFinding:
+    """Doubt an acceptance if one of the `choices` is rejected, or if the concurrent processes of a node are."""
+
+    def reading(other: Trace, doubt: Doubt) -> OtherReading:
+        return OtherReading(doubt, partial(check, with_crash_effects(other)))
+
+    def readings() -> Iterator[OtherReading]:
+        for choice in choices:
+            yield reading(_with_nodes(trace, choice.names), choice.doubt)
+        if by_processes := _by_processes(trace, output):
+            yield reading(*by_processes)
+
+    return unless_readings_differ(acceptance, "guessed node", readings())
+
+
+def contested_nodes(trace: Trace) -> list[str]:
+    """Return the guessed nodes in which one process may hide the leadership or the lock of another.
+
+    Such a node acquires a lock that it holds, leads a term twice, or logs a role while it leads without a term. This
+    test spares reading all lines of a log whose processes merely restart.
+    """
+    counts = Counter(node for node, _ in trace.edges.processes)
+    shared = {node for node in trace.edges.guessed_nodes if counts[node] > 1}
+    if not shared:
+        return []
+    events = packed(trace.events)
+    order = columns_of(trace).index
+    claims = order[at_nodes(events, shared)[order]]
+    columns = (events.column_at(name, claims) for name in ("node", "role", "term", "lock", "holds"))
+    leading_roles = {role for role in events.distinct("role") if role is not None and is_leader(role) is not False}
+    contested = set()
+    led: set[tuple[str, int | None]] = set()
+    is_held: dict[tuple[str, str | None], bool] = {}
+    for node, role, term, lock, holds in zip(*columns, strict=True):
+        if role is not None and (node, None) in led:
+            contested.add(node)
+        if role in leading_roles:
+            if (node, term) in led:
+                contested.add(node)
+            led.add((node, term))
+        if holds is not None:
+            if holds and is_held.get((node, lock)):
+                contested.add(node)
+            is_held[node, lock] = holds
+    return sorted(contested)
+
+
+def _by_processes(trace: Trace, output: NodeOutput) -> tuple[Trace, Doubt] | None:
+    """If the processes of a node write in turns, make each a node that ends at its last line."""
+    names: dict[tuple[str, Place], str] = {}
+    last_lines: dict[str, Line] = {}
+    for node in contested_nodes(trace):
+        lines = [line for line in output.lines_of(node) if (node, line.process) in trace.edges.processes]
+        processes = [line.process for line in lines]
+        restarts = len(list(successions(processes)))
+        if len(set(processes)) > restarts + 1:
+            for line in lines:
+                name = f"{node}/{line.process}"
+                names[node, line.place] = name
+                last_lines[name] = line
+    if not names:
+        return None
+    renamed = _with_nodes(trace, [names.get((event.node, event.place), event.node) for event in trace.events])
+    ends = [crash_after(name, last_lines[name]) for name in renamed.header.nodes if name in last_lines]
+    node, _ = next(iter(names))
+    key = trace.edges.guessed_nodes[node]
+    problem = "Processes that run at the same time are taken for one node."
+    remedy = (
+        f"Pass --mapping with a file that has `node = {key}` if they do not compete, and otherwise:\n"
+        f'  node = {key} + "/" + {PID}'
+    )
+    return with_presumed_crashes(renamed, ends), Doubt(Cause.AMBIGUOUS, problem, remedy)
+
+
+def _with_nodes(trace: Trace, names: Sequence[str]) -> Trace:
+    """Give the events other nodes. A release goes to the holder, since a worker may release what its parent took.
+
+    Messages and vector clocks refer to the old nodes, and are dropped.
+    """
+    events = list(trace.events)
+    holders: defaultdict[tuple[str, str | None], dict[str, None]] = defaultdict(dict)
+    counts: Counter[str] = Counter()
+    old_nodes: dict[str, str] = {}
+    order: list[int] = columns_of(trace).index.tolist()
+    if packed(trace.events).marks("time").all():  # A new node may have events of several old ones.
+        order.sort(key=packed(trace.events).column("time").__getitem__)
+    for at in order:
+        event = events[at]
+        name = names[at]
+        holding = holders[event.node, event.lock]
+        if event.holds:
+            holding[name] = None
+        elif event.holds is False and holding:
+            if name not in holding:
+                name = next(reversed(holding))
+            del holding[name]
+        counts[name] += 1
+        kind = "internal" if event.kind in ("send", "recv") else event.kind
+        events[at] = replace(event, node=name, seq=counts[name], kind=kind, msg=None, peer=None, vector=None)
+        old_nodes.setdefault(name, event.node)
+    renamed = packed(events)
+    bases = {name: trace.time_bases[node] for name, node in old_nodes.items() if node in trace.time_bases}
+    logs = {name: trace.node_logs[node] for name, node in old_nodes.items() if node in trace.node_logs}
+    header = replace(trace.header, nodes=nodes_in(renamed))
+    return replace(trace, events=renamed, header=header, time_bases=bases, node_logs=logs)
