@@ -11,12 +11,14 @@ from dscheck.language.assumptions import check_assumptions
 from dscheck.language.bodies import check_bodies, check_properties, check_uncalled
 from dscheck.language.certificates import check_certificates
 from dscheck.language.checked import CheckedSpec, Tables
+from dscheck.language.compound_constants import compound_constants, with_constants_as_functions
 from dscheck.language.configuration import check_checks, check_options, check_scenarios
 from dscheck.language.decimals import decimal_constants, with_scaled_products
 from dscheck.language.declarations import collect
 from dscheck.language.findings import Findings
 from dscheck.language.grammar.layout import is_rule_file
 from dscheck.language.message_flow import Sends, check_flow, sender_of
+from dscheck.language.named_fields import with_positional_messages
 from dscheck.language.parser import parse
 from dscheck.language.restrictions import check_timers
 from dscheck.language.rounded_factors import warn_about_rounded_factors
@@ -29,6 +31,7 @@ from dscheck.language.typechecking.expressions import infer_expression
 from dscheck.language.typechecking.referenced_specs import load_referenced_specs
 from dscheck.language.typechecking.statements import check_block
 from dscheck.language.typechecking.temporal import check_enabled_in_steps
+from dscheck.language.types import Unknown
 from dscheck.language.units import in_resolution, resolution_of
 
 MAX_ROUNDS = 10
@@ -69,7 +72,8 @@ def analyse(source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = Fals
 
     Args:
         source: The text that the spans of `spec` refer to.
-        spec: The syntax tree. The result has it with its units converted, and tables keyed by the identity of nodes.
+        spec: The syntax tree. The result has it with its units, compound constants and named message fields
+            converted, and tables keyed by the identity of nodes.
         is_referenced: Whether another spec names this one, so that its own properties will not be checked.
 
     Raises:
@@ -83,12 +87,13 @@ def analyse(source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = Fals
     if any(isinstance(node, syntax.Decimal) for node in walk(spec)):
         decimals = decimal_constants(spec)
         spec = with_scaled_products(spec, decimals)
-    symbols = collect(spec, findings)
+    spec = with_positional_messages(spec, findings)
     if is_rule_file(source.text):
+        collect(spec, findings)
         raise SpecError(source, tuple(error for error in findings.errors() if error.code == "DS0790")[:1])
-    declared = Context(
-        source, symbols, DeclaredTypes(), findings, Usage(), infer_expression, check_block, CONSTANT, Tables()
-    )
+    spec = with_constants_as_functions(spec, compound_constants(_context(source, spec, Findings()), decimals))
+    declared = _context(source, spec, findings)
+    symbols = declared.declarations
     constants = type_constants(declared, decimals)
     type_declarations(declared)
     if not is_referenced:
@@ -170,6 +175,14 @@ def analyse(source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = Fals
     return checked
 
 
+def _context(source: SourceFile, spec: syntax.Spec, findings: Findings) -> Context:
+    """Collect the declarations of a spec, and return a context in which none has a type yet."""
+    symbols = collect(spec, findings)
+    # A constant or a bound may mention a record before its fields are typed.
+    types = DeclaredTypes(records={name: (Unknown(),) * len(one.fields) for name, one in symbols.records.items()})
+    return Context(source, symbols, types, findings, Usage(), infer_expression, check_block, CONSTANT, Tables())
+
+
 def _check_units(checked: CheckedSpec) -> None:
     """Raise a `SpecError` if durations are mixed with plain numbers, or with those of another resolution."""
     from dscheck.language.dimensions import Dimensions
@@ -215,10 +228,10 @@ def warn_unused(ctx: Context) -> None:
     """Warn about variables and constants that are never read, and functions and helpers that are never called."""
     known = ctx.declarations
     usage = ctx.usage
-    for name, constant in known.constants.items():
-        if ("", name) not in usage.read:
+    for name in (*known.constants, *known.compound_constants):
+        if ("", name) not in usage.read and ("", name) not in usage.called:
             ctx.findings.warning(
-                "DS0417", f"the constant `{name}` is never used", constant.name.span, "not used", advice="remove it"
+                "DS0417", f"the constant `{name}` is never used", known.named[name][1], "not used", advice="remove it"
             )
     variables = [(("", name), variable) for name, variable in known.shared.items()]
     for process in known.processes.values():
@@ -233,7 +246,7 @@ def warn_unused(ctx: Context) -> None:
                 advice="read it in a body or a property, or remove it",
             )
     for (owner, name), declared in known.called.items():
-        if (owner, name) not in usage.called:
+        if (owner, name) not in usage.called and name not in known.compound_constants:
             message = f"the {'helper' if isinstance(declared, syntax.Helper) else 'function'} `{name}` is never called"
             ctx.findings.warning("DS0418", message, declared.name.span, "not used", advice="remove it")
 

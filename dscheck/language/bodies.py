@@ -6,8 +6,10 @@ from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo, Tables
 from dscheck.language.message_flow import Sends, sender_type
+from dscheck.language.omitted_features import FIELD_IN_GUARD
 from dscheck.language.restrictions import check_guards_first
 from dscheck.language.scopes import PROPERTY, Context, Scope
+from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.bounds import check_bound, check_mean
 from dscheck.language.typechecking.builtin_calls import timer_index_type
 from dscheck.language.typechecking.calls import check_count, expand_with
@@ -85,7 +87,9 @@ def _check_handler(ctx: Context, process: ProcessInfo, handler: syntax.Handler, 
         a_type = types[position] if position < len(types) else Unknown()
         if handler.threshold is not None and parameter in handler.varying:
             a_type = Map(sender, a_type)
-        inner = inner.bind(parameter, a_type, "a field of the message")
+        is_variable = parameter.name in process.variables
+        inner = inner.bind(parameter, a_type, "a field of the message", "" if is_variable else FIELD_IN_GUARD)
+        _warn_about_python_value(ctx, handler, parameter)
     if handler.sender is not None and handler.sender.name in ctx.declarations.processes:
         advice = f"write `from {'q' if handler.threshold is None else 'Q'} in {handler.sender.name}`"
         text = f"`{handler.sender.name}` would shadow a process of the same name"
@@ -95,6 +99,18 @@ def _check_handler(ctx: Context, process: ProcessInfo, handler: syntax.Handler, 
     elif handler.sender is not None:
         inner = inner.bind(handler.sender, sender, "the sender of the message")
     _check_step(inner, handler.when, handler.body)
+
+
+def _warn_about_python_value(ctx: Context, handler: syntax.Handler, field: syntax.Identifier) -> None:
+    """Warn about `on Vote(True)`, which looks like a pattern."""
+    if field.name in ("True", "False", "None") and syntax.Name(field.name) not in walk(handler):
+        ctx.findings.warning(
+            "DS0429",
+            f"`{field.name}` is a new name here, so it matches every value",
+            field.span,
+            "this does not test the field",
+            advice=f"name the field, say `v`, and add the guard `when v == {field.name.lower()}`",
+        )
 
 
 def check_uncalled(ctx: Context) -> None:

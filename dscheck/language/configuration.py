@@ -17,7 +17,7 @@ from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.declared_types import check_range
 from dscheck.language.typechecking.durations import check_duration, note_constants
 from dscheck.language.typechecking.exact import check_exact
-from dscheck.language.typechecking.expectations import check, check_condition
+from dscheck.language.typechecking.expectations import check, check_condition, refuse_compound_constant
 from dscheck.language.types import Decimal, Int
 
 # Unlike the groups, the other settings can be shadowed by a constant.
@@ -231,6 +231,12 @@ def _check_setting(ctx: Context, setting: syntax.Setting) -> None:
         _check_only(ctx, setting.value)
     elif sets_time([part.name for part in setting.key]):
         note_constants(ctx, setting.value)
+        for node in walk(setting.value):
+            if isinstance(node, syntax.ConstantUse):
+                refuse_compound_constant(ctx, node.function.name, node.span)
+    elif first.name in known.compound_constants:
+        message = f"a check cannot set `{first.name}`"
+        ctx.findings.error("DS0209", message, first.span, "not a scalar constant", advice=variant_hint(first.name))
     elif first.name in known.constants:
         if len(setting.key) > 1:
             ctx.findings.error(
@@ -282,6 +288,14 @@ def sets_time(key: Sequence[str]) -> bool:
             return rest != ["early"]
         case _:
             return False
+
+
+def variant_hint(constant: str) -> str:
+    """Say how checks can vary a compound constant."""
+    return (
+        "a collection, record or process ID follows the constants that it uses: "
+        f"write `const {constant} = … if FIXED else …`, and set `FIXED`"
+    )
 
 
 def setting_hint(key: Sequence[str], processes: Mapping[str, ProcessInfo]) -> str:

@@ -28,6 +28,8 @@ def decimal_constants(spec: syntax.Spec) -> set[str]:
     ambiguous = _computed_from(definitions, lambda part: isinstance(part, syntax.Name) and part.name not in inexact)
     constants = set(definitions)
     decimals = inexact
+    # One round is not enough. Given `const A = 0.5 * TTL`, `const B = A + 1` and `timer t = B`, the first shows that
+    # `B` is an integer. Only then does `A` occur where no decimal is allowed.
     while integers := decimals & ambiguous & _integer_names(with_scaled_products(spec, decimals), decimals, constants):
         remaining = {name: definitions[name] for name in decimals - integers}
         decimals = _computed_from(remaining, lambda part: isinstance(part, syntax.Decimal))

@@ -33,6 +33,7 @@ class Declarations:
     protocol: str = ""
     named: dict[str, tuple[str, Span]] = field(default_factory=dict)
     constants: dict[str, syntax.Constant] = field(default_factory=dict)
+    compound_constants: set[str] = field(default_factory=set)
     enums: dict[str, syntax.EnumType] = field(default_factory=dict)
     literals: dict[str, Span] = field(default_factory=dict)
     records: dict[str, syntax.RecordType] = field(default_factory=dict)
@@ -55,6 +56,15 @@ class Declarations:
     checks: dict[str, syntax.Check] = field(default_factory=dict)
     scenarios: dict[str, syntax.Scenario] = field(default_factory=dict)
     blocks: dict[str, syntax.Schedule | syntax.Schedules | syntax.Timing] = field(default_factory=dict)
+
+    def add_constant(self, declaration: syntax.Constant | syntax.CompoundConstant) -> None:
+        """Enter a constant. A compound one is also a function."""
+        name = declaration.name.name
+        if isinstance(declaration, syntax.Constant):
+            self.constants[name] = declaration
+        else:
+            self.functions[name] = declaration
+            self.compound_constants.add(name)
 
     @cached_property
     def ordered(self) -> frozenset[str]:
@@ -92,7 +102,7 @@ def collect(spec: syntax.Spec, findings: Findings) -> Declarations:
             case syntax.Protocol(name):
                 if lines.is_first("a `protocol` line", declaration.span):
                     symbols.protocol = name.name
-            case syntax.Constant(name):
+            case syntax.Constant(name) | syntax.CompoundConstant(name):
                 if name.name in SETTING_GROUPS:
                     findings.error(
                         "DS0203",
@@ -102,7 +112,7 @@ def collect(spec: syntax.Spec, findings: Findings) -> Declarations:
                         advice="choose another name",
                     )
                 if top.is_new(name, "a constant"):
-                    symbols.constants[name.name] = declaration
+                    symbols.add_constant(declaration)
             case syntax.EnumType(name):
                 if top.is_new(name, "an enum"):
                     symbols.enums[name.name] = declaration
@@ -338,7 +348,7 @@ def _find_clashes(known: Declarations, findings: Findings) -> None:
             report_shadowing(findings, name, function.name.span, *known.named[name])
 
 
-def report_shadowing(findings: Findings, name: str, span: Span, what: str, first: Span) -> None:
+def report_shadowing(findings: Findings, name: str, span: Span, what: str, first: Span, advice: str = "") -> None:
     """Report that `name` at `span` shadows the declaration at `first`."""
     findings.error(
         "DS0203",
@@ -346,4 +356,5 @@ def report_shadowing(findings: Findings, name: str, span: Span, what: str, first
         span,
         "choose another name here",
         related=(Label(first, f"`{name}` is {what}"),),
+        advice=advice,
     )

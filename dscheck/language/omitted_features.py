@@ -34,6 +34,12 @@ SPAWN = Diagnostic(
     help="declare `process Worker[N]` with `var active: bool = false`, and activate one: `send Begin to w`",
 )
 
+BY_KEY = "pick one of the best: `choose x in {y for y in s if f(y) == min(f(z) for z in s)}:`, and likewise with `max`"
+"""The advice for Python's `min(s, key=f)`."""
+
+FIELD_IN_GUARD = "bind each field to a new name, and test its value in the guard: `on Vote(v) when v == …:`"
+"""The advice for a value among the fields of a handler."""
+
 AS_STATEMENTS = {
     **dict.fromkeys(("await", "receive", "recv"), AWAIT),
     **dict.fromkeys(("spawn", "fork", "new", "create"), SPAWN),

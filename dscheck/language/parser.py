@@ -55,7 +55,7 @@ def parse(source: SourceFile) -> syntax.Spec:
             problems.extend(_further_problems(text, chunk, result))
         else:
             declarations.append(result)
-            problems.extend(text_errors.reserved(name) for name in reserved_names(result))
+            problems.extend(text_errors.reserved(name, result) for name in reserved_names(result))
         if len(problems) >= MAX_DIAGNOSTICS:
             break
     if not is_rule_file(text):

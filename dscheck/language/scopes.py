@@ -32,6 +32,7 @@ class Scope:
         body: The kind of body, if `kind` is "body".
         names_processes: Whether `Node[0]` is allowed for an unordered process set, as it is in a scenario.
         selves: The parameters and `let` names of a function that stand for the process whose body calls it.
+        is_compound: Whether a constant may be a collection, a record or a process ID.
     """
 
     kind: ScopeKind
@@ -41,6 +42,12 @@ class Scope:
     body: BodyKind = ""
     names_processes: bool = False
     selves: frozenset[str] = frozenset()
+    is_compound: bool = False
+
+    @property
+    def is_scalar_constant(self) -> bool:
+        """Sizes, bounds and scalar constants are evaluated before the processes and types exist."""
+        return self.kind == "constant" and not self.is_compound
 
     @property
     def sees_everything(self) -> bool:
@@ -54,6 +61,7 @@ class Scope:
 
 
 CONSTANT = Scope("constant")
+COMPOUND_CONSTANT = Scope("constant", is_compound=True)
 PROPERTY = Scope("property", ghosts=True)
 
 
@@ -150,9 +158,9 @@ class Context:
         """Return a copy of this context in which ghost variables may be read."""
         return replace(self, scope=replace(self.scope, ghosts=True))
 
-    def bind(self, name: syntax.Identifier, a_type: Type, what: str) -> "Context":
-        """Return a copy of this context with an additional local name, and report any shadowing."""
-        if self._shadows(name):
+    def bind(self, name: syntax.Identifier, a_type: Type, what: str, advice: str = "") -> "Context":
+        """Return a copy of this context with an additional local name, and report any shadowing with `advice`."""
+        if self._shadows(name, advice):
             a_type = Unknown()
         return replace(self, locals={**self.locals, name.name: Local(a_type, name.span, what)})
 
@@ -190,7 +198,7 @@ class Context:
         words = self.source.words(node.span)
         return words if len(words) <= 40 else words[:37] + "…"
 
-    def _shadows(self, name: syntax.Identifier) -> bool:
+    def _shadows(self, name: syntax.Identifier, advice: str) -> bool:
         """Return whether `name` shadows a visible name, and report an error if it does."""
         known = self.declarations
         word = name.name
@@ -210,7 +218,7 @@ class Context:
             span = known.literals[word]
         else:
             return False
-        report_shadowing(self.findings, word, name.span, what, span)
+        report_shadowing(self.findings, word, name.span, what, span, advice)
         return True
 
     def visible(self) -> Iterable[tuple[str, Type]]:
@@ -226,3 +234,4 @@ class Context:
             for name in known.shared:
                 yield name, self.types.variables.get(("", name), Unknown())
         yield from self.types.constants.items()
+        yield from ((name, Unknown()) for name in known.compound_constants)

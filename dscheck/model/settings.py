@@ -16,7 +16,7 @@ from dscheck.base.wording import hint
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name, selected_assumptions
 from dscheck.language.checked import CheckedSpec
-from dscheck.language.configuration import sets_time, setting_hint
+from dscheck.language.configuration import sets_time, setting_hint, variant_hint
 from dscheck.language.findings import nearest
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.types import Decimal, Enumeration
@@ -537,6 +537,9 @@ class _ConfigurationBuilder:
         elif group := [key for key in known if key.startswith(f"{override.key[0]}.")]:
             help_text = f"you can set {', '.join(f'`{key}`' for key in sorted(group))}"
         help_text = setting_hint(override.key, self.checked.processes) or help_text
+        for declaration in self.checked.spec.declarations:
+            if isinstance(declaration, syntax.CompoundConstant) and declaration.name.name == override.name:
+                help_text = variant_hint(override.name)
         self._report("DS0501", f"there is no setting named `{override.name}`", override, help_text=help_text)
 
     def _available_settings(self, parameters: Sequence[str]) -> str:

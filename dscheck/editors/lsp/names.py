@@ -18,6 +18,7 @@ from dscheck.language.checked import FieldMeaning, RemoteVariableMeaning
 from dscheck.language.syntax.traversal import children, walk
 
 _WORD = re.compile(r"[A-Za-z_]\w*")
+_EQUALS = re.compile(r"\s*=")
 _STEP_OWNER = re.compile(r"(?:refused |given |\d+ )? *(?P<process>\w+)(?:\[\d+\])?(?P<separator>\.| +timeout +| +)")
 _MEMBER_KINDS = {".": "variable", "timeout": "timer", "": "action"}  # by the separator after the process
 _NO_VALUES = ("protocol", "property", "check", "block", "action")
@@ -90,6 +91,8 @@ def _resolve(parsed: ParsedDocument, word: str, span: Span, path: list[object]) 
         return None
     if isinstance(parent, syntax.NamedArgument) and parent.name.span == span:
         return _resolve_named_field(word, span, path[-3], outline)
+    if isinstance(path[-1], syntax.Send | syntax.Call) and _EQUALS.match(parsed.source.text, span.end):
+        return _resolve_named_field(word, span, path[-1], outline)  # The analysis has removed the name from the tree.
     if isinstance(parent, syntax.ScenarioStep | syntax.ScenarioRefused | syntax.ScenarioGiven) and (
         member := _resolve_step_member(parsed, word, span, parent)
     ):
@@ -156,6 +159,8 @@ def _kinds_at(parent: object, span: Span) -> tuple[str, ...]:
             | syntax.MeanClaim()
         ):
             return ("property", "timer")
+        case syntax.ConstantUse():
+            return ("constant",)
         case syntax.Call(syntax.Identifier("fired")):
             return ("action",)
         case syntax.Call(function) if function.span == span:
@@ -190,10 +195,14 @@ def _resolve_step_member(parsed: ParsedDocument, word: str, span: Span, line: sy
 
 
 def _resolve_named_field(word: str, span: Span, call: object, outline: tuple[Symbol, ...]) -> ResolvedName | None:
-    record_name = call.function.name if isinstance(call, syntax.Call) else ""
-    for field in (field for symbol in outline if symbol.name == record_name for field in symbol.inner):
+    match call:
+        case syntax.Call(name) | syntax.Send(name):
+            owner = name.name
+        case _:
+            return None
+    for field in (field for symbol in outline if symbol.name == owner for field in symbol.inner):
         if field.name == word:
-            return ResolvedName(word, span, field.kind, field.named, field.span, record_name)
+            return ResolvedName(word, span, field.kind, field.named, field.span, owner)
     return None
 
 

@@ -43,7 +43,7 @@ def _symbols(declaration: syntax.Declaration, source: SourceFile) -> Iterator[Sy
     match declaration:
         case syntax.Protocol(name, title):
             yield _symbol(name, "protocol", title or "", span)
-        case syntax.Constant(name, value):
+        case syntax.Constant(name, value) | syntax.CompoundConstant(name, _, value):
             yield _symbol(name, "constant", f"= {source.words(value.span)}", span)
         case syntax.EventTemplate(name, text):
             yield _symbol(name, "message", text or "", span)

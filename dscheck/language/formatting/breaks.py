@@ -1,4 +1,4 @@
-"""Preserves the line breaks that the author placed inside brackets.
+"""Preserves the line breaks that the author placed inside brackets, or after an operator or a quantifier.
 
 The tokens come from the source, minus redundant parentheses, and the spacing comes from the canonical line. A
 continuation line is aligned just after the opening bracket, or indented by four spaces if that bracket ends its
@@ -78,13 +78,15 @@ def wrap_line(text: str, start: int, end: int, code: str, indent: int, head: str
     kept = _copy_spacing(_drop_parentheses(written, brackets), canonical)
     depths = _depths(kept, _brackets(kept))
     head_length = len(list(_pieces(head, 0, len(head))))
-    for index, piece in enumerate(kept):
-        if piece.broken and not depths[index] and index != head_length:
-            if piece.beside or piece.above:
+    bare = [index for index, piece in enumerate(kept) if piece.broken and not depths[index] and index != head_length]
+    is_continued = any(kept[index - 1].text != "=" and kept[index - 1].text[0] != '"' for index in bare)
+    if not is_continued:  # The line breaks only before the value of a function, or the `as` of an event.
+        for index in bare:
+            if kept[index].beside or kept[index].above:
                 return None
-            kept[index] = replace(piece, broken=False)
-    if not any(piece.broken and depth for piece, depth in zip(kept, depths, strict=True)):
-        return None
+            kept[index] = replace(kept[index], broken=False)
+        if not any(piece.broken and depth for piece, depth in zip(kept, depths, strict=True)):
+            return None
     while True:
         lines = _lay_out(kept, indent, beneath=True)
         if any(len(line) > MAX_WIDTH for line, _ in lines):
@@ -236,10 +238,16 @@ def _lay_out(pieces: Sequence[LayoutToken], indent: int, *, beneath: bool) -> li
     line = " " * indent
     first = 0
     opened: list[tuple[int, int]] = []  # per open bracket: the indentation of its line and of its contents
+    # The header of a block is continued further right than its body.
+    hanging = indent + _INDENT_WIDTH * (2 if pieces[-1].text == ":" else 1)
+    is_hanging = False
     for index, piece in enumerate(pieces):
         if piece.broken:
             lines.append((line + "," * piece.follows_comma, first))
-            outer, inner = opened[-1] if opened else (indent, indent + _INDENT_WIDTH)
+            if not opened and is_hanging and pieces[index - 1].text == ":":
+                hanging += _INDENT_WIDTH  # The body of a quantifier.
+            is_hanging = is_hanging or not opened
+            outer, inner = opened[-1] if opened else (indent, hanging)
             line = " " * (outer if piece.text in CLOSER.values() else inner)
             first = index
         elif piece.blank:

@@ -68,7 +68,7 @@ def _format_bare(expression: syntax.Expression) -> tuple[str, int]:
             return "?", ATOM
         case syntax.Text(value):
             return f'"{value}"', ATOM
-        case syntax.Name(name):
+        case syntax.Name(name) | syntax.ConstantUse(syntax.Identifier(name)):
             return name, ATOM
         case syntax.Attribute(base, name):
             return f"{format_operand(base, ATOM)}.{name.name}", ATOM

@@ -170,6 +170,7 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.Messages: "message {items}",
     syntax.Message: _either("kept", "{name}{fields:(·)} kept", "{name}{fields:(·)}"),
     syntax.Function: _function,
+    syntax.CompoundConstant: "const {name} = {body}",
     syntax.Parameter: "{name}{type:: ·}",
     syntax.SharedVariable: _shared,
     syntax.Process: "process {name}{size:[·]}{modifiers: ·}:",

@@ -14,6 +14,12 @@ INDENT = "_INDENT"
 DEDENT = "_DEDENT"
 OPENING = frozenset({"LPAR", "LSQB", "LBRACE"})
 CLOSING = frozenset({"RPAR", "RSQB", "RBRACE"})
+QUANTIFIERS = frozenset({"FORALL", "EXISTS"})
+CONTINUING = frozenset(
+    {"PLUS", "MINUS", "STAR", "SLASH", "PERCENT", "AMPERSAND", "VBAR", "DOTS", "COMPARE"}
+    | {"HAPPENS_BEFORE", "CONCURRENT", "LEADS_TO", "AND", "OR", "IMPLIES", "IFF", "IN"}
+)
+"""The operators after which a line continues. None is a soft keyword such as `until`, which may be a name."""
 
 
 class DedentError(Exception):
@@ -48,29 +54,41 @@ class Indenter:
     def process(self, stream: Iterator[Token]) -> Iterator[Token]:
         """Insert INDENT and DEDENT tokens into `stream`, and drop newlines inside brackets.
 
+        A newline is also dropped after a binary operator or the colon of a quantifier, if the next line is indented,
+        and at least as far as the current block.
+
         Raises:
             DedentError: A dedent does not match any enclosing block.
             DepthError: More than `MAX_BLOCKS` blocks are nested.
         """
         brackets = 0
         indents = [0]
+        quantifiers = 0  # Those outside brackets whose colon is still to come.
+        continues = False
         token: Token | None = None
         for token in stream:
             if token.type == NEWLINE:
-                if brackets == 0:
+                is_continued = continues and _indent_after(token) >= max(1, indents[-1])
+                if brackets == 0 and not is_continued:
                     yield from self._line_end(token, indents)
                 continue
+            continues = token.type in CONTINUING
             if token.type in OPENING:
                 brackets += 1
             elif token.type in CLOSING:
                 brackets = max(0, brackets - 1)
+            elif brackets == 0 and token.type in QUANTIFIERS:
+                quantifiers += 1
+            elif brackets == 0 and token.type == "COLON" and quantifiers:
+                quantifiers -= 1
+                continues = True
             yield token
         for _ in indents[1:]:
             yield _at_end(DEDENT, token)
 
     def _line_end(self, token: Token, indents: list[int]) -> Iterator[Token]:
         yield token
-        indent = len(token) - token.rfind("\n") - 1
+        indent = _indent_after(token)
         if indent > indents[-1]:
             indents.append(indent)
             if len(indents) > MAX_BLOCKS + 1:
@@ -83,6 +101,10 @@ class Indenter:
             yield _at_end(DEDENT, token)
         if indent != indents[-1]:
             raise DedentError(token.end_pos, indent, enclosing)
+
+
+def _indent_after(newline: Token) -> int:
+    return len(newline) - newline.rfind("\n") - 1
 
 
 def _at_end(kind: str, token: Token | None) -> Token:

@@ -53,7 +53,7 @@ class Protocol(Node):
 
 @record
 class Constant(Node):
-    """`const N = 3 in 2..5` or `const MODE = lazy in Mode`; the value is an integer, a Boolean or an enum value."""
+    """`const N = 3 in 2..5`, `const MODE = lazy in Mode` or `const ORIGIN = Point(0, 0)`"""
 
     name: Identifier
     value: Expression

@@ -118,8 +118,13 @@ class Call(Node):
 
 
 @record
+class ConstantUse(Call):
+    """What the analysis makes of the name of a `CompoundConstant`: a call without arguments"""
+
+
+@record
 class NamedArgument(Node):
-    """`term = 1` in a record constructor, or `default = 0` in `min` and `max`"""
+    """`term = 1` in a record or message, or `default = 0` in `min` and `max`"""
 
     name: Identifier
     value: "Expression"

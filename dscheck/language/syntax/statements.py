@@ -257,4 +257,9 @@ class Function(Node):
     body: Expression
 
 
+@record
+class CompoundConstant(Function):
+    """What the analysis makes of a constant that is a collection, a record or a process ID."""
+
+
 Member = Clock | Timer | Variable | Action | Handler | Hook | Timeout | Helper | Function

@@ -11,13 +11,13 @@ from dscheck.language.block_options import OPTIONS, unknown_option
 from dscheck.language.grammar.indentation import DEDENT, INDENT, NEWLINE
 from dscheck.language.grammar.lark_grammar import lark as lark_parser
 from dscheck.language.grammar.lark_grammar import parse_with_lark
-from dscheck.language.grammar.layout import CLOSER, WORD, Chunk, skip_blank
+from dscheck.language.grammar.layout import CLOSER, WORD, Chunk, column, skip_blank
 from dscheck.language.grammar.tokens import ParseError
 from dscheck.language.keywords import DECLARATIONS, KEYWORDS, MEMBERS, STATEMENTS
 from dscheck.language.syntax_errors.edits import insertion, replacement
 from dscheck.language.syntax_errors.foreign_forms import diagnose_foreign_form, diagnose_omitted_feature
 from dscheck.language.syntax_errors.foreign_operators import diagnose_foreign_operator
-from dscheck.language.syntax_errors.repairs import best_repair, count_parsed, if_parses, spelling
+from dscheck.language.syntax_errors.repairs import best_repair, count_parsed, if_all_parses, if_parses, spelling
 from dscheck.language.syntax_errors.text_errors import shortened, suggest_keyword, unmatched_bracket
 
 END = "$END"
@@ -25,7 +25,8 @@ LAST_WORD = re.compile(r"\b(?P<word>[A-Za-z_]\w*)[ \t]*$")
 _CONTINUATION = re.compile(r"(?:and|or|implies|iff|when)\b|[=!<>]=|[-+*/%&<>]")
 _OPTION = re.compile(r"(?:\w+ *:|[ \t])[ \t]*((?:clock )?[A-Za-z_]\w*)")
 _BINARY_TEMPORAL = re.compile(r"~>|\buntil\b")
-_ADVICE = {";": "put each statement on its own line", "\\": "use brackets to continue an expression on the next line"}
+_HOW_TO_CONTINUE = "to continue a line, end it with an operator such as `and` and indent the next one, or use brackets"
+_ADVICE = {";": "put each statement on its own line", "\\": _HOW_TO_CONTINUE}
 MEMBER_STARTS = frozenset({"VAR", "TIMER", "ACTION", "ON"})
 STATEMENT_STARTS = frozenset(
     {"SEND", "START", "STOP", "ASSERT", "REQUIRE", "DEFER", "PASS", "RETURN", "IF", "FOR", "CHOOSE", "NAME"}
@@ -185,6 +186,7 @@ def _diagnose_character(lark: Lark, text: str, chunk: Chunk, at: int) -> Diagnos
         )
     character = text[at]
     name = f"`{character}`" if character.isprintable() else f"the character U+{ord(character):04X}"
+    removal = Fix(Span(at, at + 1), "", f"remove {name}")
     return Diagnostic(
         "DS0102",
         f"{name} is not allowed here",
@@ -193,7 +195,7 @@ def _diagnose_character(lark: Lark, text: str, chunk: Chunk, at: int) -> Diagnos
         help=_ADVICE.get(
             character, "names are made of the letters A to Z, digits and `_`" if character.isalpha() else ""
         ),
-        fix=None if character.isalpha() else if_parses(lark, text, chunk, Fix(Span(at, at + 1), "", f"remove {name}")),
+        fix=None if character.isalpha() else if_all_parses(lark, text, chunk, removal),
     )
 
 
@@ -258,7 +260,7 @@ def _diagnose_layout(text: str, chunk: Chunk, at: int, accepted: set[str], found
             "unexpected indentation",
             Span(start, at),
             "no block begins here",
-            help="a block must follow a line that ends in `:`; use brackets to continue an expression",
+            help=f"a block must follow a line that ends in `:`; {_HOW_TO_CONTINUE}",
         )
     if found in {NEWLINE, END} and "COLON" in accepted:
         next_code = skip_blank(text, at)
@@ -266,10 +268,10 @@ def _diagnose_layout(text: str, chunk: Chunk, at: int, accepted: set[str], found
         if deeper and (operator := _CONTINUATION.match(text, next_code)):
             return Diagnostic(
                 "DS0111",
-                "a line can be continued only inside brackets",
+                "the line above is not continued",
                 Span(*operator.span()),
-                "this continues the line above",
-                help="join the lines, or break them inside parentheses, such as those of `when (a and b):`",
+                "a line cannot begin with this",
+                help=f"join the lines; {_HOW_TO_CONTINUE}",
             )
         if deeper:
             return Diagnostic(
@@ -378,23 +380,27 @@ def _unexpected(lark: Lark, text: str, chunk: Chunk, at: int, accepted: set[str]
     span = Span(at, at + len(error.token)) if is_text else Span(end, end)
     repair = best_repair(lark, error, text) if error.token.type not in {INDENT, DEDENT, END} else None
     fix: Fix | None = None
-    if repair and repair.replaces:
-        named = replacement(text, span, repair.text) if repair.text else Fix(span, "", f"remove {found}")
-        fix = if_parses(lark, text, chunk, named)
+    if repair and not repair.text:
+        fix = if_all_parses(lark, text, chunk, Fix(span, "", f"remove {found}"))
+    elif repair and repair.replaces:
+        fix = if_parses(lark, text, chunk, replacement(text, span, repair.text))
     elif repair:
         at_end = error.token.type == NEWLINE
         if repair.text in {":", ",", ")", "]", "}", "("}:
             edit = insertion(end, repair.text)
         else:
             edit = insertion(end, f" {repair.text}") if at_end else insertion(at, f"{repair.text} ")
-        fix = if_parses(lark, text, chunk, edit)
+        fix = if_all_parses(lark, text, chunk, edit)
     continued = error.token.type == NEWLINE and "NUMBER" in accepted
+    if text[at - column(text, at) : at].isspace() and _CONTINUATION.match(text, at):
+        continued = True
+        fix = None
     return Diagnostic(
         "DS0101",
         f"expected {expected}, found {found}",
         span,
         fix.title if fix else "",
-        help="use brackets to continue an expression on the next line" if continued else "",
+        help=_HOW_TO_CONTINUE if continued else "",
         fix=fix,
     )
 

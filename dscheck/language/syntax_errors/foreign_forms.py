@@ -6,7 +6,7 @@ from dscheck.base.diagnostics import Diagnostic, Fix
 from dscheck.base.record import record
 from dscheck.base.source import Span
 from dscheck.base.time_units import UNITS
-from dscheck.language.omitted_features import AS_STATEMENTS, UNION, located
+from dscheck.language.omitted_features import AS_STATEMENTS, BY_KEY, FIELD_IN_GUARD, UNION, located
 from dscheck.language.syntax_errors.edits import replacement
 
 
@@ -17,13 +17,13 @@ class _Form:
     Attributes:
         before: Matches the line up to the error position. Its group `it` is the text to underline.
         after: Matches from the error position onwards.
-        member: True if it applies only to indented lines, False if only to top-level lines.
+        member: True if it applies only to indented lines, False if only to top-level lines, None if to both.
         suggestion: The replacement text, or empty if there is no mechanical fix.
     """
 
     before: re.Pattern[str]
     after: re.Pattern[str]
-    member: bool
+    member: bool | None
     message: str
     label: str
     advice: str = ""
@@ -31,14 +31,100 @@ class _Form:
 
 
 def _form(
-    before: str, after: str, message: str, label: str, advice: str = "", *, member: bool = True, suggestion: str = ""
+    before: str,
+    after: str,
+    message: str,
+    label: str,
+    advice: str = "",
+    *,
+    member: bool | None = True,
+    suggestion: str = "",
 ) -> _Form:
     return _Form(re.compile(before), re.compile(after), member, message, label, advice, suggestion)
 
 
 _FUNCTION_BLOCK = "end the line after `=`, and indent lines such as `let y = …` and then the result below it"
 _BEFORE_TYPE = r"(?:type \w+ ?=|[\w\s]*\b(?:var|message|record|def) [^=]*:) *(?:(?:set|list|map)\[(?:[^=]*, *)?)*"
+_ACTION = r"\s+(?:\w+ )*action \w+"
+_FOREIGN_TYPES = {
+    "dict|Dict|Map|defaultdict": "map[K, V]",
+    "Set|frozenset": "set[T]",
+    "List|deque|Queue|queue": "list[T, max]",
+    "Optional|optional": "T?",
+}
 _FORMS = (
+    *(
+        _form(
+            rf"{_BEFORE_TYPE}(?P<it>{names})\[.*$", r".|\n", "there is no such type", "not a type of the language",
+            f"write `{written}`", member=None,
+        )
+        for names, written in _FOREIGN_TYPES.items()
+    ),
+    _form(
+        r"\s*(?:\w+ )?var (?P<it>\w+) *$", r"=", "a variable needs a type", "its type is missing",
+        "write `var n: 0..3 = 0`, `var done: bool = false` or `var seen: set[Node] = {}`", member=None,
+    ),
+    _form(
+        r"\s*(?:\w+ )?var (?P<it>\w+) *:[^=]*[\w\]?] *$", r"[\n#]", "a variable needs an initial value",
+        "its value is missing", "write `var n: 0..3 = 0`, or `var n: 0..3 in {0, 1}` for several", member=None,
+    ),
+    _form(
+        r"const (?P<it>\w+) *$", r":", "a constant takes no type", "its type is inferred",
+        "write `const N = 3`, or `const N = 3 in 1..5` to limit what checks may set", member=False,
+    ),
+    _form(
+        r"enum (?P<it>\w+) *(?:=[\w |]*)?$", r"[:{(,]", "an enum is defined with `=` and `|`", "in this declaration",
+        "write `enum Colour = red | green`", member=False,
+    ),
+    _form(
+        r"\s*def (?P<it>\w+)\(.*\) *$", r"->", "a function takes no result type", "its type is inferred",
+        "write `def ready(t) = …`, with one expression and no `return`; branch with `a if c else b`", member=None,
+    ),
+    _form(
+        rf"{_ACTION} ?\((?:.*, *)?(?P<it>\w+) *$", r"[:)]", "a parameter of an action ranges over a set",
+        "`in` must follow", "write `action pay(peer in Node, amount in 1..2)`",
+    ),
+    _form(
+        rf"{_ACTION} (?P<it>)$", r"for\b", "the parameters of an action need parentheses", "not allowed here",
+        "write `action pay(peer in Node) when …:`",
+    ),
+    _form(
+        r"\s+(?:\w+ )*on (?:\w+ )?(?P<it>[A-Z]\w*)\([^()]*$", r"[\d=({\[.-]",
+        "a handler binds fields by position, and matches no values", "its fields must be names", FIELD_IN_GUARD,
+    ),
+    _form(
+        r"\s+(?:\w+ )*on (?:\w+ )?\w+\((?:\w+, *)*(?P<it>\w+) *$", r": *\w", "the fields of a handler take no types",
+        "the message declares its type", "write `on Vote(yes):`",
+    ),
+    _form(
+        r"\s+(?P<it>choose) \w+ in [^:]*$", r"[\n#]", "`choose` begins a block", "the block is missing",
+        "write `choose x in s:`, and indent the statements that use `x`",
+    ),
+    _form(
+        r"\s+(?P<it>[\w.\[\]]+) *$", r",[\w.\[\], ]+=(?!=)", "an assignment has one target", "the first of several",
+        "write `a = 1, b = 2`, which runs from left to right, so save a value with `let` to swap; "
+        "read the fields of a record one by one: `let a = r.a`",
+    ),
+    _form(
+        r"\s+(?:.*: *)?(?P<it>del|delete) $", r"\w", "there is no statement to delete an entry", "use an assignment",
+        "write `m -= {k}` for a map, or `l = l[..i] + l[i + 1..]` for a list",
+    ),
+    _form(
+        r"\s+(?:.*: *)?send .* to (?P<it>all|every|each) $", r"\w", "a set of recipients needs no quantifier",
+        "remove this", "write `send M to Node` for all of a process set, or `send M to others`",
+    ),
+    _form(
+        r"\s+send (?P<it>\(.*\)) *$", r"to\b", "a message is not a value", "`send` needs the name of a message",
+        "write a `send` in each branch of an `if`",
+    ),
+    _form(
+        r".*\bkey ?= ?(?P<it>lambda) *$", r"\w", "there is no `key` and no `lambda`", "a function is not a value",
+        BY_KEY, member=None,
+    ),
+    _form(
+        r".*[\w)\]](?P<it>\[)(?:[^\[\]]|\[[^\[\]]*\])*$", r":", "a slice is written with `..`", "in this index",
+        "write `l[..n]`, `l[i..]` or `l[i..n]`; if the list may be shorter, write `l[..min(n, len(l))]`", member=None,
+    ),
     _form(
         r"\s*(?P<it>clock )$", r"offset\b", "only a physical clock has an offset", "the kind of clock is missing",
         "write `clock physical offset …`; to compute an error bound instead, use a `timing` block",
@@ -51,12 +137,9 @@ _FORMS = (
         r"\s*(?:faults: *)?(?P<it>clock back) *$", r"", "this fault needs a budget", "say how often it can happen",
         "write `clock back up to 1 of Node`; the `offset` of the clock limits how far it goes back",
     ),
-    *(
-        _form(
-            r".*\bclock back up to .* (?P<it>)$", r"(by|for)\b", "`clock back` takes no amount", "remove this",
-            "a clock goes back by up to twice its `offset`, so set that to half the amount", member=member,
-        )
-        for member in (False, True)
+    _form(
+        r".*\bclock back up to .* (?P<it>)$", r"(by|for)\b", "`clock back` takes no amount", "remove this",
+        "a clock goes back by up to twice its `offset`, so set that to half the amount", member=None,
     ),
     _form(
         r"\s*cut up to .* (?P<it>drop|wait) $", r"of\b", "this word must end the line", "move it",
@@ -73,7 +156,8 @@ _FORMS = (
     _form(
         r"\s*(?P<it>while|until|loop|repeat) ?$", r"\w|\(|:|\n", "unbounded loops are not supported",
         "every step must terminate",
-        "use `action … when` to repeat a step while a condition holds, or `for q in …:` to iterate over a set",
+        "within one atomic step, put a bounded `for i in 1..N:` around `if condition:`; "
+        "`action … when condition` also repeats, but other steps may come in between",
     ),
     _form(
         r"\s*(?P<it>switch|match|case) $", r"\w|\(", "there is no `switch` or `match` statement", "use `if`",
@@ -81,7 +165,8 @@ _FORMS = (
     ),
     _form(
         r"\s*(?P<it>break|continue)$", r"\n", "`break` and `continue` are not supported", "a loop visits every element",
-        "filter the set, as in `for q in {p for p in Node if …}:`, or use `choose` to pick one element",
+        "put the rest of the body under an `if`; for only the first match, write "
+        "`let first = min(i for i in s if …, default = none)`, or use `choose` for any one",
     ),
     _form(
         r"\s*(?P<it>broadcast|multicast) $", r"\w", "use `send` to broadcast", "not a statement of the language",
@@ -110,12 +195,9 @@ _FORMS = (
         r"\s+choose \w+ in .*(?P<it>)$", r", *\w+ in\b", "`choose` binds one name", "a second binder",
         "nest two `choose` blocks, or choose from a record type: `choose e in Entry:`",
     ),
-    *(
-        _form(
-            r"\s*def \w+\(.*\) ?= ?(?P<it>)$", r"let\b", "each `let` of a function needs its own line",
-            "this follows `=`", _FUNCTION_BLOCK, member=member,
-        )
-        for member in (False, True)
+    _form(
+        r"\s*def \w+\(.*\) ?= ?(?P<it>)$", r"let\b", "each `let` of a function needs its own line",
+        "this follows `=`", _FUNCTION_BLOCK, member=None,
     ),
     _form(
         r"(?P<it>def) \w+(\([^()]*\))? ?$", r":", "a function is defined with `=`", "this begins a block",
@@ -164,8 +246,8 @@ _FORMS = (
         "write `invariant small: …`", member=False,
     ),
     _form(
-        r".*\w\((\w+ ?= ?[^(),]+, ?)*(?P<it>\w+) ?$", r"=(?!=)", "only records have named arguments", "argument name",
-        "pass the values in declaration order: `Vote(1, 2)`",
+        r".*\w\((\w+ ?= ?[^(),]+, ?)*(?P<it>\w+) ?$", r"=(?!=)", "only records and messages have named fields",
+        "argument name", "pass the values in declaration order: `put(1, 2)`",
     ),
     _form(
         r".*[^=!<>]= .*\S (?P<it>if) .*\S\s*$", r"\n", "a conditional value needs `else`", "no matching `else`",
@@ -179,26 +261,20 @@ _FORMS = (
         r"\s+(\w+ )*on [^:]+ (?P<it>of|times) $", r"[A-Z]", "the message must directly follow the quorum size",
         "remove this word", "write `on QUORUM Vote(v):`",
     ),
-    *(
-        _form(
-            r".*\b\d+ +(?P<it>)$", r"([num]?s|secs?|(milli)?seconds?|min(ute)?s?|h|hours?|d|days?)\b",
-            "a unit follows its number without a space", "separate from the number",
-            f"write a duration such as `30s`; the units are {', '.join(UNITS)}", member=member,
-        )
-        for member in (False, True)
-    ),
-    *(
-        _form(
-            rf"{_BEFORE_TYPE}(?P<it>\([^()]*,[^()]*\)|(?i:tuple|pair)(\[[^]]*)?) *$", r".|\n",
-            "a tuple is not a type", "tuples can only be compared",
-            "declare a record, as in `record Edge(a: 0..2, b: 0..2)`, and write its values as `Edge(1, 2)`",
-            member=member,
-        )
-        for member in (False, True)
+    _form(
+        r".*\b\d+ +(?P<it>)$", r"([num]?s|secs?|(milli)?seconds?|min(ute)?s?|h|hours?|d|days?)\b",
+        "a unit follows its number without a space", "separate from the number",
+        f"write a duration such as `30s`; the units are {', '.join(UNITS)}", member=None,
     ),
     _form(
-        r"\s+start \w+ (?P<it>)$", r"(in|after|with)\b", "the duration of a `start` follows `for`", "write `for`",
-        "write `start retry for 100`",
+        rf"{_BEFORE_TYPE}(?P<it>\([^()]*,[^()]*\)|(?i:tuple|pair)(\[[^]]*)?) *$", r".|\n",
+        "a tuple is not a type", "tuples can only be compared",
+        "declare a record, as in `record Edge(a: 0..2, b: 0..2)`, and write its values as `Edge(1, 2)`",
+        member=None,
+    ),
+    _form(
+        r"\s+start (?P<it>\w+)(?:\[.*\])? *$", r"(in|after|with)\b|[=(\d]", "the duration of a `start` follows `for`",
+        "`for` must follow", "write `start retry for 100`",
     ),
     _form(
         r"(invariant|step|reachable|eventually|always) .* (?P<it>)$", r"within\b", "only `~>` can have a deadline",
@@ -210,13 +286,39 @@ _NUMBERS = re.compile(r"\{\s*\d+(?:\s*,\s*\d+)*\s*,?\s*\}")
 
 _CALLED = re.compile(r".*\.(?P<it>[A-Za-z_]\w*)")
 _METHODS = {
-    "append": "l += [x]", "push": "l += [x]", "add": "s += {x}", "insert": "s += {x}", "remove": "s -= {x}",
-    "discard": "s -= {x}", "contains": "x in s", "has": "x in s", "includes": "x in s", "union": "a + b",
-    "intersection": "a & b", "difference": "a - b", "issubset": "a <= b", "issuperset": "a >= b", "size": "len(s)",
-    "length": "len(s)", "count": "count(x in s if …)", "pop": "tail(l)", "get": "get(m, k, default)",
-    "keys": "keys(m)", "values": "values(m)", "items": "m[k] for k in m", "put": "m[k] = v", "update": "m += {k: v}",
-    "extend": "l += other", "last": "l[-1]", "first": "l[0]", "len": "len(s)", "min": "min(s)", "max": "max(s)",
-}  # fmt: skip
+    **dict.fromkeys(("append", "push"), "`l += [x]`"),
+    **dict.fromkeys(("contains", "has", "includes"), "`x in s`"),
+    **dict.fromkeys(("size", "length", "len"), "`len(s)`"),
+    "add": "`s += {x}`",
+    "discard": "`s -= {x}`",
+    "insert": "`s += {x}` for a set, or `l = l[..i] + [x] + l[i..]` for a list",
+    "remove": "`s -= {x}` for a set, or `l = [y for y in l if y != x]` to remove every `x` from a list",
+    "pop": "`l[-1]` and then `l = l[..-1]` for the end of a list, `l[0]` and then `l = tail(l)` for its front, "
+    "`m[k]` and then `m -= {k}` for a map, or `choose x in s:` around `s -= {x}` for a set",
+    "popleft": "`l[0]` and then `l = tail(l)`",
+    "update": "`m += {k: v}` for a map, or `s += {x for x in other}` for a set",
+    "extend": "`l += other`",
+    "clear": "`s = {}` for a set or map, or `l = []` for a list",
+    "copy": "`a = b`, since an assignment copies",
+    "union": "`a + b`",
+    "intersection": "`a & b`",
+    "difference": "`a - b`",
+    "issubset": "`a <= b`",
+    "issuperset": "`a >= b`",
+    "count": "`count(x in s if …)`",
+    "index": "`min(i for i in 0..len(l) - 1 if l[i] == x)`",
+    "get": "`get(m, k, default)`, where the default may be `none`",
+    "setdefault": "`m[k] = get(m, k, default)`",
+    "put": "`m[k] = v`",
+    "keys": "`keys(m)`",
+    "values": "`m[k] for k in m` inside `sum`, `min`, `max`, `all` or `any`, or `values(m)` for the distinct ones",
+    "items": "`for k in m`, with `m[k]` for the value",
+    "first": "`l[0]`",
+    "last": "`l[-1]`",
+    "min": "`min(s)`",
+    "max": "`max(s)`",
+    **dict.fromkeys(("choice", "randint"), "`choose x in s:`, and indent the statements that use `x`"),
+}
 """Common method names from other languages, and the equivalent expression or statement."""
 _FILTERED = re.compile(r".*\b(?P<word>forall|exists)\b[^:]*\bin\b[^:]*\s(?P<it>if)\b[^:]*")
 _STATEMENT_WORD = re.compile(r"\s+(?:.*[=:(] ?)?(?P<it>\w+) *")
@@ -248,7 +350,7 @@ def diagnose_foreign_form(text: str, at: int) -> Diagnostic | None:
         method = called["it"]
         advice = f"declare a top-level function, `def {method}(x) = …`, and call it as `{method}(x)`"
         if method.lower() in _METHODS:
-            advice = f"write `{_METHODS[method.lower()]}`"
+            advice = f"write {_METHODS[method.lower()]}"
         span = Span(start + called.start("it"), start + called.end("it"))
         return Diagnostic("DS0127", "values do not have methods", span, "method call", help=advice)
     if filtered is not None and text[at] == ":":
@@ -262,7 +364,7 @@ def diagnose_foreign_form(text: str, at: int) -> Diagnostic | None:
         )
     for form in _FORMS:
         match = form.before.fullmatch(line)
-        if match is None or form.after.match(text, at) is None or form.member != line[:1].isspace():
+        if match is None or form.after.match(text, at) is None or form.member not in (None, line[:1].isspace()):
             continue
         place = Span(start + match.start("it"), start + match.end("it"))
         if not match["it"].strip():

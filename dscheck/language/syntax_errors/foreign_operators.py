@@ -9,15 +9,23 @@ from dscheck.language.syntax_errors.edits import replacement
 OPERATORS = {
     "&&": "and", "||": "or", "<=>": "iff", "<->": "iff", "=>": "implies", "->": "implies", "==>": "implies",
     ":=": "=", "/\\": "and", "\\/": "or", "<>": "!=", "/=": "!=", "=<": "<=", "===": "==", "!==": "!=", "~": "not",
-    "!": "not", "//": "/", "**": "", "|": "",
+    "!": "not", "//": "/", "**": "", "|": "", "|=": "", "&=": "", "^": "",
 }  # fmt: skip
+_ADVICE = {
+    "|": "write `a + b` for the union of sets, or `or` for Booleans",
+    "|=": "write `a += b` for sets, or `a = a or b` for Booleans",
+    "&=": "write `a = a & b` for sets, or `a = a and b` for Booleans",
+    "**": "write a product, `x * x`, or look the power up in a list: `[1, 2, 4, 8][n]`; merge maps with `a + b`",
+    "^": "write `a != b` for Booleans, `(a - b) + (b - a)` for sets, or a product for a power",
+}
+"""What to write for the operators that have no single replacement."""
 WORDS = {
     "intersect": "&", "intersection": "&", "cap": "&", "union": "+", "cup": "+", "setminus": "-", "minus": "-",
     "subseteq": "<=", "subset": "<=", "supseteq": ">=", "superset": ">=", "in": "in", "notin": "not in", "land": "and",
-    "lor": "or", "mod": "%", "div": "/", "xor": "!=", "is": "==", "equals": "==",
+    "lor": "or", "mod": "%", "div": "/", "xor": "!=", "is": "==", "is not": "!=", "equals": "==",
 }  # fmt: skip
 """Operators that other languages spell as words; TLA+ and TeX prefix them with a backslash."""
-BETWEEN_OPERANDS = re.compile(r"(?<=[\w)\]}])[ \t]+(?P<sign>\\?(?P<word>[a-z]+))[ \t]+(?=[\w({[-])")
+BETWEEN_OPERANDS = re.compile(r"(?<=[\w)\]}])[ \t]+(?P<sign>\\?(?P<word>is not|[a-z]+))[ \t]+(?=[\w({[-])")
 UNICODE = {
     "≤": "<=", "≥": ">=", "≠": "!=", "∧": "and", "∨": "or", "¬": "not", "⇒": "implies", "→": "implies",
     "⇔": "iff", "↔": "iff", "∀": "forall", "∃": "exists", "∈": "in", "∉": "not in", "−": "-", "–": "-", "×": "*",
@@ -37,6 +45,7 @@ TAKEN_FOR_EVENTS = re.compile(
 )
 BOOLEAN_CONTINUATION = re.compile(r"not\b|[=!<>]=|[<>]|->|\|\|")
 """Tokens that indicate a Boolean operand rather than an event."""
+_FUNCTION_HEAD = re.compile(r"\s*def \w+\([^=]*\) *->")
 NEARBY = 60
 """The number of characters to search on each side of the error."""
 
@@ -58,6 +67,8 @@ def diagnose_foreign_operator(text: str, at: int, *, in_schedule: bool = False) 
         at: The offset at which parsing failed.
         in_schedule: Whether the error is in a schedule, where names denote events.
     """
+    if _FUNCTION_HEAD.fullmatch(text, text.rfind("\n", 0, at) + 1, at + len("->")):
+        return None  # This arrow announces a result type.
     return (
         _compound_assignment(text, at)
         or _primed(text, at)
@@ -192,7 +203,7 @@ def _operator(text: str, at: int) -> Diagnostic | None:
                 f"write `{suggestion}` instead of `{operator}`" if suggestion else f"there is no operator `{operator}`"
             )
             suggestion = _spaced(text, span, suggestion)
-            advice = "write `a + b` for the union of sets, or `or` for Booleans" if operator == "|" else ""
+            advice = _ADVICE.get(operator, "")
             if operator == "|" and text[:start].rstrip(" ").endswith('"'):
                 advice = "enum values are written without quotes: `idle | busy`"
             return _foreign(text, "DS0104", span, suggestion, message, "not an operator of the language", advice)

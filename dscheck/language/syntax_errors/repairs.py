@@ -108,6 +108,18 @@ def _repairs(lark: Lark, state: InteractiveParser, error: UnexpectedToken, line:
                 yield Repair(reach(text, rest), likeness, text, replaces=True)
 
 
+def if_all_parses(lark: Lark, text: str, chunk: Chunk, fix: Fix) -> Fix | None:
+    """Return `fix` if the whole declaration then parses, which a guessed insertion or deletion must achieve."""
+    edited = text[chunk.span.start : fix.span.start] + fix.replacement + text[fix.span.end : chunk.span.end]
+    if len(edited) > MAX_TRIAL_LENGTH:
+        return None
+    try:
+        parse_with_lark(lark, edited, 0, len(edited))
+    except (UnexpectedToken, ParseError, DedentError, DepthError):
+        return None
+    return fix
+
+
 def if_parses(lark: Lark, text: str, chunk: Chunk, fix: Fix) -> Fix | None:
     """Return `fix` if the edited declaration parses to the end of the line, otherwise None."""
     end = text.find("\n", fix.span.end)

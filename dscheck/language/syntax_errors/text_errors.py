@@ -12,7 +12,8 @@ from dscheck.language.grammar.layout import RULE_DECLARATION, WORD, Chunk, is_ru
 from dscheck.language.grammar.node_builders import MAX_DIGITS
 from dscheck.language.grammar.trees import RejectedError
 from dscheck.language.keywords import DECLARATIONS, MEMBERS, RESERVED_MESSAGES, STATEMENTS
-from dscheck.language.omitted_features import AS_DECLARATIONS, located
+from dscheck.language.omitted_features import AS_DECLARATIONS, FIELD_IN_GUARD, located
+from dscheck.language.syntax.traversal import walk
 from dscheck.language.syntax_errors.edits import insertion, replacement
 
 MAX_WORD_LENGTH = 40
@@ -63,12 +64,13 @@ def mixed_indentation(text: str, indent: Span) -> Diagnostic:
     )
 
 
-def reserved(name: syntax.Identifier) -> Diagnostic:
-    """Return the error for declaring a reserved name."""
+def reserved(name: syntax.Identifier, declaration: syntax.Declaration) -> Diagnostic:
+    """Return the error for declaring a reserved name somewhere in `declaration`."""
     why = "the name of a hook" if name.name in RESERVED_MESSAGES else "a reserved word"
-    return Diagnostic(
-        "DS0115", f"`{name.name}` cannot be a name", name.span, f"this is {why}", help="choose another name"
-    )
+    handlers = (node for node in walk(declaration) if isinstance(node, syntax.Handler))
+    is_field = any(field is name for handler in handlers for field in handler.parameters)
+    advice = FIELD_IN_GUARD if is_field else "choose another name"
+    return Diagnostic("DS0115", f"`{name.name}` cannot be a name", name.span, f"this is {why}", help=advice)
 
 
 _NESTING_ADVICE = {
@@ -113,7 +115,10 @@ def rejected(text: str, problem: RejectedError) -> Diagnostic:
         case "names":
             message = "`for` and `choose` bind one name to each set"
             label = "several names for one member of the set"
-            advice = "write `for a in S, b in S`, or nest two `choose` blocks; for a map, `for k in m` and `m[k]`"
+            advice = (
+                "write `for k in m` with `m[k]` for a map, or `for i in 0..len(l) - 1` with `l[i]` for a list; "
+                "for all pairs, write `for a in S, b in S`, or nest two `choose` blocks"
+            )
             return Diagnostic("DS0129", message, span, label, help=advice)
         case "scope":
             word = re.split(r"\W", text[span.start : span.end], maxsplit=1)[0]

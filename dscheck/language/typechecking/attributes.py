@@ -25,7 +25,7 @@ def infer_attribute(ctx: Context, node: syntax.Attribute) -> Type:
 def _end_of_process_set(ctx: Context, node: syntax.Attribute) -> Type | None:
     """Resolve `Node.first` or `Node.last`. Return None for any other attribute."""
     end = node.name.name
-    if not isinstance(node.base, syntax.Name) or end not in ("first", "last") or ctx.scope.kind == "constant":
+    if not isinstance(node.base, syntax.Name) or end not in ("first", "last") or ctx.scope.is_scalar_constant:
         return None
     process = ctx.declarations.processes.get(node.base.name)
     if process is None or process.singleton or node.base.name in ctx.locals:
@@ -90,7 +90,13 @@ def _variable_of(ctx: Context, node: syntax.Attribute, process: ProcessInfo) -> 
         return Unknown()
     if name not in process.variables:
         label, fix = did_you_mean(name, node.name.span, process.variables)
+        advice = ""
+        if name in ("id", "pid", "index"):
+            advice = f"write `{ctx.text(node.base)}`, which is the ID"
+            if not process.ordered:
+                advice += f"; to use it as a number, declare `process {process.name}[…] ordered`"
         if name in process.timers:
+            advice = f"write `running({ctx.text(node)})`"
             label = "this is a timer"
             fix = Fix(node.span, f"running({ctx.source.slice(node.span)})", "use `running`")
         ctx.findings.error(
@@ -99,19 +105,21 @@ def _variable_of(ctx: Context, node: syntax.Attribute, process: ProcessInfo) -> 
             node.name.span,
             label or (f"its variables are {quoted_names(process.variables)}" if process.variables else "it has none"),
             related=(Label(process.declaration.name.span, f"`{process.name}` is declared here"),),
-            advice=f"write `running({ctx.text(node)})`" if name in process.timers else "",
+            advice=advice,
             fix=fix,
         )
         return Unknown()
     variable = process.variables[name]
     if not ctx.scope.sees_everything and not (ctx.is_self(node.base) and process.name == ctx.scope.process):
         if ctx.scope.kind in ("constant", "initial"):
+            what = "a constant" if ctx.scope.kind == "constant" else "an initial value"
             ctx.findings.error(
                 "DS0217",
-                f"an initial value cannot read `{ctx.text(node)}`",
+                f"{what} cannot read `{ctx.text(node)}`",
                 node.span,
                 "there is no state yet",
                 related=(Label(variable.name.span, "a variable"),),
+                advice="use constants here; a value that depends on the state is a function: `def f() = …`",
             )
         else:
             report_locality(ctx, node, name, process)

@@ -8,6 +8,7 @@ from dscheck.base.wording import counted
 from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS, Builtin
 from dscheck.language.checked import BuiltinMeaning, CounterMeaning, ProcessInfo
+from dscheck.language.named_fields import has_named
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.comparisons import check_ordered
 from dscheck.language.typechecking.derived_forms import (
@@ -230,6 +231,8 @@ def _signed(ctx: Context, node: syntax.Call) -> None:
     known = ctx.declarations.messages
     if name not in known:
         ctx.findings.unknown("DS0206", f"`{name}` is not a message, so it cannot be signed", name, claim.span, known)
+        return
+    if has_named(given):  # They remain only if they have an error of their own.
         return
     fields = [field.name.name for field in known[name].fields]
     if len(given) != len(fields):

@@ -9,12 +9,13 @@ from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS
 from dscheck.language.checked import Expansion, RecordMeaning, Tables
 from dscheck.language.findings import did_you_mean
+from dscheck.language.named_fields import has_named
 from dscheck.language.omitted_features import AS_CALLS, located
-from dscheck.language.scopes import Context
+from dscheck.language.scopes import COMPOUND_CONSTANT, Context
 from dscheck.language.typechecking.builtin_calls import infer_builtin
 from dscheck.language.typechecking.declared_types import static_type
 from dscheck.language.typechecking.derived_forms import infer_named_fields
-from dscheck.language.typechecking.expectations import check
+from dscheck.language.typechecking.expectations import check, refuse_compound_constant
 from dscheck.language.types import Record, Type, Unknown
 
 MAX_CALL_DEPTH = 50
@@ -32,14 +33,33 @@ SYNONYMS = {
 }
 """Names that other languages use for our built-ins, for suggestions."""
 
+_PYTHON_FUNCTIONS = {
+    "range": "write `0..n - 1` for `range(n)`, and `a..b - 1` for `range(a, b)`",
+    **dict.fromkeys(("set", "frozenset"), "write `{}` for the empty set, or `{x for x in l}` for the elements of `l`"),
+    **dict.fromkeys(("dict", "map"), "write `{}` for the empty map, or `{k: 0 for k in s}`"),
+    **dict.fromkeys(("list", "deque"), "write `[]` for the empty list, or `[x for x in s]` for the elements of `s`"),
+    "sorted": "a set of numbers is visited in ascending order: write `for x in s:` or `[x for x in s]`; "
+    "the set of a list is `{x for x in l}`",
+    "reversed": "write `[l[len(l) - i] for i in 1..len(l)]` for a list, or `[n - i for i in 0..n]` to count down",
+    **dict.fromkeys(("enumerate", "zip"), "write `for i in 0..len(l) - 1`, with `l[i]`"),
+    "int": "write `1 if b else 0` for a Boolean; `/` already rounds down, and an `ordered` ID is a number",
+}
+"""What to write for the functions of Python that have no counterpart."""
+
 
 def infer_call(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
     """Resolve `f(a, b)` and return its type."""
     name = node.function.name
     known = ctx.declarations
+    if name in known.compound_constants:
+        if not isinstance(node, syntax.ConstantUse):
+            _report_unknown(ctx, node)
+            return Unknown()
+        if ctx.scope.is_scalar_constant:
+            return refuse_compound_constant(ctx, name, node.span)
     own_function = ctx.own_function(name)
     if function := own_function or known.functions.get(name):
-        if name == "abs" and ctx.scope.kind == "constant":  # Constants are evaluated by name, so as the built-in.
+        if name == "abs" and ctx.scope.is_scalar_constant:  # Constants are evaluated by name, so as the built-in.
             message = "a constant expression cannot call a function of the spec"
             ctx.findings.error("DS0502", message, node.span, advice="remove `def abs` to use the built-in function")
         ctx.usage.called.add((ctx.scope.process if own_function else "", name))
@@ -50,7 +70,7 @@ def infer_call(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
         return expansion.tables.type_of.get(id(function.body), Unknown())
     if name in known.records:
         record = known.records[name]
-        if any(isinstance(argument, syntax.NamedArgument) for argument in node.arguments):
+        if has_named(node.arguments):
             return infer_named_fields(ctx, node, record)
         if check_arguments(ctx, node.function, node.arguments, record.fields, ctx.types.records[name], record.name):
             ctx.tables.call[id(node)] = RecordMeaning(name)
@@ -58,7 +78,7 @@ def infer_call(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
     if name in BUILTINS:
         return infer_builtin(ctx, node, expected)
     if not report_omitted_feature(ctx, node.function):
-        _infer_all(ctx, node.arguments)
+        infer_arguments(ctx, node.arguments)
         _report_unknown(ctx, node)
     return Unknown()
 
@@ -80,8 +100,10 @@ def check_arguments(
     declared: syntax.Identifier,
 ) -> bool:
     """Check the arguments of a record or message. Return whether their number is correct."""
-    if not check_count(ctx, name, len(arguments), [field.name.name for field in fields], declared.span):
-        _infer_all(ctx, arguments)
+    names = [field.name.name for field in fields]
+    # Named fields remain only if they have an error of their own.
+    if has_named(arguments) or not check_count(ctx, name, len(arguments), names, declared.span):
+        infer_arguments(ctx, arguments)
         return False
     for argument, field, want in zip(arguments, fields, wanted, strict=True):
         check(ctx, argument, want, Label(field.span, f"`{field.name.name}` is declared here"))
@@ -118,7 +140,7 @@ def expand(
     if not check_count(
         ctx, name, len(arguments), [parameter.name.name for parameter in parameters], declaration.name.span
     ):
-        _infer_all(ctx, arguments)
+        infer_arguments(ctx, arguments)
         return None
     argument_types: list[Type] = []
     for argument, parameter in zip(arguments, parameters, strict=True):
@@ -152,6 +174,8 @@ def expand_with(
             note="recursion is not allowed, because every step must terminate" if is_recursive else "",
         )
         return None
+    if isinstance(declaration, syntax.CompoundConstant):
+        ctx = ctx.at(COMPOUND_CONSTANT)
     key = (id(declaration), arguments, ctx.scope)
     known = ctx.expansions.get(key)
     if known is not None:
@@ -187,7 +211,7 @@ def _callee_context(ctx: Context, expansion: Expansion, arguments: tuple[Type, .
     return inner
 
 
-def _infer_all(ctx: Context, arguments: tuple[syntax.Expression, ...]) -> None:
+def infer_arguments(ctx: Context, arguments: tuple[syntax.Expression, ...]) -> None:
     """Check the arguments of an invalid call for independent errors."""
     for argument in arguments:
         if isinstance(argument, syntax.NamedArgument):
@@ -221,7 +245,12 @@ def _report_unknown(ctx: Context, node: syntax.Call) -> None:
         what, span = known.named[name] if name in known.named else (ctx.locals[name].what, ctx.locals[name].span)
         label = f"`{name}` is {what}"
         related = (Label(span, "declared here"),)
-        advice = f"to send it, write `send {name}(…) to …`" if what == "a message" else ""
+        advice = {
+            "a message": f"to send it, write `send {name}(…) to …`",
+            "a constant": f"write `{name}` without parentheses, or `{name}[k]` for an entry",
+        }.get(what, "")
+    elif name in _PYTHON_FUNCTIONS:
+        advice = _PYTHON_FUNCTIONS[name]
     else:
         name = SYNONYMS.get(name, name)
         own = [function for _, function in known.process_functions if ctx.own_function(function)]

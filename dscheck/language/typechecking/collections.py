@@ -4,12 +4,19 @@ from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessSetMeaning
 from dscheck.language.scopes import Context
-from dscheck.language.typechecking.comparisons import check_ordered
+from dscheck.language.typechecking.comparisons import check_ordered, whole_enum
 from dscheck.language.typechecking.derived_forms import check_position, refuse_counting_values
-from dscheck.language.typechecking.expectations import bind_all, check, check_condition, infer_unwrapped
+from dscheck.language.typechecking.expectations import (
+    bind_all,
+    check,
+    check_condition,
+    check_inferred,
+    infer_unwrapped,
+    takes_hint,
+)
 from dscheck.language.typechecking.literal_widening import widen
-from dscheck.language.typechecking.type_rules import join, phrase, plain, process_within
-from dscheck.language.types import Bool, Empty, Enumeration, Id, Int, List, Map, Set, Type, Unknown, Vector
+from dscheck.language.typechecking.type_rules import is_open, join, phrase, plain, process_within
+from dscheck.language.types import Bool, Empty, Enumeration, Id, Int, List, Map, Record, Set, Type, Unknown, Vector
 
 
 def infer_items(ctx: Context, node: syntax.SetOf | syntax.ListOf, expected: Type | None) -> Type:
@@ -63,7 +70,7 @@ def _common_type(ctx: Context, items: tuple[syntax.Expression, ...], expected: T
         return Unknown() if all(isinstance(candidate, Unknown) for candidate in actual) else expected
     joined: Type = ctx.infer(items[0])
     for item in items[1:]:
-        found_type = ctx.infer(item, joined if not isinstance(joined, Enumeration) else None)
+        found_type = ctx.infer(item, _hint_from_earlier(ctx, item, joined))
         wider = join(joined, found_type, ctx.declarations.ordered)
         if wider is None:
             ctx.findings.error(
@@ -77,6 +84,14 @@ def _common_type(ctx: Context, items: tuple[syntax.Expression, ...], expected: T
     for item in items:
         widen(ctx, item, joined)
     return joined
+
+
+def _hint_from_earlier(ctx: Context, item: syntax.Expression, earlier: Type) -> Type | None:
+    """Return the type of the earlier items, unless `item` must widen it, as the second one of `[{a}, {b}]` does."""
+    if isinstance(earlier, Enumeration):
+        return None
+    can_widen = is_open(earlier) and isinstance(plain(earlier), Set | Map | List)
+    return None if can_widen and not takes_hint(ctx, item, earlier) else earlier
 
 
 def infer_comprehension(ctx: Context, node: syntax.Comprehension, expected: Type | None) -> Type:
@@ -134,6 +149,9 @@ def infer_index(ctx: Context, node: syntax.Index) -> Type:
             if process in ctx.declarations.unordered and not ctx.scope.names_processes:
                 _report_named_process(ctx, node, process)
             return Id(process)
+        case Map(key, value):
+            check_inferred(ctx, node.index, ctx.infer(node.index, key), whole_enum(ctx, key))
+            return value
         case _:
             return entry_type(ctx, node, base)
 
@@ -169,7 +187,7 @@ def _report_named_process(ctx: Context, node: syntax.Index, process: str) -> Non
         node.span,
         f"`{process}` is symmetric",
         related=(Label(ctx.declarations.processes[process].declaration.name.span, "not declared `ordered`"),),
-        advice=f"use a quantifier, `forall p in {process}: …`, or declare `process {process}[…] ordered`",
+        advice=f"declare `process {process}[…] ordered`, or use a quantifier, `forall p in {process}: …`",
         note="counterexamples number symmetric processes only to tell them apart",
     )
 
@@ -182,6 +200,8 @@ def _report_not_indexable(ctx: Context, node: syntax.Index | syntax.Slice, base:
         case Set() if isinstance(node, syntax.Index):
             member = f"{ctx.text(node.index)} in {ctx.text(node.base)}"
             advice = f"test membership with `{member}`; change a set with `+= {{…}}` and `-= {{…}}`"
+        case Record():
+            advice = f"name the field: `{ctx.text(node.base)}.…`"
         case Vector():
             advice = "compare whole vectors with `<`, `<=` or `==`; to read single entries, model the clock as a map"
         case _:

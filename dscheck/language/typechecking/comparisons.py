@@ -181,7 +181,10 @@ def check_ordered(ctx: Context, node: syntax.Expression, actual: Type, does: str
         case Bool():
             advice = "combine Booleans with `and`, `or`, `not` or `implies`"
         case Enumeration():
-            advice = "enum values have no order; use a range `0..k`, or compare with `==`"
+            whole = whole_enum(ctx, value)
+            assert isinstance(whole, Enumeration)
+            ranks = ", ".join(f"{literal}: {rank}" for rank, literal in enumerate(whole.literals))
+            advice = f"enum values have no order; declare `def rank(v) = {{{ranks}}}[v]`, and compare their ranks"
         case Record(name):
             advice = f"compare its fields, or declare `record {name}(…) ordered` to compare them from left to right"
         case Nothing():
@@ -202,8 +205,24 @@ def _unwrap_all(ctx: Context, node: syntax.Expression, actual: Type) -> None:
             _unwrap_all(ctx, item, part)
 
 
+def whole_enum(ctx: Context, part: Type) -> Type:
+    """Widen some values of an enum to all values of the enums that have them. Return any other type unchanged."""
+    if not isinstance(part, Enumeration):
+        return part
+    allowed: dict[str, None] = {}
+    for enums in (ctx.declarations.enums.values(), ctx.declarations.inline_enums):
+        for enum in enums:
+            values = dict.fromkeys(literal.name for literal in enum.literals)
+            if values.keys() >= set(part.literals):
+                allowed |= values
+    return Enumeration(tuple(allowed)) if allowed.keys() > set(part.literals) else part
+
+
 def infer_membership(ctx: Context, node: syntax.Binary) -> Type:
     """The type of `x in s` and `x not in s`, which is bool."""
+    if isinstance(node.right, syntax.TupleOf):
+        advice = f"write a set: `{{{', '.join(map(ctx.text, node.right.items))}}}`"
+        ctx.findings.error("DS0313", "a tuple is not a collection", node.right.span, advice=advice)
     whole = infer_unwrapped(ctx, node.right)
     element = element_of(whole)
     if element is None:
@@ -212,6 +231,8 @@ def infer_membership(ctx: Context, node: syntax.Binary) -> Type:
         report_wrong_type(ctx, "DS0310", f"`{ctx.text(node.right)}` is not a collection", node.right, whole, advice)
         return Bool()
     left = ctx.infer(node.left, element)
+    if isinstance(whole, Map):
+        element = whole_enum(ctx, element)
     ordered = ctx.declarations.ordered
     if isinstance(whole, Set) and isinstance(node.right, syntax.SetOf) and is_open(element):
         # Check each value separately: `mode in {idle, red}` is wrong even though the set overlaps the type of `mode`.

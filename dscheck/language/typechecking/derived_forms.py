@@ -15,10 +15,10 @@ that occurs twice is copied, because its type and whether it may be `none` depen
 
 from dataclasses import replace
 
-from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning
-from dscheck.language.findings import quoted_names
+from dscheck.language.named_fields import in_field_order
+from dscheck.language.omitted_features import BY_KEY
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import copied
 from dscheck.language.typechecking.expectations import check, infer_unwrapped, report_wrong_type
@@ -106,49 +106,29 @@ def infer_with_default(
         extreme = replace(node, arguments=node.arguments[:1])
         is_nonempty = syntax.Comparison((_length(node.arguments[0]), syntax.Number(0)), (">",))
     if not takes_default or default.name.name != "default":
-        return refuse_named_argument(ctx, default)
+        return refuse_named_argument(ctx, default, BY_KEY if default.name.name == "key" else "")
     return _infer_as(ctx, node, syntax.IfElse(extreme, is_nonempty, default.value, span=node.span), expected)
 
 
-def refuse_named_argument(ctx: Context, node: syntax.NamedArgument) -> Type:
+def refuse_named_argument(ctx: Context, node: syntax.NamedArgument, remedy: str = "") -> Type:
     """Report a named argument in a call that does not take it."""
+    advice = "only records and messages have named fields, and `min` and `max` take `(s, default = 0)`"
     ctx.findings.error(
         "DS0309",
         f"this call has no named argument `{node.name.name}`",
         node.name.span,
-        "pass arguments by position",
-        advice="only records have named fields, `Entry(term = 1)`, and `min` and `max` take `(s, default = 0)`",
+        "" if remedy else "pass arguments by position",
+        advice=remedy or advice,
     )
     return Unknown()
 
 
 def infer_named_fields(ctx: Context, node: syntax.Call, record: syntax.RecordType) -> Type:
     """The type of a record constructor in which the last arguments, or all of them, are named."""
-    fields = [field.name.name for field in record.fields]
-    values: dict[str, syntax.Expression] = {}
-    declared = (Label(record.name.span, "declared here"),)
-    advice = f"write `{record.name.name}({', '.join(f'{field} = …' for field in fields)})`"
-
-    def refuse(message: str, culprit: syntax.Node) -> Type:
-        ctx.findings.error("DS0309", message, culprit.span, "in this constructor", related=declared, advice=advice)
+    values = in_field_order(node.function, node.arguments, record, ctx.findings)
+    if values is None:
         return Record(record.name.name)
-
-    first_named = [isinstance(argument, syntax.NamedArgument) for argument in node.arguments].index(True)
-    values.update(zip(fields, node.arguments[:first_named], strict=False))
-    for argument in node.arguments[first_named:]:
-        if not isinstance(argument, syntax.NamedArgument):
-            return refuse("a positional argument cannot follow a named one", argument)
-        name = argument.name.name
-        if name not in fields:
-            message = f"the record `{record.name.name}` has no field `{name}`"
-            ctx.findings.unknown("DS0211", message, name, argument.name.span, fields, related=declared, advice=advice)
-            return Record(record.name.name)
-        if name in values:
-            return refuse(f"the field `{name}` is given twice", argument.name)
-        values[name] = argument.value
-    if missing := [field for field in fields if field not in values]:
-        return refuse(f"there is no value for {quoted_names(missing)}", node.function)
-    return _infer_as(ctx, node, replace(node, arguments=tuple(values[field] for field in fields)))
+    return _infer_as(ctx, node, replace(node, arguments=values))
 
 
 def infer_alias_values(ctx: Context, node: syntax.Name, expected: Type | None) -> Type | None:

@@ -1,7 +1,12 @@
 """Checks an expression against an expected type, and reports mismatches."""
 
+from dataclasses import replace
+
 from dscheck.base.diagnostics import Label
+from dscheck.base.source import Span
 from dscheck.language import syntax
+from dscheck.language.checked import Tables
+from dscheck.language.findings import Findings
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.type_rules import element_of, fits, phrase, plain
 from dscheck.language.types import (
@@ -46,6 +51,13 @@ def check_inferred(
     report_mismatch(ctx, node, actual, want, because)
     ctx.tables.type_of[id(node)] = Unknown()
     return Unknown()
+
+
+def takes_hint(ctx: Context, node: syntax.Expression, hint: Type) -> bool:
+    """Return whether `node` has no error if its literals take their types from `hint`. No type or error is recorded."""
+    trial = replace(ctx, findings=Findings(), tables=Tables(), expansions=dict(ctx.expansions))
+    trial.infer(node, hint)
+    return not trial.findings.errors()
 
 
 def infer_unwrapped(ctx: Context, node: syntax.Expression) -> Type:
@@ -102,6 +114,20 @@ def report_wrong_type(
         ctx.findings.error(code, message, node.span, f"this is {phrase(actual)}", advice=advice)
 
 
+def refuse_compound_constant(ctx: Context, name: str, span: Span) -> Type:
+    """Report a constant collection, record or process ID in an expression that is evaluated before these exist."""
+    ctx.findings.error(
+        "DS0217",
+        f"`{name}` cannot determine a type, a size, a declared duration or a scalar constant",
+        span,
+        "this constant is a collection, a record or a process ID",
+        related=(Label(ctx.declarations.named[name][1], "declared here"),),
+        advice=f"declare `const N = 3` or `type T = 0..2`, and use that here and in `{name}`; "
+        f"a function can also name a value, as in `def size() = len({name})`, for bodies and properties",
+    )
+    return Unknown()
+
+
 def report_mismatch(
     ctx: Context, node: syntax.Expression, actual: Type, want: Type, because: Label | None = None
 ) -> None:
@@ -154,14 +180,20 @@ def _advice(text: str, actual: Type, want: Type) -> str:
             return f"the allowed values are {', '.join(f'`{literal}`' for literal in literals)}"
         case ((Set() | Map() | List()), Int()):
             return f"its size is `len({text})`"
-        case ((Set() | List()), Bool()):
+        case ((Set() | Map() | List()), Bool()):
             return f"to test that it is not empty, write `len({text}) > 0`"
+        case Optional(), Bool():
+            return f"to test that it has a value, write `{text} != none`"
+        case Bool(), Int():
+            return f"write `1 if {text} else 0`"
         case Int(), Bool():
             return f"compare it: `{text} != 0`, for example"
         case element, Set(inner) if element == inner:
             return f"write `{{{text}}}` for a set with one element"
         case element, List(inner) if element == inner:
             return f"write `[{text}]` for a list with one element"
+        case List(), Set():
+            return f"write `{{x for x in {text}}}` for the set of its elements"
         case Empty(), _:
             return f"`{text}` is a set, a map or a list"
         case _:

@@ -63,20 +63,24 @@ def infer_name(ctx: Context, node: syntax.Name, expected: Type | None) -> Type:
     if name in known.literals:
         ctx.tables.name[id(node)] = LiteralMeaning(name)
         return _literal_type(name, expected)
-    if name in known.processes and ctx.scope.kind != "constant":
+    if name in known.processes and not ctx.scope.is_scalar_constant:
         if known.processes[name].singleton:
             ctx.tables.name[id(node)] = SingletonMeaning(name)
             return Id(name)
         ctx.tables.name[id(node)] = ProcessSetMeaning(name)
         return Set(Id(name))
-    if (name in known.enums or name == "bool") and ctx.scope.kind != "constant":
+    if (name in known.enums or name == "bool") and not ctx.scope.is_scalar_constant:
         ctx.tables.name[id(node)] = ValuesMeaning(name)
         if name == "bool":
             return Set(Bool())
         return Set(Enumeration(tuple(literal.name for literal in known.enums[name].literals)))
-    if name in known.records and ctx.scope.kind != "constant":
+    if name in known.records and not ctx.scope.is_scalar_constant:
         return _record_set(ctx, node)
-    if name in known.aliases and ctx.scope.kind != "constant" and (values := infer_alias_values(ctx, node, expected)):
+    if (
+        name in known.aliases
+        and not ctx.scope.is_scalar_constant
+        and (values := infer_alias_values(ctx, node, expected))
+    ):
         return values
     _report_unknown(ctx, node, expected)
     return Unknown()
@@ -117,7 +121,7 @@ def _variable_type(ctx: Context, node: syntax.Name, variable: syntax.Variable, p
             related=(Label(variable.name.span, "a variable"),),
             advice="use constants here, or assign it in `on start`"
             if ctx.scope.kind == "initial"
-            else "use numbers and constants here",
+            else "use numbers and constants here; a value that depends on the state is a function: `def f() = …`",
         )
         return Unknown()
     ctx.usage.read.add((process, node.name))
@@ -305,7 +309,7 @@ def _suggestion(ctx: Context, node: syntax.Name, expected: Type | None) -> tuple
         for name, a_type in visible.items()
         if expected is None or fits(plain(a_type), expected, ordered) or fits(a_type, expected, ordered)
     ]
-    others = [*ctx.declarations.literals, *ctx.declarations.processes] if ctx.scope.kind != "constant" else []
+    others = [*ctx.declarations.literals, *ctx.declarations.processes] if not ctx.scope.is_scalar_constant else []
     wanted = None if expected is None else plain(expected)
     if isinstance(wanted, Enumeration):
         fitting = [*wanted.literals, *fitting]

@@ -3,8 +3,8 @@
 from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.scopes import Context
-from dscheck.language.typechecking.comparisons import infer_membership
-from dscheck.language.typechecking.expectations import check_condition, check_inferred, report_unordered
+from dscheck.language.typechecking.comparisons import infer_membership, whole_enum
+from dscheck.language.typechecking.expectations import check_condition, check_inferred, report_unordered, takes_hint
 from dscheck.language.typechecking.literal_widening import widen
 from dscheck.language.typechecking.type_rules import fits, join, phrase, plain
 from dscheck.language.types import (
@@ -80,8 +80,12 @@ def combine(
     hint: Type | None = None
     if operator in ("+", "-", "&"):
         match one:
-            case Set() | List():
+            case Set(element) | List(element):
                 hint = one
+                # A row of a table has only some values of its enum, but `DEPS[t] + {t}` may add any.
+                wider = type(one)(whole_enum(ctx, element))
+                if wider != one and isinstance(whole, syntax.Binary) and not takes_hint(ctx, right, one):
+                    hint = wider
             case Map(key, _):
                 hint = Set(key) if operator == "-" else one
     other = plain(ctx.infer(right, hint))
@@ -178,6 +182,14 @@ def _report_arithmetic(
             advice = "add a map of the same type: `m + {key: value}`"
         case Map(), _ if operator == "-":
             advice = "remove a set of keys: `m -= {key}`"
+        case (List(), Int()) | (Int(), List()) if operator == "*":
+            advice = "repeat an element with a comprehension: `[x for i in 1..N]`"
+        case List(), _ if operator == "-":
+            advice = "filter the list: `[y for y in l if y != x]`"
+        case Set(), List():
+            advice = f"make the list a set: `{{x for x in {ctx.text(right)}}}`"
+        case List(), Set():
+            advice = f"make the set a list: `[x for x in {ctx.text(right)}]`"
         case (Set() | Map() | List(), Int()):
             advice = f"its size is `len({ctx.text(left)})`"
         case Int(), Set():

@@ -10,7 +10,7 @@ from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.assignments import assigns_ghost, check_assign, refuse_in_crash
 from dscheck.language.typechecking.builtin_calls import check_timer_index, report_no_timer
-from dscheck.language.typechecking.calls import check_arguments, expand, report_omitted_feature
+from dscheck.language.typechecking.calls import check_arguments, expand, infer_arguments, report_omitted_feature
 from dscheck.language.typechecking.derived_forms import refuse_counting_values
 from dscheck.language.typechecking.durations import check_start_duration
 from dscheck.language.typechecking.expectations import (
@@ -170,8 +170,7 @@ def _check_send(ctx: Context, node: syntax.Send) -> None:
     name = node.message
     message = ctx.declarations.messages.get(name.name)
     if message is None:
-        for argument in node.arguments:
-            ctx.infer(argument)
+        infer_arguments(ctx, node.arguments)
         report_unknown_message(ctx, name)
     else:
         fields = ctx.types.messages[name.name]

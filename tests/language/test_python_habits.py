@@ -1,0 +1,157 @@
+"""A form that was guessed from Python is refused with its repair, and the repair compiles."""
+
+from textwrap import indent
+
+import pytest
+
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
+from dscheck.language.analysis import read_spec
+
+FRAME = """protocol P
+const N = 2
+enum Level = low | high
+record R(a: 0..3)
+message Vote(yes: bool), Put(n: 0..3), Raise(level: Level), Ping
+process Node[2] ordered:
+    timer t
+    var n: 0..3 = 0
+    var b: bool = false
+    var o: Node? = none
+    var e: Level = low
+    var s: set[0..3] = {}
+    var l: list[0..3, 3] = []
+    var m: map[0..3, 0..3] = {}
+    on timeout t: pass
+    on Ping: pass
+"""
+BEST = "choose x in {y for y in m if m[y] == min(m[z] for z in m)}: n = x"
+
+# Each row has the wrong form, a part of the advice, and the corrected form.
+STATEMENTS = [
+    ("n = l.pop()", "`l = l[..-1]`", "n = l[-1], l = l[..-1]"),
+    ("n = l.pop(0)", "`l = tail(l)`", "n = l[0], l = tail(l)"),
+    ("n = l.popleft()", "`l = tail(l)`", "n = l[0], l = tail(l)"),
+    ("n = m.pop(1)", "`m -= {k}`", "n = m[1], m -= {1}"),
+    ("s.pop()", "`choose x in s:`", "choose x in s: s -= {x}"),
+    ("s.update(l)", "`s += {x for x in other}`", "s += {x for x in l}"),
+    ("m.update({0: 1})", "`m += {k: v}`", "m += {0: 1}"),
+    ("l.insert(n, 1)", "l[..i] + [x] + l[i..]", "l = l[..n] + [1] + l[n..]"),
+    ("l.remove(1)", "[y for y in l if y != x]", "l = [y for y in l if y != 1]"),
+    ("l -= [1]", "[y for y in l if y != x]", "l = [y for y in l if y != 1]"),
+    ("s.clear()", "`s = {}`", "s = {}"),
+    ("s = s.copy()", "`a = b`", "s = s"),
+    ("n = l.index(1)", "min(i for i in 0..len(l) - 1", "n = min(i for i in 0..len(l) - 1 if l[i] == 1)"),
+    ("b = m.get(1) == n", "`none`", "b = get(m, 1, none) == n"),
+    ("m.setdefault(1, 0)", "m[k] = get(", "m[1] = get(m, 1, 0)"),
+    ("n = sum(m.values())", "`m[k] for k in m`", "n = sum(m[k] for k in m)"),
+    ("for k, v in m.items(): n = v", "`for k in m`", "for k in m: n = m[k]"),
+    ("n = random.choice(s)", "`choose x in s:`", "choose x in s: n = x"),
+    ("for i, v in enumerate(l): n = v", "0..len(l) - 1", "for i in 0..len(l) - 1: n = l[i]"),
+    ("for p in zip(l, l): pass", "0..len(l) - 1", "for i in 0..len(l) - 1: n = l[i]"),
+    ("for i in range(n): pass", "`0..n - 1`", "for i in 0..n - 1: pass"),
+    ("s = set()", "`{}`", "s = {}"),
+    ("s = set(l)", "{x for x in l}", "s = {x for x in l}"),
+    ("s = l", "{x for x in l}", "s = {x for x in l}"),
+    ("s += l", "{x for x in l}", "s += {x for x in l}"),
+    ("l += s", "[x for x in s]", "l += [x for x in s]"),
+    ("m = dict()", "`{}`", "m = {}"),
+    ("l = list(s)", "[x for x in s]", "l = [x for x in s]"),
+    ("l = sorted(s)", "[x for x in s]", "l = [x for x in s]"),
+    ("l = reversed(l)", "[l[len(l) - i] for i in 1..len(l)]", "l = [l[len(l) - i] for i in 1..len(l)]"),
+    ("l = [0] * N", "[x for i in 1..N]", "l = [0 for i in 1..N]"),
+    ("n = int(b)", "1 if b else 0", "n = 1 if b else 0"),
+    ("n = b", "1 if b else 0", "n = 1 if b else 0"),
+    ("n = R(1)[0]", "R(1).…", "n = R(1).a"),
+    ("del m[0]", "`m -= {k}`", "m -= {0}"),
+    ("del l[n]", "l[..i] + l[i + 1..]", "l = l[..n] + l[n + 1..]"),
+    ("l = l[:n]", "`l[..n]`", "l = l[..n]"),
+    ("l = l[m[0]:]", "`l[i..]`", "l = l[m[0]..]"),
+    ("b = o is not none", "`!=`", "b = o != none"),
+    ("b = not m", "len(m) > 0", "b = not len(m) > 0"),
+    ("if o: pass", "o != none", "if o != none: pass"),
+    ("b = e in (low, high)", "{low, high}", "b = e in {low, high}"),
+    ("s |= {1}", "`a += b`", "s += {1}"),
+    ("s &= {1}", "`a = a & b`", "s = s & {1}"),
+    ("b = b ^ true", "`a != b`", "b = b != true"),
+    ("n = 2 ** n", "[1, 2, 4, 8][n]", "n = [1, 2, 4, 8][n]"),
+    ("n, b = 1, true", "`a = 1, b = 2`", "n = 1, b = true"),
+    ("n = self.id", "`self`", "n = self"),
+    ("n = min(m, key=lambda k: m[k])", "choose x in {", BEST),
+    ("n = min(m, key=m.get)", "choose x in {", BEST),
+    ("choose x in s\nn = x", "`choose x in s:`", "choose x in s:\n    n = x"),
+    ("while n in s: n += 1", "`for i in 1..N:`", "for i in 1..N:\n    if n in s: n += 1"),
+    ("for i in s:\n    break", "default = none", "let first = min(i for i in s if i > n, default = none)"),
+    ("start t = 5", "for 100", "start t for 5"),
+    ("start t(5)", "for 100", "start t for 5"),
+    ("send Ping to all Node", "`send M to Node`", "send Ping to Node"),
+    ("send (Ping if b else Ping) to o", "each branch", "if b: send Ping to o\nelse: send Ping to o"),
+    ("b = b\n    and b", "end it with an operator", "b = b and\n    b"),
+]
+MEMBERS = [
+    ("var v: dict[Node, bool] = {}", "map[K, V]", "var v: map[Node, bool] = {}"),
+    ("var v: Set[Node] = {}", "set[T]", "var v: set[Node] = {}"),
+    ("var v: List[Node] = []", "list[T, max]", "var v: list[Node, 2] = []"),
+    ("var v: Optional[Node] = none", "T?", "var v: Node? = none"),
+    ("var v: str = low", "enum", "var v: low | high = low"),
+    ("var v = 0", "var n: 0..3 = 0", "var v: 0..3 = 0"),
+    ("var v: bool", "var n: 0..3 = 0", "var v: bool = false"),
+    ("def f(v) -> bool:\n    return v", "def ready(t) = …", "def f(v) = v"),
+    ("action a(p: Node): pass", "peer in Node", "action a(p in Node): pass"),
+    ("action a for p in Node: pass", "(peer in Node)", "action a(p in Node): pass"),
+    ("on Vote(true): pass", "when v ==", "on Vote(v) when v == true: pass"),
+    ("on Vote(yes = true): pass", "when v ==", "on Vote(v) when v == true: pass"),
+    ("on Put(1): pass", "when v ==", "on Put(v) when v == 1: pass"),
+    ("on Put(N): pass", "when v ==", "on Put(v) when v == N: pass"),
+    ("on Raise(low): pass", "when v ==", "on Raise(v) when v == low: pass"),
+    ("on Vote(yes: bool): pass", "on Vote(yes):", "on Vote(yes): pass"),
+]
+RANK = "def rank(v) = {low: 0, high: 1}[v]"
+DECLARATIONS = [
+    ("const K: int = 3", "const N = 3", "const K = 3"),
+    ("enum E: x | y", "= red | green", "enum E = x | y"),
+    ("message M(view: dict[Node, Level])", "map[K, V]", "message M(view: map[Node, Level])"),
+    ("invariant i: Node[0].e < high", RANK, f"{RANK}\ninvariant i: rank(Node[0].e) < rank(high)"),
+    ("invariant i:\n    true\n    and true", "end it with an operator", "invariant i:\n    true and\n    true"),
+]
+ROWS = [
+    pytest.param(head + indent(wrong, margin), advice, head + indent(right, margin), id=wrong)
+    for rows, head, margin in (
+        (STATEMENTS, "    action go:\n", " " * 8),
+        (MEMBERS, "", " " * 4),
+        (DECLARATIONS, "", ""),
+    )
+    for wrong, advice, right in rows
+]
+
+
+def read(text):
+    return read_spec(SourceFile("p.dsc", f"{FRAME}{text}\n"))
+
+
+def errors_of(text):
+    with pytest.raises(SpecError) as raised:
+        read(text)
+    return raised.value.diagnostics
+
+
+@pytest.mark.parametrize(("wrong", "advice", "right"), ROWS)
+def test_the_error_gives_a_repair_that_compiles(wrong, advice, right):
+    (error,) = errors_of(wrong)
+    assert advice in f"{error.message} {error.help}"
+    assert error.fix is None or error.fix.replacement in advice
+    read(right)
+
+
+@pytest.mark.parametrize(("rest", "is_offered"), [("", True), ("\n        n = = =", False)])
+@pytest.mark.parametrize("line", ["n 1", "n = , 1"])
+def test_a_guessed_token_is_offered_only_if_the_declaration_then_parses(line, rest, is_offered):
+    assert (errors_of(f"    action go:\n        {line}{rest}")[0].fix is not None) is is_offered
+
+
+@pytest.mark.parametrize(
+    ("handler", "warns"),
+    [("(True): pass", True), ("(None): pass", True), ("(False): b = False", False), ("(True) when True: pass", False)],
+)
+def test_an_unread_field_named_like_a_python_value_gets_a_warning(handler, warns):
+    assert any(warning.code == "DS0429" for warning in read(f"    on Vote{handler}").warnings) is warns
