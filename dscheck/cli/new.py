@@ -52,6 +52,8 @@ invariant mutual_exclusion: count(c in Client if c.mode == inside) <= 1
 reachable served: exists c in Client: c.mode == inside
 
 check safe: expect holds
+
+# For message fields, collections and functions, see "Work with data" in the tutorial (docs/tutorial.md).
 """
 _WORKSHEET = """\
 # Three processes exchange two messages. Compute their clocks with:  dscheck schedule {path}

@@ -336,10 +336,11 @@ def check_property_name(ctx: Context, name: str, span: Span, *, implicit: bool =
     others = (*IMPLICIT, *map(assumption_name, ctx.declarations.assumes)) if implicit else ()
     if name not in properties and name not in others:
         advice = f"the properties are {quoted_names(properties)}" if properties else ""
-        if name == "deadlock":
+        is_deadlock = name in ("deadlock", "final")
+        if is_deadlock:
             always_checked = "deadlocks are always checked, unless `deadlock = false` is set"
             advice = "write `expect deadlock`" if implicit else always_checked
-        known = () if name == "deadlock" else (*properties, *others)
+        known = () if is_deadlock else (*properties, *others)
         ctx.findings.unknown("DS0208", f"there is no property `{name}`", name, span, known, advice=advice)
 
 

@@ -56,7 +56,7 @@ ADDED = {
     # constants
     "const K = K + 1": ["DS0214"],
     "const K = L\nconst L = f(1)\ndef f(x) = K": ["DS0214"],
-    "const K = {1}": ["DS0217"],
+    "const K = none": ["DS0217"],
     "const K = len(Node)": ["DS0217"],
     "const K = 3 in 2..4": [],
     "const K = ON in 2..4": ["DS0301"],

@@ -23,7 +23,7 @@ from tests.support.fixtures.parsing import parse_text
 from tests.support.oracles.agreement import agrees_with_oracle
 
 CASES = {path.stem: path.read_text("utf-8") for path in (Path(__file__).parents[1] / "cases/language").glob("*.dsc")}
-LARGER = {"binders", "functions", "record_sets"}
+LARGER = {"binders", "functions", "record_sets", "tables"}
 TIERED = [pytest.param(name, marks=[pytest.mark.second_tier] * (name in LARGER)) for name in sorted(CASES)]
 FRAME = """protocol P
 record R(a: 0..2, b: 0..2)

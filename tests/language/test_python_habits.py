@@ -82,6 +82,7 @@ STATEMENTS = [
     ("choose x in s\nn = x", "`choose x in s:`", "choose x in s:\n    n = x"),
     ("while n in s: n += 1", "`for i in 1..N:`", "for i in 1..N:\n    if n in s: n += 1"),
     ("for i in s:\n    break", "default = none", "let first = min(i for i in s if i > n, default = none)"),
+    ("if b:\n    let y = 1\nn = y", "let y = a if c else b", "let y = 1 if b else 0\nn = y"),
     ("start t = 5", "for 100", "start t for 5"),
     ("start t(5)", "for 100", "start t for 5"),
     ("send Ping to all Node", "`send M to Node`", "send Ping to Node"),
@@ -97,6 +98,7 @@ MEMBERS = [
     ("var v = 0", "var n: 0..3 = 0", "var v: 0..3 = 0"),
     ("var v: bool", "var n: 0..3 = 0", "var v: bool = false"),
     ("def f(v) -> bool:\n    return v", "def ready(t) = …", "def f(v) = v"),
+    ("def f(v) =\n    if v:\n        1", "a if c else b", "def f(v) = 1 if v else 0"),
     ("action a(p: Node): pass", "peer in Node", "action a(p in Node): pass"),
     ("action a for p in Node: pass", "(peer in Node)", "action a(p in Node): pass"),
     ("on Vote(true): pass", "when v ==", "on Vote(v) when v == true: pass"),
@@ -109,6 +111,7 @@ MEMBERS = [
 RANK = "def rank(v) = {low: 0, high: 1}[v]"
 DECLARATIONS = [
     ("const K: int = 3", "const N = 3", "const K = 3"),
+    ("check c: expect violates final", "expect deadlock", "check c: expect deadlock"),
     ("enum E: x | y", "= red | green", "enum E = x | y"),
     ("message M(view: dict[Node, Level])", "map[K, V]", "message M(view: map[Node, Level])"),
     ("invariant i: Node[0].e < high", RANK, f"{RANK}\ninvariant i: rank(Node[0].e) < rank(high)"),

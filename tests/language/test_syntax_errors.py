@@ -159,7 +159,7 @@ FORMS = [
     (ACTION + "        start t «in» 5\n", "follows `for`"),
     (PROCESS + "eventually e: true «within» 5\n", "only `~>` can have a deadline"),
     ("protocol P\n«def» f(y):\n    return y\n", "a function is defined with `=`"),
-    (ACTION + "        send Q(«x» = 1) to others\n", "only records have named arguments"),
+    (ACTION + "        put(«x» = 1)\n", "only records and messages have named fields"),
     ("protocol P\n«invariant» forall p in Node: p.m == 1\n", "a property needs a name"),
     ("protocol P\n«eventually always» (Node.m == 1)\n", "a property needs a name"),
     ("protocol P\n«reachable» Node.m == 1\n", "a property needs a name"),

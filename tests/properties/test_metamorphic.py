@@ -10,7 +10,9 @@ from random import Random
 
 import pytest
 
+from dscheck.base.source import SourceFile
 from dscheck.engines.strategy import explore_system
+from dscheck.language.formatting.formatter import format_spec
 from dscheck.language.keywords import HARD_KEYWORDS, VALUES
 from tests.support.fixtures.parsing import parse_text
 from tests.support.fixtures.sweeps import seed_blocks
@@ -27,7 +29,7 @@ from tests.support.generators.protocols.context import (
     indented,
 )
 from tests.support.generators.protocols.statements import Statements
-from tests.support.generators.transformations import flatten_generators, inline_calls, rename
+from tests.support.generators.transformations import flatten_generators, inline_calls, rename, respell
 from tests.support.oracles.agreement import assert_same_observations, observations, system_of
 
 ALL_FEATURES = replace(EVERYTHING, quorums=True, assumptions=True)
@@ -81,6 +83,18 @@ def test_state_variables_may_have_the_names_that_the_lowering_uses(seeds):
         }
         renamed = rename(text, new_names)
         assert_same_observations(observe(renamed), expected, renamed)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=100))
+def test_named_fields_constant_tables_and_continued_lines_change_nothing(seeds):
+    for seed in seeds:
+        text = generated(seed)
+        respelled = respell(text)
+        assert_same_observations(observe(respelled), observe(text), respelled)
+        formatted = format_spec(SourceFile("p.dsc", respelled))
+        assert parse_text(formatted) == parse_text(respelled)
+        assert format_spec(SourceFile("p.dsc", formatted)) == formatted
 
 
 def with_names(valuation, new_names):

@@ -36,7 +36,10 @@ CASES = [
     )
     for path in sorted(folder.glob("*.dsc"))
     if not path.name.startswith("error_")
-] + [ROOT / f"tests/cases/language/{name}.dsc" for name in ("absolute_value", "binders", "functions", "record_sets")]
+] + [
+    ROOT / f"tests/cases/language/{name}.dsc"
+    for name in ("absolute_value", "binders", "functions", "record_sets", "tables")
+]
 CASES.append(ROOT / "tests/cases/timed/paused_predicate.dsc")
 
 

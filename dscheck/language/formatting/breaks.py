@@ -220,7 +220,8 @@ def _copy_spacing(pieces: list[LayoutToken], canonical: Sequence[LayoutToken]) -
     word = 0
     for index, piece in enumerate(pieces):
         after_opening = index > 0 and pieces[index - 1].text == "("
-        result.append(replace(piece, blank=piece.text != ")" and not after_opening and blanks[word]))
+        closes = piece.text == ")" or (piece.text == "(" and pieces[index + 1].text == ")")
+        result.append(replace(piece, blank=not closes and not after_opening and blanks[word]))
         word += piece.text not in ("(", ")")
     return result
 

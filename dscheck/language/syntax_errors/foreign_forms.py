@@ -188,6 +188,10 @@ _FORMS = (
         r"\s+(?P<it>)$", r"return +[^\s#]", "a function has no `return`", "remove this", "its last line is its value",
     ),
     _form(
+        r"\s+(?P<it>)$", r"(if|for)\b.*:", "a statement is not allowed here", "not in an action, handler or helper",
+        "a function is one expression, such as `a if c else b` or `all(… for x in s)`; statements belong in a body",
+    ),
+    _form(
         r"\s*(?P<it>return) $", r"\S", "`return` does not take a value", "it ends the body",
         "declare a function with `=`, as in `def largest(p) = …`; its last line is its value, without `return`",
     ),
@@ -273,8 +277,8 @@ _FORMS = (
         member=None,
     ),
     _form(
-        r"\s+start (?P<it>\w+)(?:\[.*\])? *$", r"(in|after|with)\b|[=(\d]", "the duration of a `start` follows `for`",
-        "`for` must follow", "write `start retry for 100`",
+        r"\s+start \w+(?:\[.*\])? *(?P<it>)$", r"(in|after|with)\b|[=(\d]", "the duration of a `start` follows `for`",
+        "write `for`", "write `start retry for 100`",
     ),
     _form(
         r"(invariant|step|reachable|eventually|always) .* (?P<it>)$", r"within\b", "only `~>` can have a deadline",
@@ -368,7 +372,7 @@ def diagnose_foreign_form(text: str, at: int) -> Diagnostic | None:
             continue
         place = Span(start + match.start("it"), start + match.end("it"))
         if not match["it"].strip():
-            place = Span(at, at + len(re.split(r"\W", text[at:], maxsplit=1)[0]))
+            place = Span(at, at + max(1, len(re.split(r"\W", text[at:], maxsplit=1)[0])))
         return Diagnostic("DS0127", form.message, place, form.label, help=form.advice, fix=_fix(text, form, place, at))
     return None
 

@@ -64,7 +64,7 @@ def mixed_indentation(text: str, indent: Span) -> Diagnostic:
     )
 
 
-def reserved(name: syntax.Identifier, declaration: syntax.Declaration) -> Diagnostic:
+def reserved(name: syntax.Identifier, declaration: syntax.Declaration | None = None) -> Diagnostic:
     """Return the error for declaring a reserved name somewhere in `declaration`."""
     why = "the name of a hook" if name.name in RESERVED_MESSAGES else "a reserved word"
     handlers = (node for node in walk(declaration) if isinstance(node, syntax.Handler))

@@ -17,6 +17,7 @@ from dscheck.language.checked import (
 )
 from dscheck.language.findings import did_you_mean
 from dscheck.language.scopes import Context
+from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.derived_forms import infer_alias_values
 from dscheck.language.typechecking.exact import refuse_decimal
 from dscheck.language.typechecking.type_rules import fits, parts_of, plain
@@ -237,6 +238,9 @@ def _report_unknown(ctx: Context, node: syntax.Name, expected: Type | None) -> N
         return
     label, fix = _suggestion(ctx, node, expected)
     advice = f"write `{_FOREIGN_SPELLINGS[name]}`" if name in _FOREIGN_SPELLINGS else ""
+    nearby = walk(process.declaration) if process else ()
+    if any(isinstance(local, syntax.LocalValue) and local.name.name == name for local in nearby):
+        advice = f"a `let` ends with its block; to use it after an `if`, write `let {name} = a if c else b`"
     if name in {"all", "everyone", "everybody", "everything"}:
         first = next(iter(known.processes), "Node")
         advice = f"write `{first}` for all its processes, or `others` for all except `self`"

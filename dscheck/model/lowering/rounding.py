@@ -5,9 +5,11 @@ from contextlib import suppress
 
 from dscheck.base.time_units import time_text
 from dscheck.language import syntax
+from dscheck.language.checked import walk_with_callees
 from dscheck.language.decimals import names_in
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.syntax.traversal import children, walk
+from dscheck.language.types import Difference, Time
 from dscheck.model.constants import DecimalValue, NotConstantError, evaluate_constant, evaluate_exact
 from dscheck.model.lowering.context import Lowering
 
@@ -19,6 +21,8 @@ def rounding_assumptions(lowering: Lowering) -> list[str]:
     durations = configuration.durations
     drifts = (value for key, value in durations.written.items() if key[:2] == ("clock", "drift"))
     sentences = [sentence for drift in drifts for sentence in _rounded_constants(lowering, drift)]
+    if not durations.unit:
+        sentences += _rounded_in(lowering, tuple(_durations_by_position(lowering)), in_duration=True)
     if not durations.unit and not any(isinstance(node, syntax.Scaled) for node in walk(checked.spec)):
         return list(dict.fromkeys(sentences))
     constants = configuration.constants
@@ -32,6 +36,21 @@ def rounding_assumptions(lowering: Lowering) -> list[str]:
         checked.final,
     )
     return list(dict.fromkeys((*sentences, *_rounded_in(lowering, used))))
+
+
+def _durations_by_position(lowering: Lowering) -> Iterator[object]:
+    """Yield the durations of a spec without units: declared ones, those of `start`, and the operands of times."""
+    written = lowering.configuration.durations.written
+    yield from (value for key, value in written.items() if key[:2] != ("clock", "drift"))
+    checked = lowering.checked
+    for root in (*(one.declaration for one in checked.processes.values()), *lowering.selected_properties.values()):
+        for node, tables in walk_with_callees(root, checked.tables):
+            match node:
+                case syntax.StartTimer():
+                    yield node.duration
+                case syntax.Binary() | syntax.Comparison():
+                    if any(isinstance(tables.type_of.get(id(part)), Time | Difference) for part in children(node)):
+                        yield node
 
 
 def _rounded_constants(lowering: Lowering, factor: syntax.Expression) -> Iterator[str]:

@@ -143,14 +143,18 @@ def _unused_rules(system: System, exploration: Exploration, near_misses: _Detail
         first.setdefault(key, rule)
         if count and rule.fault_variant != "lie" and not rule.forges:
             honestly.add(key)
+    handled = {(first[key].process, first[key].subject, first[key].kind) for key in honestly}
     postponed = _always_postponed(system, exploration)
 
     def warning(rule: Rule, line: int, count: int) -> Caution:
+        never = _never(rule)
+        if (rule.process, rule.subject, rule.kind) in handled:
+            never = f"this handler of {rule.subject} never runs"
         if count:
-            return Caution("remark", f"{_never(rule)} without a Byzantine message", line)
+            return Caution("remark", f"{never} without a Byzantine message", line)
         if rule.kind == "timeout" and (rule.process, rule.about) in postponed:
-            return Caution("remark", f"{_never(rule)}: the timer is always restarted or stopped in time", line)
-        return Caution("vacuity", _never(rule), line, near_misses().of_rule(rule) if near_misses else "")
+            return Caution("remark", f"{never}: the timer is always restarted or stopped in time", line)
+        return Caution("vacuity", never, line, near_misses().of_rule(rule) if near_misses else "")
 
     return [warning(first[key], key[0], count) for key, count in fired.items() if key not in honestly]
 

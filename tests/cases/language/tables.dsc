@@ -52,4 +52,4 @@ final: sum(w.spent for w in TEAM) == 3
 
 check complete: expect holds
 check skipped: SKIP = true expect violates built
-check partial: PARTIAL = true expect violates absent in 1 step
+check partial: PARTIAL = true expect violates absent

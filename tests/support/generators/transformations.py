@@ -46,6 +46,28 @@ def flatten_generators(text):
     return format_syntax(_rewrite(parse_text(text), _flatten))
 
 
+def respell(text):
+    """Name the fields of sends, make constants of the literals of numbers, and break lines after Boolean operators."""
+    spec = parse_text(text)
+    messages = {node.name: node for node in walk(spec) if isinstance(node, syntax.Message)}
+    tables = {}
+
+    def change(node):
+        match node:
+            case syntax.Send(name, arguments):
+                named = map(syntax.NamedArgument, (field.name for field in messages[name].fields), arguments)
+                return replace(node, arguments=tuple(named)[::-1])
+            case syntax.Binder(over=syntax.SetOf() | syntax.ListOf() | syntax.Interval() as over):
+                if not any(isinstance(part, syntax.Name | syntax.Call) for part in walk(over)):
+                    return replace(node, over=syntax.Name(tables.setdefault(over, f"TABLE_{len(tables)}")))
+        return node
+
+    declarations = _rewrite(spec.declarations, change)
+    constants = (syntax.Constant(syntax.Identifier(name), value, None) for value, name in tables.items())
+    text = format_syntax(syntax.Spec((*declarations, *constants)))
+    return re.sub(r" (and|or|implies|iff) ", r" \1\n" + " " * 60, text)
+
+
 def _rewrite(node, change):
     """Apply `change` to every node, from the leaves up."""
     if isinstance(node, tuple):

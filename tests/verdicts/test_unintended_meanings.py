@@ -1,0 +1,41 @@
+"""A spec that is accepted with another meaning than its author's keeps its verdict, but the report says so."""
+
+import pytest
+
+from dscheck.base.options import CheckOptions
+from dscheck.pipeline import check_text
+
+
+def result_of(text):
+    (result,) = check_text(f"protocol P\n{text}\n", CheckOptions()).files[0].checks
+    assert result.met
+    return result
+
+
+@pytest.mark.parametrize("percent", [95, 100])
+@pytest.mark.parametrize(
+    "members",
+    [
+        "timer t = PERCENT / 100 * 50 + 1; on start: start t",
+        "timer t = LEASE; on start: start t",
+        "timer t; def arm(): start t for LEASE; on start: arm()",
+        "timer t; clock physical; on start: start t until now + LEASE",
+    ],
+)
+def test_a_rounded_duration_without_units_is_an_assumption(members, percent):
+    constants = f"const PERCENT = {percent}\nconst LEASE = PERCENT / 100 * 50 + 1\n"
+    process = f"process A:; {members}; on timeout t: assert 3 / 2 == 1".replace("; ", "\n    ")
+    result = result_of(f"{constants}{process}\ncheck c: expect holds")
+    rounded = [text for text in result.assumptions if "rounded" in text]
+    assert rounded == ["`PERCENT / 100` is rounded down to 0"] * (percent == 95)
+
+
+@pytest.mark.parametrize(("sent", "warning"), [(0, "this handler of Ask never runs"), (2, "A never handles Ask")])
+def test_a_message_is_called_unhandled_only_if_no_handler_runs(sent, warning):
+    result = result_of(f"""message Ask(n: 0..2)
+process A:
+    on start: send Ask({sent}) to A
+    on Ask(n) when n == 0: pass
+    on Ask(n) when n == 1: pass
+check c: deadlock = false expect holds""")
+    assert {one.text for one in result.warnings if "Ask" in one.text} == {warning}
