@@ -1,11 +1,11 @@
 """Checks the names and types of a rule file, and translates its formulas to terms."""
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from decimal import Decimal
 from functools import reduce
-from itertools import count
+from itertools import count, takewhile
 from typing import NamedTuple
 
 from dscheck.base.diagnostics import SpecError
@@ -13,6 +13,7 @@ from dscheck.base.source import SourceFile, Span
 from dscheck.base.time_units import UNITS
 from dscheck.language import syntax
 from dscheck.language.findings import Findings, nearest
+from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.parser import parse
 from dscheck.language.rules.event_fields import parse_fields
 from dscheck.language.rules.operators import (
@@ -53,15 +54,16 @@ from dscheck.language.rules.terms import (
 )
 
 
-class _Closure(NamedTuple):
+class Closure(NamedTuple):
     """The expression that a constant or a parameter stands for. It may be a set, which has no term."""
 
     node: syntax.Expression
-    scope: "_Scope"
+    scope: "Scope"
 
 
-_Scope = Mapping[str, Typed | _Closure | tuple[syntax.Function, "_Scope"]]
-_BUILT_IN: _Scope = {
+Scope = Mapping[str, Typed | Closure | tuple[syntax.Function, "Scope"]]
+_DECLARATION = re.compile(r"rule \w+:|def \w+\(|(?:const|(?:optional )?event) \w+ =")
+_BUILT_IN: Scope = {
     "true": Typed(TRUE, Type.BOOLEAN),
     "false": Typed(FALSE, Type.BOOLEAN),
     "none": Typed(NONE, Type.NONE),
@@ -76,11 +78,11 @@ def read_rules(source: SourceFile) -> RuleFile:
     """
     declarations = parse(source).declarations
     events = [one for one in declarations if isinstance(one, syntax.EventTemplate)]
-    lowering = _Lowering(source, {event.name.name for event in events if event.text is not None})
+    declared = _Declarations(source, {event.name.name for event in events if event.text is not None})
     findings = Findings()
     for declaration in declarations:
         try:
-            lowering.declare(declaration)
+            declared.declare(declaration)
         except RuleError as error:
             findings.add(error.diagnostic)
         except SpecError as error:
@@ -88,25 +90,26 @@ def read_rules(source: SourceFile) -> RuleFile:
     # A rule may use the constants below it.
     for rule in (one for one in declarations if isinstance(one, syntax.Rule)):
         try:
-            lowering.add_rule(rule)
+            declared.add_rule(rule)
         except RuleError as error:
             findings.add(error.diagnostic)
     if findings.errors():
         raise SpecError(source, findings.errors())
     optional = frozenset(event.name.name for event in events if event.is_optional)
-    return RuleFile(source.path, tuple(lowering.templates), optional, lowering.rules)
+    return RuleFile(source.path, tuple(declared.templates), optional, declared.rules, declared.statements)
 
 
-class _Lowering:
+class _Declarations:
     """The declarations of one rule file so far. Every method raises `RuleError` at the first error."""
 
     def __init__(self, source: SourceFile, events: set[str]) -> None:
         self.templates: list[Template] = []
         self.rules: dict[str, tuple[Claim, ...]] = {}
+        self.statements: dict[str, str] = {}
         self._source = source
         self._events = events
         self._scope = _BUILT_IN
-        self._numbers = count()
+        self._formulas = FormulaLowering(events)
 
     def _require_new(self, name: syntax.Identifier, *, is_taken: bool) -> None:
         if is_taken:
@@ -116,7 +119,7 @@ class _Lowering:
         """Add an event, a constant or a function."""
         match declaration:
             case syntax.EventTemplate(name, None) if self._events and name.name not in self._events:
-                raise self._undeclared_event(name.name, name.span)
+                raise self._formulas.undeclared_event(name.name, name.span, self._scope)
             case syntax.EventTemplate(name, str(text)):
                 self._require_new(name, is_taken=name.name == ALL_EVENTS)
                 if problem := problem_of(text):
@@ -128,7 +131,7 @@ class _Lowering:
             case syntax.Constant(name, _, None, None) | syntax.Function(name):
                 self._require_new(name, is_taken=name.name in (*self._scope, *self._events, ALL_EVENTS))
                 if isinstance(declaration, syntax.Constant):
-                    self._scope = {**self._scope, name.name: _Closure(declaration.value, self._scope)}
+                    self._scope = {**self._scope, name.name: Closure(declaration.value, self._scope)}
                 else:
                     self._scope = {**self._scope, name.name: (declaration, self._scope)}
             case syntax.EventTemplate() | syntax.Protocol() | syntax.Rule():
@@ -142,18 +145,43 @@ class _Lowering:
     def add_rule(self, rule: syntax.Rule) -> None:
         """Translate a rule."""
         self._require_new(rule.name, is_taken=rule.name.name in self.rules)
-        self.rules[rule.name.name] = self._claims(rule.condition, self._scope)
+        self.rules[rule.name.name] = self._formulas.claims(rule.condition, self._scope)
+        self.statements[rule.name.name] = _comment_above(self._source, rule) or format_expression(rule.condition)
 
-    def _claims(self, node: syntax.Expression, scope: _Scope) -> tuple[Claim, ...]:
-        node, scope = self._resolved(node, scope)
+
+def _comment_above(source: SourceFile, rule: syntax.Rule) -> str:
+    """Return the paragraph of comments directly above a rule on one line, unless it is a disabled declaration."""
+    above = (source.line(number) for number in range(source.line_of(rule.name.span) - 1, 0, -1))
+    comments = takewhile(lambda line: line.startswith("#"), above)
+    texts = list(takewhile(bool, (line.lstrip("#").strip() for line in comments)))
+    return "" if any(map(_DECLARATION.match, texts)) else " ".join(reversed(texts))
+
+
+class FormulaLowering:
+    """Translates expressions to terms. Every method raises `RuleError` at the first error.
+
+    Args:
+        events: the names of the templates. Without any, every name may be an event.
+        all_events: what `events` ranges over.
+    """
+
+    def __init__(self, events: Collection[str] = (), all_events: str = ALL_EVENTS) -> None:
+        self._events = events
+        self._all_events = all_events
+        self._numbers = count()
+
+    def claims(self, node: syntax.Expression, scope: Scope) -> tuple[Claim, ...]:
+        """Split the formula of a rule into its conjuncts."""
+        formula = self.resolved(node, scope)
+        node, scope = formula
         match node:
             case syntax.Binary("and", left, right):
-                return *self._claims(left, scope), *self._claims(right, scope)
+                return *self.claims(left, scope), *self.claims(right, scope)
             case syntax.Quantifier("forall", (first, *rest), body):
                 while isinstance(body, syntax.Quantifier) and body.kind == "forall":
                     rest = [*rest, *body.binders]
                     body = body.body
-                variable, selection, scope = self._bind(first, scope)
+                variable, selection, scope = self.bind(first, scope)
                 violation = self._exists(rest, syntax.Unary("not", body), scope)
                 premise: Term = TRUE
                 if isinstance(body, syntax.Binary) and body.operator == "implies":
@@ -161,16 +189,16 @@ class _Lowering:
                 adjacent = None
                 if rest and isinstance(inner := conjuncts(violation)[-1], Quantified):
                     adjacent = adjacency(inner.variable, inner.condition)
-                return (Claim(conjunction(selection, violation), variable, selection, premise, adjacent),)
-        return (Claim(negation(self._as(Type.BOOLEAN, node, scope))),)
+                return (Claim(conjunction(selection, violation), variable, selection, premise, adjacent, formula),)
+        return (Claim(negation(self._as(Type.BOOLEAN, node, scope)), formula=formula),)
 
     # --- Names and sets ---
 
-    def _resolved(self, node: syntax.Expression, scope: _Scope) -> _Closure:
+    def resolved(self, node: syntax.Expression, scope: Scope) -> Closure:
         """Expand a constant, a parameter, the call of a function, `all` or `any`."""
         match node:
-            case syntax.Name(name) if isinstance(closure := scope.get(name), _Closure):
-                return self._resolved(*closure)
+            case syntax.Name(name) if isinstance(closure := scope.get(name), Closure):
+                return self.resolved(*closure)
             case syntax.Call(name, arguments):
                 match scope.get(name.name):
                     case (syntax.Function(_, parameters, body), outer):
@@ -179,12 +207,12 @@ class _Lowering:
                             raise RuleError(
                                 "DS0793", "wrong number of arguments", node.span, f"write `{name.name}({names})`"
                             )
-                        given = {one.name.name: _Closure(arguments[at], scope) for at, one in enumerate(parameters)}
-                        return self._resolved(body, {**outer, **given})
+                        given = {one.name.name: Closure(arguments[at], scope) for at, one in enumerate(parameters)}
+                        return self.resolved(body, {**outer, **given})
             case syntax.LetBlock(values, result):
                 for value in values:
-                    scope = {**scope, value.name.name: _Closure(value.value, scope)}
-                return self._resolved(result, scope)
+                    scope = {**scope, value.name.name: Closure(value.value, scope)}
+                return self.resolved(result, scope)
             case syntax.Aggregate("all" | "any" as kind, body, generators, None):
                 for one in reversed(generators):
                     if one.condition is not None:
@@ -192,34 +220,36 @@ class _Lowering:
                     body = syntax.Quantifier(
                         "forall" if kind == "all" else "exists", (one.binder,), body, span=node.span
                     )
-                return _Closure(body, scope)
-        return _Closure(node, scope)
+                return Closure(body, scope)
+        return Closure(node, scope)
 
-    def _undeclared_event(self, name: str, span: Span) -> RuleError:
-        near = nearest(name, (*self._events, *self._scope.keys() - _BUILT_IN.keys(), ALL_EVENTS))
+    def undeclared_event(self, name: str, span: Span, scope: Scope) -> RuleError:
+        """Return the error for an unknown name of a set."""
+        near = nearest(name, (*self._events, *scope.keys() - _BUILT_IN.keys(), ALL_EVENTS))
         remedy = f"did you mean `{near}`?" if near else f'declare it: `event {name} = "its words in the log"`'
         return RuleError("DS0791", f"the event `{name}` is not declared", span, remedy)
 
-    def _members(self, name: str, node: syntax.Expression, scope: _Scope) -> tuple[Variable, Term, Typed]:
+    def _members(self, name: str, node: syntax.Expression, scope: Scope) -> tuple[Variable, Term, Typed]:
         """Return a new variable for a set, the condition on it, and the member of the set that it yields."""
         span = node.span
-        node, scope = self._resolved(node, scope)
+        node, scope = self.resolved(node, scope)
         match node:
             case syntax.Name(over) if over not in scope:
                 if self._events and over not in (*self._events, ALL_EVENTS, ALL_LINES):
-                    raise self._undeclared_event(over, node.span)
-                variable = Variable(name, over, next(self._numbers))
+                    raise self.undeclared_event(over, node.span, scope)
+                variable = Variable(name, self._all_events if over == ALL_EVENTS else over, next(self._numbers))
                 return variable, TRUE, Typed(variable, Type.EVENT)
             case syntax.Comprehension("set", element, binder, condition, ()):
-                variable, selection, scope = self._bind(binder, scope, name)
+                variable, selection, scope = self.bind(binder, scope, name)
                 wanted = TRUE if condition is None else self._as(Type.BOOLEAN, condition, scope)
-                return variable, conjunction(selection, wanted), self._typed(element, scope)
+                return variable, conjunction(selection, wanted), self.typed(element, scope)
             case syntax.Call(syntax.Identifier("previous" | "next")):
                 return self._neighbours(name, node, scope)
         remedy = "name an event, or `events`, or write `{e for e in events if …}`"
         raise RuleError("DS0793", "expected a set of events", span, remedy)
 
-    def _bind(self, binder: syntax.Binder, scope: _Scope, name: str = "") -> tuple[Variable, Term, _Scope]:
+    def bind(self, binder: syntax.Binder, scope: Scope, name: str = "") -> tuple[Variable, Term, Scope]:
+        """Return a new variable for a binder, the condition that its set puts on it, and the scope that has it."""
         variable, selection, member = self._members(name or binder.name.name, binder.over, scope)
         if member.term != variable:
             raise RuleError(
@@ -227,13 +257,13 @@ class _Lowering:
             )
         return variable, selection, {**scope, binder.name.name: member}
 
-    def _exists(self, binders: Sequence[syntax.Binder], body: syntax.Expression, scope: _Scope) -> Term:
+    def _exists(self, binders: Sequence[syntax.Binder], body: syntax.Expression, scope: Scope) -> Term:
         if not binders:
             return self._as(Type.BOOLEAN, body, scope)
-        variable, selection, scope = self._bind(binders[0], scope)
+        variable, selection, scope = self.bind(binders[0], scope)
         return exists(variable, conjunction(selection, self._exists(binders[1:], body, scope)))
 
-    def _neighbours(self, name: str, call: syntax.Call, scope: _Scope) -> tuple[Variable, Term, Typed]:
+    def _neighbours(self, name: str, call: syntax.Call, scope: Scope) -> tuple[Variable, Term, Typed]:
         """Return the `_members` of `previous(e, S, f, …)` or `next(e, S, f, …)`."""
         function = call.function.name
         if len(call.arguments) < 2:
@@ -241,11 +271,11 @@ class _Lowering:
             raise RuleError("DS0793", "wrong number of arguments", call.span, remedy)
         event, over, *keys = call.arguments
         anchor = self._event(event, scope)
-        paths = [_path(self._resolved(key, scope).node, scope) for key in keys]
+        paths = [_path(self.resolved(key, scope).node, scope) for key in keys]
         is_next = function == "next"
 
         def in_group() -> tuple[Variable, Term]:
-            variable, selection, _ = self._bind(syntax.Binder(syntax.Identifier(name), over), scope)
+            variable, selection, _ = self.bind(syntax.Binder(syntax.Identifier(name), over), scope)
             joins = (Operation("==", (Field(variable, path), Field(anchor, path))) for path in paths)
             return variable, conjunction(selection, *joins)
 
@@ -262,26 +292,26 @@ class _Lowering:
 
     # --- Aggregates ---
 
-    def _generated(self, generator: syntax.Generator, scope: _Scope) -> tuple[Variable, Term, _Scope]:
-        variable, condition, scope = self._bind(generator.binder, scope)
+    def _generated(self, generator: syntax.Generator, scope: Scope) -> tuple[Variable, Term, Scope]:
+        variable, condition, scope = self.bind(generator.binder, scope)
         if generator.condition is not None:
             condition = conjunction(condition, self._as(Type.BOOLEAN, generator.condition, scope))
         return variable, condition, scope
 
-    def _count(self, generators: Sequence[syntax.Generator], scope: _Scope) -> Term:
+    def _count(self, generators: Sequence[syntax.Generator], scope: Scope) -> Term:
         variable, condition, scope = self._generated(generators[0], scope)
         if len(generators) == 1:
             return Quantified("count", variable, condition)
         return Quantified("sum", variable, condition, self._count(generators[1:], scope))
 
-    def _aggregate(self, node: syntax.Aggregate, scope: _Scope) -> Typed:
+    def _aggregate(self, node: syntax.Aggregate, scope: Scope) -> Typed:
         """Translate `sum`, `max` or `min`. Further generators make the element an aggregate of the same kind."""
         first, *rest = node.generators
         variable, condition, inner = self._generated(first, scope)
         if rest:
             element = self._aggregate(replace(node, generators=tuple(rest), default=None), inner)
         else:
-            element = self._typed(node.element, inner)
+            element = self.typed(node.element, inner)
         if rest and node.kind != "sum":
             condition = conjunction(condition, Operation("<", (ZERO, self._count(rest, inner))))
         wanted = common_type(element)
@@ -290,26 +320,27 @@ class _Lowering:
             if node.kind == "sum" or node.default.name.name != "default":
                 remedy = "only `max` and `min` take an argument, as in `default = 0`"
                 raise RuleError("DS0793", "unexpected argument", node.default.span, remedy)
-            value = self._typed(node.default.value, scope)
+            value = self.typed(node.default.value, scope)
             wanted = common_type(element, value)
             default = converted(value, wanted, node.default.span)
         term = converted(element, wanted, node.element.span)
         return Typed(Quantified(node.kind, variable, condition, term, default, wanted is Type.DURATION), wanted)
 
-    def _extreme(self, kind: str, arguments: Sequence[syntax.Expression], scope: _Scope) -> Typed:
+    def _extreme(self, kind: str, arguments: Sequence[syntax.Expression], scope: Scope) -> Typed:
         """Translate `max(a, b, …)` or `min(a, b, …)`."""
-        values = [self._typed(argument, scope) for argument in arguments]
+        values = [self.typed(argument, scope) for argument in arguments]
         wanted = common_type(*values)
         terms = (converted(value, wanted, node.span) for value, node in zip(values, arguments, strict=True))
         return Typed(reduce(lambda one, other: Operation(kind, (one, other)), terms), wanted)
 
     # --- Expressions ---
 
-    def _as(self, wanted: Type, node: syntax.Expression, scope: _Scope) -> Term:
-        return converted(self._typed(node, scope), wanted, node.span)
+    def _as(self, wanted: Type, node: syntax.Expression, scope: Scope) -> Term:
+        return converted(self.typed(node, scope), wanted, node.span)
 
-    def _typed(self, node: syntax.Expression, scope: _Scope) -> Typed:
-        node, scope = self._resolved(node, scope)
+    def typed(self, node: syntax.Expression, scope: Scope) -> Typed:
+        """Translate an expression other than a set."""
+        node, scope = self.resolved(node, scope)
         match node:
             case syntax.Number(number) | syntax.Decimal(number):
                 return Typed(Value(str(number), is_number=True), Type.NUMBER)
@@ -326,13 +357,13 @@ class _Lowering:
                     "DS0791", f"unknown name `{name}`", node.span, f"did you mean `{near}`? " * bool(near) + remedy
                 )
             case syntax.Attribute(base, name):
-                owner = self._typed(base, scope)
+                owner = self.typed(base, scope)
                 if isinstance(owner.term, Field) and owner.type == Type.FIELD:
                     return Typed(Field(owner.term.variable, f"{owner.term.name}.{name.name}"), Type.FIELD)
                 field = self._field(base, name.name, scope)
                 return Typed(field, Type.INSTANT if name.name == TIMESTAMP else Type.FIELD)
             case syntax.Index(base, syntax.Text(key)):  # for a key that is not a name, such as `request-id`
-                return self._typed(syntax.Attribute(base, syntax.Identifier(key), span=node.span), scope)
+                return self.typed(syntax.Attribute(base, syntax.Identifier(key), span=node.span), scope)
             case syntax.Unary("-", syntax.Number(number) | syntax.Decimal(number)):
                 return Typed(Value(f"-{number}", is_number=True), Type.NUMBER)
             case syntax.Unary("-", operand):
@@ -360,13 +391,13 @@ class _Lowering:
             case syntax.Call(syntax.Identifier("abs"), (operand,)):
                 return self._extreme("max", (operand, syntax.Unary("-", operand, span=node.span)), scope)
             case syntax.TupleOf(items):
-                return Typed(NONE, Type.TUPLE, items=tuple(self._typed(item, scope) for item in items))
+                return Typed(NONE, Type.TUPLE, items=tuple(self.typed(item, scope) for item in items))
         return Typed(self._formula(node, scope), Type.BOOLEAN)
 
-    def _field(self, event: syntax.Expression, name: str, scope: _Scope) -> Field:
+    def _field(self, event: syntax.Expression, name: str, scope: Scope) -> Field:
         return Field(self._event(event, scope), name)
 
-    def _event(self, event: syntax.Expression, scope: _Scope) -> Variable:
+    def _event(self, event: syntax.Expression, scope: Scope) -> Variable:
         variable = self._as(Type.EVENT, event, scope)
         assert isinstance(variable, Variable)
         return variable
@@ -379,7 +410,7 @@ class _Lowering:
             raise RuleError("DS0794", f"`{unit}` is not a unit of time", span, f"the units are {', '.join(UNITS)}")
         return Typed(Value(f"{Decimal(text.removesuffix(unit)) * UNITS[unit]:f}", is_number=True), Type.DURATION)
 
-    def _formula(self, node: syntax.Expression, scope: _Scope) -> Term:
+    def _formula(self, node: syntax.Expression, scope: Scope) -> Term:
         def condition(part: syntax.Expression) -> Term:
             return self._as(Type.BOOLEAN, part, scope)
 
@@ -416,18 +447,18 @@ class _Lowering:
                 )
         raise RuleError("DS0793", "this expression is not available here", node.span, AVAILABLE)
 
-    def _membership(self, left: syntax.Expression, right: syntax.Expression, scope: _Scope) -> Term:
-        value = self._typed(left, scope)
-        members, inner = self._resolved(right, scope)
+    def _membership(self, left: syntax.Expression, right: syntax.Expression, scope: Scope) -> Term:
+        value = self.typed(left, scope)
+        members, inner = self.resolved(right, scope)
         if isinstance(members, syntax.SetOf):
-            items = [(self._typed(item, inner), item.span) for item in members.items]
+            items = [(self.typed(item, inner), item.span) for item in members.items]
             return disjunction(*(compared("==", value, item, (left.span, span)) for item, span in items))
         if isinstance(members, syntax.TupleOf | syntax.ListOf):
             raise RuleError("DS0793", "expected a set", right.span, 'write it in braces, as in `{"GET", "PUT"}`')
         spans = (left.span, right.span)
         if isinstance(members, syntax.Interval):
-            low = self._typed(members.low, inner)
-            high = self._typed(members.high, inner)
+            low = self.typed(members.low, inner)
+            high = self.typed(members.high, inner)
             return conjunction(compared(">=", value, low, spans), compared("<=", value, high, spans))
         if isinstance(members, syntax.Attribute | syntax.Index):
             field = self._as(Type.FIELD, members, inner)
@@ -438,14 +469,14 @@ class _Lowering:
         variable, condition, member = self._members("", right, scope)
         return exists(variable, conjunction(condition, compared("==", value, member, spans)))
 
-    def _comparison(self, operator: str, left: syntax.Expression, right: syntax.Expression, scope: _Scope) -> Term:
-        return compared(operator, self._typed(left, scope), self._typed(right, scope), (left.span, right.span))
+    def _comparison(self, operator: str, left: syntax.Expression, right: syntax.Expression, scope: Scope) -> Term:
+        return compared(operator, self.typed(left, scope), self.typed(right, scope), (left.span, right.span))
 
-    def _arithmetic(self, operator: str, left: syntax.Expression, right: syntax.Expression, scope: _Scope) -> Typed:
-        return arithmetic(operator, self._typed(left, scope), self._typed(right, scope), (left.span, right.span))
+    def _arithmetic(self, operator: str, left: syntax.Expression, right: syntax.Expression, scope: Scope) -> Typed:
+        return arithmetic(operator, self.typed(left, scope), self.typed(right, scope), (left.span, right.span))
 
 
-def _path(node: syntax.Expression, scope: _Scope) -> str:
+def _path(node: syntax.Expression, scope: Scope) -> str:
     """Return the field that an argument of `previous` or `next` names."""
     match node:
         case syntax.Name(name) | syntax.Text(name):

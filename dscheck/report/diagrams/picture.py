@@ -14,6 +14,7 @@ from dscheck.report.text.decimal_times import with_approximation, with_decimals
 from dscheck.report.text.run_ending import violation_text
 from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.report.text.spacetime_layout import drawing_order
+from dscheck.report.text.trace_explanations import explanation_lines, with_short_places
 from dscheck.results.counterexample import Change, Counterexample, Reason, Step
 from dscheck.results.run_as_diagram import diagram_of
 from dscheck.results.spacetime import Arrow, Diagram, arrows_by_event
@@ -183,7 +184,8 @@ def _of_traces(report: TraceReport) -> Iterator[Figure]:
             if finding.diagram is not None:
                 shown = finding.events or finding.core
                 place = str(shown[0].place) if shown else ""
-                why = (Reason(finding.reason, ""), *(Reason(one.text, "") for one in warnings_of_trace(trace)))
+                explanation = with_short_places("\n".join(explanation_lines(finding)), trace)
+                why = (Reason(explanation, ""), *(Reason(one.text, "") for one in warnings_of_trace(trace)))
                 figure = _of_diagram(f"{trace.name} · {finding.check}", finding.diagram, place, "", why)
                 title = history_title(finding.timelines[0]) if finding.timelines else figure.title
                 yield replace(figure, title=title, timelines=finding.timelines, cycle=cycle_of(finding))

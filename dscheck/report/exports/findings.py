@@ -9,10 +9,11 @@ from dscheck.report.text.as_text import result_as_text
 from dscheck.report.text.assumptions import caveats, notes_on_files, warnings_of_trace
 from dscheck.report.text.run_ending import violation_text
 from dscheck.report.text.status import status
+from dscheck.report.text.trace_explanations import explanation_lines, is_quoted
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report
-from dscheck.traces.finding import TraceOutcome, is_of_rule
-from dscheck.traces.verdict import TraceReport
+from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.verdict import TraceReport, TraceResult
 
 FindingKind = Literal["met", "not met", "unknown", "error", "warning"]
 _NO_CHECK = "no check applies to this trace"
@@ -27,7 +28,7 @@ class Finding:
         name: the name of the check or block; empty for a finding about the whole file.
         kind: the status. An `error` prevented checking; a `warning` did not.
         rule: a stable identifier, such as the violated property or the diagnostic code.
-        message: a one-line summary.
+        message: a one-line summary, or the whole explanation if it quotes a log or a rule.
         line: the 1-based line; 0 for the whole file.
         column: the 1-based column; 0 if unknown.
         details: the full text report of the finding.
@@ -92,6 +93,12 @@ def _of_result(file: FileResult, result: BlockResult | CheckResult) -> Iterator[
     )  # fmt: skip
 
 
+def _run_name(trace: TraceResult) -> str:
+    """Return `(TestRestart)` for one of several runs in a log, and otherwise an empty string."""
+    run = trace.name.removeprefix(trace.file)
+    return run[run.index(" (") + 1 :] if " (" in run and run.endswith(")") else ""
+
+
 def _of_traces(report: TraceReport) -> Iterator[Finding]:
     kinds: dict[TraceOutcome, FindingKind] = {
         TraceOutcome.ACCEPTED: "met", TraceOutcome.REJECTED: "not met", TraceOutcome.UNKNOWN: "unknown",
@@ -104,16 +111,20 @@ def _of_traces(report: TraceReport) -> Iterator[Finding]:
         )
     for trace in report.traces:
         warnings = [warning.text for warning in warnings_of_trace(trace)]
+        run = _run_name(trace)
         for finding in trace.answered:
             first = next(iter((*finding.events, *finding.core)), None)
             file = first.place.file if first is not None and trace.files else trace.file
-            message, details = finding.reason.split("\n")[0], finding.reason
-            if is_of_rule(finding) and finding.outcome is not TraceOutcome.ACCEPTED:
-                quotes = [f"{one.role} = {one.place} {one.text}" for one in finding.core]
-                message = "; ".join((f"{finding.check}: {message}", *quotes))
-                details = "\n".join((details, *quotes))
+            name = f"{finding.check} {run}".rstrip()
+            details = "\n".join(explanation_lines(finding))
+            message = finding.reason.partition("\n")[0]
+            if finding.statement or is_quoted(finding):  # SARIF and many readers of JUnit show only the message.
+                message = details = f"{name}: {details}"
+            elif run:
+                message = f"{name}: {message}"
+                details = f"{name}: {details}"
             yield Finding(
-                file, finding.check, kinds[finding.outcome], finding.check, message,
+                file, name, kinds[finding.outcome], finding.check, message,
                 0 if first is None else first.place.line, details=details, seconds=finding.seconds,
                 assumptions=(*warnings, *trace.assumptions, *notes),
             )  # fmt: skip

@@ -17,7 +17,12 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.conformance.constraints import RecordedStep
 from dscheck.traces.conformance.near_misses import NearMisses
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchResult
-from dscheck.traces.conformance.send_causes import describe_step, step_behind_missing, step_behind_surplus
+from dscheck.traces.conformance.send_causes import (
+    describe_step,
+    step_behind_missing,
+    step_behind_surplus,
+    step_behind_unsent,
+)
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.conformance.unprinted_steps import UnprintedSteps
@@ -81,6 +86,8 @@ def _explain_refusal(
         qualifier = "" if best.kind == "values" else "only "
         refused = [[*describe_step(search, deciding, qualifier), *best.lines]]
         core[deciding.item.index] = "decides what is sent"
+    elif unsent := _explain_unsent(search, item, sources, core):
+        refused = [unsent]
     causes = [line for own in refused for line in own]
     text = "\n".join(causes)
     mentioned = (one for one in search.moves.steps.actors if one and system.process_name(*one) in text)
@@ -98,6 +105,25 @@ def _explain_refusal(
     witnesses = [witness(trace.events[index], role) for index, role in core.items()]
     action = item.first.recorded_name()
     return rejected(best.kind, joined(lines), witnesses, event=item.index, action=action, refused=refused)
+
+
+def _explain_unsent(
+    search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation], core: dict[int, str]
+) -> list[str]:
+    """Say why the sender of a delivered message has not sent it, and add any event that decides this to the core."""
+    views = [NearMisses(search.moves, item, source.configuration) for source in sources]
+    sender = views[0].silent_sender()
+    if sender is None or not all(view.silent_sender() for view in views):
+        return []
+    matcher = search.moves.matcher
+    name = matcher.system.process_name(*sender)
+    head = f"{matcher.text.pattern(item.first)} cannot be delivered: in the spec, {name} has none in flight"
+    if deciding := step_behind_unsent(search, sources[0], item, sender):
+        core[deciding.item.index] = "decides what is sent"
+        return [head, *describe_step(search, deciding, "only ")]
+    misses = filter(None, (view.of_sender(sender) for view in views))
+    closest = min(misses, key=lambda miss: miss.distance, default=None)
+    return [head, *closest.lines] if closest else []
 
 
 def _send_ahead_of(search: ConformanceSearch, action: RecordedStep, source: Explanation) -> RecordedStep | None:

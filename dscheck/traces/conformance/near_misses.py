@@ -16,6 +16,7 @@ from dscheck.model.system import Rule
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate, scope_of
 from dscheck.semantics.explain import values_read
 from dscheck.semantics.step import Transition
+from dscheck.traces.conformance.branches import decisions
 from dscheck.traces.conformance.broadcasts import is_torn
 from dscheck.traces.conformance.candidates import Choices, kinds_sent, recorded_parameters
 from dscheck.traces.conformance.constraints import STARTS, Link, MessagePattern, Mismatch, RecordedStep, SentMessage
@@ -23,7 +24,7 @@ from dscheck.traces.conformance.free_clocks import FreeClockSteps
 from dscheck.traces.conformance.moves import Configuration, Moves, delivery_of
 from dscheck.traces.conformance.quorum_deliveries import is_bypassed
 from dscheck.traces.conformance.spec_text import MAX_VALUES, recorded_text
-from dscheck.traces.conformance.steps import process_set
+from dscheck.traces.conformance.steps import Process, process_set
 from dscheck.traces.event_descriptions import counted_with, shortened
 
 _OUT_OF_ORDER = "the sends are recorded in another order than the spec puts them in the FIFO channel"
@@ -74,6 +75,7 @@ class NearMisses:
         self._moves, self._item, self._source = moves, item, source
         self._matcher, self._system, self._text = moves.matcher, moves.matcher.system, moves.matcher.text
         self._is_delivery = item.first.event.kind == "recv"
+        self._kinds = frozenset(item.first.message.kinds or ()) if item.first.message else frozenset[str]()
         self._conflict_of_sends = _OUT_OF_ORDER if moves.tags.is_fifo else _OTHER_SENDS
         self._known = {
             at: recorded_parameters(self._matcher, item, self._system.rules[at]) for at in sorted(item.rules)
@@ -101,6 +103,46 @@ class NearMisses:
         disabled = list(dict.fromkeys(miss.lines for miss in misses if miss.distance[0] is _Rank.GUARD))
         shown = disabled if len(disabled) <= _MAX_DISABLED else [best.lines]
         return best._replace(lines=tuple(line for lines in shown for line in lines))
+
+    def silent_sender(self) -> Process | None:
+        """Return the only process that can have sent a delivered message, if it has none of that kind in flight."""
+        pattern = self._item.first.message
+        if not self._is_delivery or self._item.links or pattern is None or not pattern.kinds:
+            return None
+        able = {self._system.rules[at].process for at in self._sending_rules()}
+        senders = [one for one in self._moves.steps.actors if one and one[0] in able and pattern.peer in (None, one)]
+        if len(senders) != 1:
+            return None
+        for ends, channel in self._matcher.channels.items():
+            if ends == (senders[0], self._item.actor):
+                is_in_flight = any(message[0] in pattern.kinds for message in self._source.state[channel.slot])
+                return None if is_in_flight else senders[0]
+        return None
+
+    def of_sender(self, sender: Process) -> NearMiss | None:
+        """Return the guard or the branch that keeps a `silent_sender` from sending."""
+        steps = self._moves.steps
+        state = self._source.state
+        known = {0: frozenset((sender[1],))}
+        misses: list[NearMiss] = []
+        for at in self._sending_rules():
+            rule = self._system.rules[at]
+            if rule.process != sender[0]:
+                continue
+            misses += self._disabled(at, known)
+            for step in steps.of(sender, state, frozenset((at,))):
+                sent = self._matcher.sent(step)
+                if any(one.receiver == self._item.actor and one.message[0] in self._kinds for one in sent):
+                    return NearMiss((_Rank.VARIABLES,), (f"`{rule.name}` would send it, but no event records that",))
+                if step.successor and (branches := decisions(self._system, steps.origin(state, step), step)):
+                    lines = (f"`{rule.name}` would not send it, because:", *(f"  {line}" for line in branches))
+                    misses.append(NearMiss((_Rank.HANDLER,), lines))
+        return min(misses, key=attrgetter("distance"), default=None)
+
+    def _sending_rules(self) -> list[int]:
+        """Return the rules that may send the kind of the recorded message."""
+        rules = self._system.rules
+        return [at for at, sent in enumerate(kinds_sent(self._system)) if self._kinds & sent and not rules[at].torn]
 
     def _no_such_step(self) -> NearMiss:
         item, system = self._item, self._system

@@ -47,6 +47,23 @@ def step_behind_surplus(search: ConformanceSearch, source: Explanation, send: Re
     return None if has_replied and not has_reply(source.configuration.unrecorded) else deciding
 
 
+def step_behind_unsent(
+    search: ConformanceSearch, source: Explanation, delivery: RecordedStep, sender: Actor
+) -> DecidingStep | None:
+    """Return the step in which a sender decided against a message that is delivered, as by queueing a request."""
+    pattern = delivery.first.message
+    if pattern is None or not pattern.kinds:
+        return None
+    may_send = kinds_sent(search.moves.steps.system)
+    for step in islice(_steps_back(search, source, sender), _MAX_STEPS_BACK):
+        sent = search.moves.matcher.sent(step.transition)
+        if any(one.receiver == delivery.actor and one.message[0] in pattern.kinds for one in sent):
+            return None  # The earlier steps are about that message.
+        if pattern.kinds & may_send[step.transition.rule]:
+            return step
+    return None
+
+
 def _is_delivery_from(item: RecordedStep, sender: Actor) -> bool:
     handled = item.first.message
     return handled is not None and not handled.is_send and handled.peer == sender

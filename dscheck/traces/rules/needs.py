@@ -117,5 +117,5 @@ def over_lines(claim: Claim) -> Claim:
             return replace(part, **{field.name: changed(getattr(part, field.name)) for field in fields(part)})
         return part
 
-    widened: Claim = changed(claim)
-    return widened
+    widened: Claim = changed(replace(claim, formula=None))
+    return replace(widened, formula=claim.formula)

@@ -3,15 +3,19 @@
 from collections.abc import Iterator, Sequence
 
 from dscheck.base.wording import listed
-from dscheck.language.rules.terms import Field, Operation, Quantified, Term, Value, is_timestamp, uses
+from dscheck.language.rules.terms import Field, Operation, Quantified, Term, Value, is_timestamp, subterms, uses
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.formats.level_names import resembled_error
 from dscheck.traces.formats.time_bases import scale_name
 from dscheck.traces.formats.timestamps import parse_time
+from dscheck.traces.rules.bounds import exactly
 from dscheck.traces.rules.columns import Containing, Log, OfField, View
+from dscheck.traces.rules.evaluation import Evaluation
 from dscheck.traces.rules.levels import level_test
+from dscheck.traces.rules.parts import extended, members_of
+from dscheck.traces.rules.trees import Bindings
 from dscheck.traces.rules.values import MISSING
 
 _A_DATE = "a date such as 2025-04-02 08:00:00"
@@ -50,6 +54,29 @@ def why_undecided(log: Log, terms: Sequence[Term], lacking_value: Term | None) -
         return doubt
     problem = "It depends on a number that is missing, or too long for arithmetic."
     return Doubt(Cause.SETUP, problem, "Test for `none` first, and compare long numbers directly.")
+
+
+def undefined_terms(run: Evaluation, term: Term, bindings: Bindings) -> Iterator[Term]:
+    """Yield the ratios whose divisors may be 0 and the extremes of sets that may be empty, in one undecided row."""
+    if not any(map(_undefined, subterms(term))):
+        return
+    match term:
+        case Operation("and", operands):
+            for operand in operands:
+                truth = run.truth(operand, bindings, 1)
+                if truth.possible[0] and not truth.sure[0]:
+                    yield from undefined_terms(run, operand, bindings)
+        case Operation(operator, operands):
+            if operator == "signed" and np.any(run.bounds(operands[1], bindings, 1).equals(exactly(0)).possible):
+                yield term
+            for operand in operands:
+                yield from undefined_terms(run, operand, bindings)
+        case Quantified(_, variable, condition):
+            _, sure, undecided = members_of(run, term, bindings)
+            if len(undecided):
+                yield from undefined_terms(run, condition, extended(run, bindings, variable, undecided[:1]))
+            if _undefined(term) and not len(sure):
+                yield term
 
 
 def _as_evaluated(log: Log, term: Term) -> Term:

@@ -10,7 +10,7 @@ from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import in_causal_order
 from dscheck.traces.event_descriptions import applying, shortened
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import ENTRY, Event, Trace
+from dscheck.traces.events.event import ENTRY, Event, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import STUCK, TraceFinding, TraceOutcome, is_of_rule
@@ -81,6 +81,17 @@ def diagram_of_finding(trace: Trace, finding: TraceFinding) -> Diagram | None:
         nodes = len(nodes_in(trace.events))
         title += f", {drawn_nodes} of {nodes:,} nodes" if drawn_nodes < nodes else ""
     return _diagram(title, trace, chosen, list(_messages(chosen)), notes)
+
+
+def with_labels(diagram: Diagram, labels: Mapping[Place, str]) -> Diagram:
+    """Rename the highlighted events of a rule's diagram, whose notes begin with their places."""
+    by_note = {start: label for place, label in labels.items() for start in (str(place), f"line {place.line}")}
+    events = []
+    for event in diagram.events:
+        label = by_note.get(event.note.rpartition(": ")[0] or event.note, "")
+        fits = label and shortened(label) == label  # A cut label might lose the values.
+        events.append(replace(event, name=label) if fits else event)
+    return replace(diagram, events=tuple(events))
 
 
 def _unpacked(trace: Trace, positions: Iterable[int]) -> _Events:

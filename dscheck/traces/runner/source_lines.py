@@ -1,4 +1,4 @@
-"""Adds the text of the trace file to the operations near the focus of a timeline, and to a rejection."""
+"""Adds the text of the trace file to the operations near the focus of a timeline."""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -9,7 +9,6 @@ from pathlib import Path
 
 from dscheck.results.timeline import OperationEnd, Timeline
 from dscheck.traces.errors import TraceError
-from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.exports.documents import BATCH
 from dscheck.traces.formats.sources import STANDARD_INPUT, open_source
 
@@ -47,18 +46,6 @@ def with_source_lines(timelines: Sequence[Timeline]) -> tuple[Timeline, ...]:
     return tuple(
         replace(timeline, operations=tuple(calls)) for timeline, calls in zip(timelines, operations, strict=True)
     )
-
-
-def with_logged_line(finding: TraceFinding) -> TraceFinding:
-    """Quote the line at which a trace is rejected, below the first line of the reason."""
-    if finding.outcome is not TraceOutcome.REJECTED or not finding.core:
-        return finding
-    place = finding.core[0].place
-    text = _read_lines(place.file, Counter([place.line])).get(place.line)
-    if not text:
-        return finding
-    head, newline, rest = finding.reason.partition("\n")
-    return replace(finding, reason=f"{head}\n  logged as: {text}{newline}{rest}")
 
 
 def _read_lines(file: str, uses: Counter[int]) -> dict[int, str]:

@@ -337,7 +337,7 @@ def test_every_format_quotes_the_witnesses(form: str, capsys: pytest.CaptureFixt
     assert run(["verify", JOBS[0], "--rules", JOBS[1], "--format", form]) == 1
     output = capsys.readouterr().out
     assert "once" in output
-    assert output.count("id=8f2c") >= 2
+    assert output.count("8f2c") >= 2
 
 
 @pytest.mark.parametrize("log", sorted((ROOT / "traces").glob("[rl]*/*.log")), ids=lambda path: path.name)

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from itertools import chain, islice, pairwise
 from typing import NamedTuple
 
@@ -14,6 +15,7 @@ from dscheck.model.system import Rule
 from dscheck.semantics.explain import explain_formula, values_read
 from dscheck.traces.conformance.constraints import EventConstraint, ends_of
 from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
+from dscheck.traces.conformance.endings.missing_steps import steps_to_final
 from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.explanation import identities, joined, reason_lines, rejected
 from dscheck.traces.conformance.grouping import GroupedSteps
@@ -84,13 +86,25 @@ class StuckRun:
         self._live = [actor for actor in self._moves.steps.actors if actor and actor not in down]
         self._concerned = self._concerned_processes()
 
-    def rejection(self) -> TraceFinding:
-        """Return the finding. Its core has the last event of each node concerned."""
+    def rejection(self, *, seeks_culprit: bool = True) -> TraceFinding:
+        """Return the finding. Its core has the last event of each node concerned.
+
+        Args:
+            seeks_culprit: search for the one node whose own steps would end the run.
+        """
+        culprit = self._culprit() if seeks_culprit else None
+        if culprit:
+            self._concerned = list(dict.fromkeys((culprit[0], *self._concerned)))
         shown = self._concerned[:_MAX_NODES]
         undone = list(islice(chain(self._unsent(), self._undelivered(), self._enabled()), _MAX_OPEN))
         undone = [one for one in undone if not one.is_routine] or undone
         lines = [*self._broken_final(), *identities(self._matcher, shown)]
+        if culprit:
+            process, names = culprit
+            lines.append(f"{self._name(process)} never takes {' and then '.join(names)}, which would make `final` true")
         for one in undone:
+            if culprit and one.is_routine and not one.details:
+                continue
             lines += [one.text, *(f"  {detail}" for detail in one.details)]
         if not undone:
             lines.append(self._nothing_open())
@@ -180,11 +194,26 @@ class StuckRun:
                 waiting = ((sender, message[0]) for message in self._state[channel.slot])
                 yield from (one for one in waiting if one not in unseen)
 
+    def _due_rules(self) -> frozenset[int]:
+        rules = self._system.rules
+        due = (at for at, rule in enumerate(rules) if rule.kind in ("timeout", "quorum") or _is_fair_action(rule))
+        return frozenset(at for at in due if not rules[at].is_fault)
+
+    def _culprit(self) -> tuple[Process, list[str]] | None:
+        """Return the only process that could make `final` true, and its steps, unless a message is at fault."""
+        if self._owed or any(self._undelivered()):
+            return None
+        search = partial(steps_to_final, self._moves.steps, self._settling, self._state, self._live)
+        able = [(process, rules) for process in self._live if (rules := search(process, self._due_rules()))]
+        if len(able) != 1:
+            return None
+        process, rules = able[0]
+        return process, [f"`{self._system.rules[at].name}`" for at in rules]
+
     def _enabled(self) -> Iterator[_Open]:
         """Yield the timeouts, quorum steps and fair actions that are enabled."""
         rules = self._system.rules
-        due = (at for at, rule in enumerate(rules) if rule.kind in ("timeout", "quorum") or _is_fair_action(rule))
-        candidates = frozenset(at for at in due if not rules[at].is_fault)
+        candidates = self._due_rules()
         always = []
         for process in self._by_concern():
             steps = self._moves.steps.of(process, self._state, candidates)

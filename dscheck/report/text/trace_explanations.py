@@ -1,0 +1,63 @@
+"""The explanation of a failed trace check, as all formats share it."""
+
+import os
+import re
+from dataclasses import replace
+
+from dscheck.report.text.columns import printable
+from dscheck.traces.event_descriptions import timeline_of
+from dscheck.traces.finding import TraceFinding, Witness, is_of_rule
+from dscheck.traces.verdict import TraceResult
+
+
+def core_of(finding: TraceFinding) -> tuple[Witness, ...]:
+    """Return the events that explain a finding, each once and with its role."""
+    roles = {event.place: event.role for event in finding.events if event.role}
+    events = list(finding.core or finding.events)
+    if is_quoted(finding) and not is_of_rule(finding):  # Those of a rule are in order already.
+        rank = {place: at for at, place in enumerate(timeline_of(finding))}
+        events.sort(key=lambda event: (rank.get(event.place, len(rank)), event.place.file, event.place.line))
+    return tuple(dict.fromkeys(replace(event, role=event.role or roles.get(event.place, "")) for event in events))
+
+
+def is_quoted(finding: TraceFinding) -> bool:
+    """Return whether a finding has lines of the user's log."""
+    return any(event.quote for event in finding.core or finding.events)
+
+
+def statement_of(finding: TraceFinding) -> str:
+    """Return the words of a rule, unless they are the formula with which `why` begins."""
+    return "" if finding.why and finding.why[0].startswith(f"{finding.statement}  ") else finding.statement
+
+
+def reason_beside_core(finding: TraceFinding) -> str:
+    """Return the reason without the descriptions of the events that the core quotes."""
+    reason = finding.reason
+    for event in core_of(finding):
+        if event.quote:
+            described = f"{event.place}: {event.text}"
+            reason = re.sub(rf"\n.* · {re.escape(f'{event.text} ({event.place})')}(?!.)", "", reason)
+            reason = reason.removeprefix(f"{described}: ")
+            reason = f"{reason}\n".replace(f"{described}\n", f"{event.place}\n").removesuffix("\n")
+    return reason
+
+
+def with_short_places(text: str, trace: TraceResult) -> str:
+    """Shorten the locations in a trace's only file to `:17`, or omit the folder that all its files share."""
+    if not trace.files:
+        return re.sub(re.escape(trace.file) + r"(?=:\d)", "", text)
+    folder = re.sub(r"[^/\\]*\Z", "", os.path.commonprefix(trace.files))  # noqa: RUF071 - of any system
+    for file in trace.files:
+        text = text.replace(f"{file}:", f"{file.removeprefix(folder)}:")
+    return text
+
+
+def explanation_lines(finding: TraceFinding) -> list[str]:
+    """Return the rule, the reason, the core and `why`, for a format without columns or a limit on the width."""
+    lines = [statement] if (statement := statement_of(finding)) else []
+    lines += reason_beside_core(finding).split("\n")
+    if is_of_rule(finding) or is_quoted(finding):
+        for event in core_of(finding):
+            role = f" ({event.role})" if event.role else ""
+            lines.append(f"{event.place}{role}: {event.quote or event.text}")
+    return list(map(printable, (*lines, *finding.why)))
