@@ -176,7 +176,7 @@ def check(
     is_selected_everywhere = bool(checks) or len(file_checks) == len(files)
     is_one_check = is_selected_everywhere and len({*checks}.union(*file_checks.values())) == 1
     flags["details"] = is_one_check or counterexamples > 1
-    may_be_overruled = flags["strict"] or cross_check
+    is_short_text = flags["form"] == "text" and not (flags["verbose"] or flags["details"])
     try:
         options = CheckOptions(
             checks=checks,
@@ -189,7 +189,7 @@ def check(
             certify=certify,
             counterexamples=counterexamples,
             witnesses=flags["verbose"],
-            is_brief=flags["form"] == "text" and not (flags["verbose"] or flags["details"] or may_be_overruled),
+            is_brief=is_short_text or flags["form"] in {"junit", "sarif", "github"},
             explain=flags["verbose"],
             strict=flags["strict"],
             cross_check=cross_check,

@@ -1,4 +1,4 @@
-"""The steps that caused a violation, found by slicing the run backwards (dynamic slicing, Korel and Laski, 1988).
+"""The steps from which the values of a violation came, found by dynamic slicing (Korel and Laski, 1988).
 
 The slice starts at the last writers of the variables in the explanation. From a handler it follows the message to the
 step that sent it, and from an assignment or message to the steps that wrote the variables it was computed from.

@@ -1,13 +1,14 @@
 """Why the last state of a run is a deadlock."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from dscheck.base.explanation_errors import explanatory
 from dscheck.explanations.descriptions import Describer, timer_of
-from dscheck.explanations.disabled_actions import explain_deadlock
+from dscheck.explanations.disabled_actions import disabled_steps, explain_deadlock
 from dscheck.model.layout import State, layout_of
 from dscheck.model.real_time import WAITING
 from dscheck.model.system import Property, System
+from dscheck.model.values import show
 from dscheck.results.counterexample import Reason, Step
 from dscheck.semantics.explain import explain_formula
 
@@ -16,7 +17,35 @@ def deadlock_reasons(system: System, prop: Property, state: State, steps: Sequen
     """Explain why the state is not a valid final state and why no step is enabled."""
     because = explain_formula(system, prop.condition, state, state) if prop.text else _unfinished(system, state)
     text = prop.text or "nothing in flight to an up process, no timer running"
-    return (Reason(f"final: {text}", "false", because), *explain_deadlock(system, prop.condition, state, steps))
+    votes = () if prop.text else _counted_votes(system, state, steps)
+    blocked = explain_deadlock(system, prop.condition, state, only_deliveries=bool(votes))
+    return (Reason(f"final: {text}", "false", because), *votes, *blocked)
+
+
+@explanatory
+def _counted_votes(system: System, state: State, steps: Sequence[Step]) -> Iterator[Reason]:
+    """Name each ordinary handler whose guard refuses a message that a quorum handler has already counted."""
+    counted = {
+        (vote.message, vote.receiver): number
+        for number, step in enumerate(steps, start=1)
+        if step.kind == "quorum"
+        for vote in step.received
+    }
+    if not counted:
+        return
+    reported = set()
+    for disabled in disabled_steps(system, state):
+        rule = disabled.rule
+        if rule.kind != "arrival" or disabled.condition is None or disabled.condition.span is None:
+            continue
+        domain = next(parameter.domain for parameter in rule.parameters if parameter.name == "message")
+        message = show(disabled.bindings["message"], domain, system.singletons)
+        if (number := counted.get((message, disabled.who))) and rule.span not in reported:
+            reported.add(rule.span)
+            line = system.source.line_of(disabled.span)
+            text = f":{line} step {number} counted {message}, but it still waits for the ordinary `{rule.name}`"
+            remedy = f"to ignore it, move `{disabled.needs}` into an `if`; to accept this end, declare a `final`"
+            yield Reason(text, "", (Reason(remedy, ""),))
 
 
 @explanatory

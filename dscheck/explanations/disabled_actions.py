@@ -1,6 +1,6 @@
 """Explanations of disabled steps and deadlocks: the false conjunct of each guard, and cycles in the wait-for graph."""
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from graphlib import CycleError, TopologicalSorter
@@ -9,7 +9,8 @@ from math import inf
 
 from dscheck.base.explanation_errors import explanatory
 from dscheck.base.record import record
-from dscheck.explanations.needs import changes_needed, would_meet
+from dscheck.base.source import Span
+from dscheck.explanations.needs import changes_needed, field_tests, would_meet
 from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.analysis.traversal import children_of, conjuncts, parts_of
 from dscheck.model.domains import Enum, Id, Set, Value
@@ -17,13 +18,14 @@ from dscheck.model.expressions import Apply, Bound, Collected, Expression, Invok
 from dscheck.model.layout import State
 from dscheck.model.system import Parameter, Rule, System
 from dscheck.model.values import show
-from dscheck.results.counterexample import Reason, Step
+from dscheck.results.counterexample import Reason
 from dscheck.semantics.distance import distance
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, alternatives, evaluate, scope_of
 from dscheck.semantics.explain import values_read
 
 _MAX_BINDINGS = 200  # Maximum number of parameter bindings examined per rule and process.
 NOT_DUE = "more time to pass, but another deadline comes first"
+GET_PAST = "to get past"  # Introduces a condition that is derived from a `require` or `defer` in the body.
 _BY_ROLE = {
     "up": "to be up", "honest": "to be honest", "timer": "its timer to run", "cut": "an uncut link",
     "budget": "remaining fault budget", "channel": "room in the network", "paused": "not to be paused",
@@ -48,6 +50,8 @@ class DisabledStep:
         condition: the false conjunct of the guard; None if there is no message or parameter value to try.
         scope: the state and parameters in which the conjunct is false.
         index: the index of the process.
+        needs: the part of `text` that describes the false conjunct.
+        values: the part of `text` that says why it is false.
     """
 
     rule: Rule
@@ -58,6 +62,23 @@ class DisabledStep:
     condition: Expression | None = None
     scope: EvaluationScope | None = None
     index: int = 0
+    needs: str = ""
+    values: str = ""
+
+    @property
+    def span(self) -> Span | None:
+        """The location of the false conjunct within the declaration, or else of the declaration."""
+        span = None if self.condition is None else self.condition.span
+        if span is None:
+            return self.rule.span
+        return span.calls[0] if span.calls else span
+
+    @property
+    def missing_senders(self) -> tuple[str, ...]:
+        """The processes whose votes a quorum lacks, including the receiver's own."""
+        if self.condition is None or self.scope is None or self.condition.span is not None:
+            return ()
+        return tuple(_waiting_for(self.condition, self.scope)[1])
 
     @property
     def bindings(self) -> Mapping[str, Value]:
@@ -67,13 +88,15 @@ class DisabledStep:
     @property
     def remoteness(self) -> tuple[float, ...]:
         """A key that sorts the steps of one rule by how far their whole guard is from true."""
-        return self.nearness < 0, *((inf, inf) if self.scope is None else _remoteness(self.rule, self.scope))
+        return self.nearness < 0, *((inf,) if self.scope is None else _remoteness(self.rule, self.scope))
 
 
-def _remoteness(rule: Rule, scope: EvaluationScope) -> tuple[float, float]:
-    """Rank a binding. One that has its messages and fails only a condition of the spec is the most informative."""
+def _remoteness(rule: Rule, scope: EvaluationScope) -> tuple[float, ...]:
+    """Rank a binding. One that has its messages and fails only a condition on the state is the most informative."""
+    has_other_fields = any(distance(test, scope) for test in field_tests(rule))
     distances = [(part.span is None, distance(part, scope)) for part in conjuncts(rule.guard)]
-    return any(is_built_in and amount for is_built_in, amount in distances), sum(amount for _, amount in distances)
+    fails_built_in = any(is_built_in and amount for is_built_in, amount in distances)
+    return has_other_fields, fails_built_in, sum(amount for _, amount in distances)
 
 
 def disabled_steps(system: System, state: State, helps: Relevance | None = None) -> Iterator[DisabledStep]:
@@ -121,14 +144,18 @@ def _of_rule(rule: Rule, who: str, scope: EvaluationScope, helps: Relevance | No
             if parameter.over.span
         ]
         wanted = (
-            f"some {', '.join(ranges)}" if ranges else _quorum(rule, scope) if rule.kind == "quorum" else "a message"
+            f"some {', '.join(ranges)}"
+            if ranges
+            else quorum_text(rule, scope)
+            if rule.kind == "quorum"
+            else "a message"
         )
         text = f"{who} {rule.name} needs {wanted}: there is none"
         yield DisabledStep(rule, who, text, -1 if rule.kind == "arrival" else 0, index=scope.bindings["self"])
     elif rule.kind == "arrival":
-        yield from (_explain_disabled(rule, who, scope) for scope in refused)
+        yield from (explain_disabled(rule, who, scope) for scope in refused)
     elif len(refused) == len(scopes):
-        yield _explain_disabled(rule, who, min(refused, key=lambda scope: _remoteness(rule, scope)))
+        yield explain_disabled(rule, who, min(refused, key=lambda scope: _remoteness(rule, scope)))
 
 
 def _bindings(parameters: Sequence[Parameter], scope: EvaluationScope) -> Iterator[EvaluationScope]:
@@ -138,7 +165,8 @@ def _bindings(parameters: Sequence[Parameter], scope: EvaluationScope) -> Iterat
         yield from _bindings(parameters[1:], scope.bind(parameters[0].name, value))
 
 
-def _explain_disabled(rule: Rule, who: str, scope: EvaluationScope) -> DisabledStep:
+def explain_disabled(rule: Rule, who: str, scope: EvaluationScope) -> DisabledStep:
+    """Explain the first false conjunct of a guard, for the arguments that a scope binds."""
     system = scope.system
     parts = conjuncts(rule.guard)
     at = next(at for at, part in enumerate(parts) if not evaluate(part, scope))
@@ -165,7 +193,9 @@ def _explain_disabled(rule: Rule, who: str, scope: EvaluationScope) -> DisabledS
     text = f"{who} {step} needs {needed}" + (values and f": {values}")
     nearness = -1 if is_built_in else nearness
     others = tuple(process for process in lacks if process != who)
-    return DisabledStep(rule, who, text, nearness, others, parts[at], scope, scope.bindings["self"])
+    return DisabledStep(
+        rule, who, text, nearness, others, parts[at], scope, scope.bindings.get("self", 0), needed, values
+    )
 
 
 def _needed(rule: Rule, part: Expression, scope: EvaluationScope) -> tuple[str, bool]:
@@ -184,11 +214,11 @@ def _needed(rule: Rule, part: Expression, scope: EvaluationScope) -> tuple[str, 
     if part.span is not None:
         return written, False
     if {"kept", "due", "receipts"}.intersection(roles) and rule.kind in {"quorum", "action"}:
-        return _quorum(rule, scope) if rule.kind == "quorum" else "a reply: resending would change nothing", False
+        return quorum_text(rule, scope) if rule.kind == "quorum" else "a reply: resending would change nothing", False
     if isinstance(part, Invoke):
         return part.definition, False
     if written:
-        return f"to get past {written}", False
+        return f"{GET_PAST} {written}", False
     if roles[:1] == ["timer"] and not isinstance(part, Read) and not _is_own_timer(rule, inside):
         return "the earlier timer to expire", False
     role = roles[0] if roles else ""
@@ -213,7 +243,7 @@ def _due(rule: Rule, scope: EvaluationScope) -> tuple[str, bool]:
     return NOT_DUE, False
 
 
-def _quorum(rule: Rule, scope: EvaluationScope) -> str:
+def quorum_text(rule: Rule, scope: EvaluationScope) -> str:
     """Return `a quorum of 3`, or `a quorum` if its size depends on a parameter that is not bound."""
     for part in conjuncts(rule.guard):
         match part:
@@ -252,13 +282,16 @@ def _waiting_for(condition: Expression, scope: EvaluationScope) -> tuple[list[st
 
 
 @explanatory
-def explain_deadlock(system: System, final: Expression, state: State, steps: Sequence[Step]) -> Iterator[Reason]:
-    """Explain a deadlock: each unfinished process's closest step, any wait-for cycle, and the lost messages."""
+def explain_deadlock(
+    system: System, final: Expression, state: State, *, only_deliveries: bool = False
+) -> Iterator[Reason]:
+    """Explain a deadlock: each unfinished process's closest step, and any wait-for cycle."""
     finished = set(_finished(final, scope_of(system, state)))
     helps = partial(would_meet, list(changes_needed(final, scope_of(system, state), wanted=True)))
     by_process = dict[str, list[DisabledStep]]()
     for disabled in disabled_steps(system, state, helps):
-        waits = disabled.rule.kind == "arrival" or (disabled.who not in finished and disabled.nearness > 0)
+        is_unfinished = not only_deliveries and disabled.who not in finished
+        waits = disabled.rule.kind == "arrival" or (is_unfinished and disabled.nearness > 0)
         if waits and disabled.nearness >= 0 and not disabled.rule.is_fault:
             by_process.setdefault(disabled.who, []).append(disabled)
     lacking: dict[str, list[str]] = {}
@@ -272,16 +305,6 @@ def explain_deadlock(system: System, final: Expression, state: State, steps: Seq
         lacking[who] = [other for candidate in closest for other in candidate.lacks]
         yield from (Reason(text, "") for text in dict.fromkeys(candidate.text for candidate in closest))
     yield from _wait_cycle(lacking)
-    yield from lost_messages(steps, finished)
-
-
-def lost_messages(steps: Sequence[Step], finished: Collection[str] = ()) -> Iterator[Reason]:
-    """List the lost messages, except those between two `finished` processes."""
-    for number, step in enumerate(steps, start=1):
-        for message in (*step.received, *step.sent, *step.discarded):
-            if message.kind in {"lost", "dropped", "discarded"} and {message.sender, message.receiver} - {*finished}:
-                text = f"{message.message} from {message.sender} to {message.receiver} was {message.kind} at {number}"
-                yield Reason(text, "")
 
 
 def _finished(final: Expression, scope: EvaluationScope) -> Iterator[str]:

@@ -5,7 +5,7 @@ from itertools import islice
 
 from dscheck.base.record import record
 from dscheck.model.analysis.folding import constant_truth
-from dscheck.model.analysis.traversal import parts_of
+from dscheck.model.analysis.traversal import conjuncts, free_names, parts_of
 from dscheck.model.domains import Bool, Enum, Id, Optional, Value, contains, members
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note, Write
 from dscheck.model.expressions import Apply, Bound, Conditional, Expression, Invoke, Let, Literal, Narrow, Read
@@ -20,12 +20,62 @@ from dscheck.semantics.step import Transition
 _MAX_STATEMENTS = 200  # The number of executed statements by which the arguments of a step are judged.
 
 
+def is_about_fields(rule: Rule, condition: Expression) -> bool:
+    """Return whether a condition of the spec reads the message of a handler, and none of its other parameters."""
+    names = free_names(condition) - {"self"}
+    fields = {"message"} if rule.kind == "arrival" else set(rule.field_names)
+    return condition.span is not None and bool(names) and names <= fields
+
+
+def field_tests(rule: Rule) -> list[Expression]:
+    """Return the conjuncts of a handler's guard that select messages by their fields, regardless of the state."""
+    tests = (test for test in conjuncts(rule.guard) if is_about_fields(rule, test))
+    return [test for test in tests if not any(isinstance(part, Read | Invoke) for part in parts_of(test))]
+
+
+@record
+class MessageFilter:
+    """The conditions that a handler puts on the fields of its message, in a scope that binds `self`."""
+
+    rule: Rule
+    tests: tuple[Expression, ...]
+    scope: EvaluationScope
+
+    @property
+    def text(self) -> str:
+        """The conditions as they are written."""
+        spans = (test.span for test in self.tests if test.span is not None)
+        return " and ".join(self.scope.system.source.words((*span.calls, span)[0]) for span in spans)
+
+    def accepts(self, message: Value) -> bool:
+        """Return whether a message satisfies the conditions."""
+        scope = self.scope.bind("message", message)
+        for name, value in zip(self.rule.field_names, message[1:], strict=False):
+            scope = scope.bind(name, value)
+        return not any(distance(test, scope) for test in self.tests)
+
+    def may_accept(self, message: Expression) -> bool:
+        """Return whether an expression may build such a message. Only a constant one is ruled out."""
+        try:
+            return not is_constant(message) or self.accepts(evaluate(message, self.scope))
+        except StepFailed:
+            return False
+
+
 @record
 class MessageNeed:
-    """The need for a message of some kind. `receiver` is the name of the process that waits for it, if it is known."""
+    """The need for a message of some kind.
+
+    Attributes:
+        receiver: the name of the process that waits for it, if it is known.
+        senders: the processes from which it would help; empty for all.
+        fields: what its fields must satisfy, if anything.
+    """
 
     kind: str
     receiver: str = ""
+    senders: tuple[str, ...] = ()
+    fields: MessageFilter | None = None
 
     @property
     def text(self) -> str:
@@ -35,18 +85,22 @@ class MessageNeed:
     @property
     def suitably(self) -> str:
         """The text for a claim about all steps."""
-        return self.text
+        return self.text if self.fields is None else f"{self.text} with {self.fields.text}"
+
+    def accepts(self, message: Value) -> bool:
+        """Return whether a message has the needed kind and fields."""
+        return message[0] == self.kind and (self.fields is None or self.fields.accepts(message))
 
     def is_met_by(self, effect: Write | Note, scope: EvaluationScope) -> bool:
         """Return whether a statement sends the message to its receiver. Raises `StepFailed` if it fails."""
         if not (isinstance(effect, Note) and effect.kind == "sent" and isinstance(effect.receiver.domain, Id)):
             return False
         receiver = scope.system.process_name(effect.receiver.domain.process, evaluate(effect.receiver, scope))
-        return evaluate(effect.message, scope)[0] == self.kind and self.receiver in {"", receiver}
+        return self.accepts(evaluate(effect.message, scope)) and self.receiver in {"", receiver}
 
     def is_met_in(self, step: Transition) -> bool:
-        """Return whether a step sends this kind of message."""
-        return any(note.note.kind == "sent" and note.message[0] == self.kind for note in step.notes)
+        """Return whether a step sends such a message."""
+        return any(note.note.kind == "sent" and self.accepts(note.message) for note in step.notes)
 
 
 @record
@@ -148,8 +202,11 @@ def providing(effects: Effects, need: Need, switch: Expression | None = None) ->
         match effect:
             case Write() if isinstance(need, ChangeNeed) and need.may_be_met_by(effect):
                 yield switch
-            case LetIn(_, Apply("message", (Literal(kind), *_), span=span)) if span and need.text == f"send {kind}":
-                yield switch
+            case LetIn(_, Apply("message", (Literal(kind), *_)) as message) if (
+                message.span and isinstance(need, MessageNeed) and need.kind == kind
+            ):
+                if need.fields is None or need.fields.may_accept(message):
+                    yield switch
             case If(test, then, otherwise):
                 truth = constant_truth(test)
                 yield from providing(then, need, test if truth is False else switch)

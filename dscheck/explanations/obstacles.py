@@ -6,7 +6,7 @@ disabled by another condition, waits for a message that some step must send, or 
 """
 
 from collections import deque
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from functools import cache, partial
 from math import ceil
@@ -18,9 +18,12 @@ from dscheck.explanations.causes import Omission
 from dscheck.explanations.disabled_actions import DisabledStep, disabled_at, is_explained
 from dscheck.explanations.needs import (
     ChangeNeed,
+    MessageFilter,
     MessageNeed,
     Need,
     changes_needed,
+    field_tests,
+    is_about_fields,
     is_constant,
     provides,
     providing,
@@ -124,6 +127,7 @@ class _Search:
         self._result = Obstacles()
         self._waiting: deque[tuple[Need, _Node]] = deque()
         self._seen: set[tuple[int, Expression | None] | str] = set()
+        self._handlers: set[tuple[Span | None, str]] = set()  # The explained declarations, with their processes.
         self._lines = 0
         self._flow = cache(lambda step: flow_of(system, self._states[step], run.steps[step]))
 
@@ -160,7 +164,7 @@ class _Search:
     def _expand(self, need: Need, parent: _Node) -> None:
         providers = [rule for rule in self._rules if provides(rule.body, need)]
         if not providers:
-            if isinstance(need, ChangeNeed) or not is_sent(self._system, need.kind):
+            if isinstance(need, ChangeNeed) or not provides(self._system.initial, need):
                 node = self._add(self._without_provider(need), parent, need)
                 tests = [omission.decision.reads for omission in self._result.omissions]
                 if isinstance(need, MessageNeed) or any(need.slot in reads for reads in tests):
@@ -214,8 +218,7 @@ class _Search:
             if output is None or is_constant(output.value) or (span := source_of(output.value)) is None:
                 continue
             statement = source.line(source.line_of(span)).partition("#")[0].strip()
-            if not statement.endswith(":"):  # A message field is located in the header of its handler.
-                parent = self._add(f"{self._place(span)} step {number + 1} {need.text}: {statement}", parent, need)
+            parent = self._add(f"{self._place(span)} step {number + 1} {need.text}: {statement}", parent, need)
             scope = scope_of(self._system, self._states[-1])
             sent = self._inputs_of_message(number, output) if is_goal else ()
             for slot in sorted({*output.reads, *sent}):
@@ -268,33 +271,51 @@ class _Search:
     def _explain_step(self, disabled: DisabledStep, parent: _Node, need: Need) -> None:
         rule = disabled.rule
         wording = disabled.text.removeprefix(disabled.who)  # It is often the same for all processes of a set.
-        if (
-            (rule.name, disabled.who) in self._result.explained
-            or wording in self._seen
-            or self._lines >= _MAX_OBSTACLES
-        ):
+        if (rule.span, disabled.who) in self._handlers or wording in self._seen or self._lines >= _MAX_OBSTACLES:
             return
+        self._handlers.add((rule.span, disabled.who))
         self._seen.add(wording)
         self._result.explained.add((rule.name, disabled.who))
         note = f" (it last ran at {number})" if (number := self._last_run(disabled)) else ""
-        node = self._add(f"{self._place(rule.span)} {disabled.text}{note}", parent, need)
+        text = disabled.text
+        if disabled.condition in field_tests(rule):  # No change of the state makes it accept this message.
+            text = f"{disabled.who} {rule.name} needs a message with {disabled.needs}"
+        node = self._add(f"{self._place(disabled.span)} {text}{note}", parent, need)
         if disabled.condition is not None and disabled.scope is not None:
             self._require(disabled.condition, disabled.scope, node, wanted=True)
-        is_waiting = disabled.condition is None or (disabled.condition.span is None and disabled.nearness >= 0)
-        if rule.kind in {"arrival", "quorum"} and is_waiting and rule.subject not in self._seen:
-            self._seen.add(rule.subject)
-            self._waiting.append((MessageNeed(rule.subject, disabled.who), node))
+        if (message := self._awaited_message(disabled)) is not None and message.suitably not in self._seen:
+            self._seen.add(message.suitably)
+            self._waiting.append((message, node))
+
+    def _awaited_message(self, disabled: DisabledStep) -> MessageNeed | None:
+        """Return the message that a handler lacks, or that it has only with other fields."""
+        rule = disabled.rule
+        condition = disabled.condition
+        if rule.kind not in {"arrival", "quorum"}:
+            return None
+        tests = field_tests(rule)
+        if condition is not None and condition not in tests:
+            if isinstance(condition, Apply) and condition.operator == "==" and is_about_fields(rule, condition):
+                tests.append(condition)  # Such as `r == round`.
+            elif condition.span is not None or disabled.nearness < 0:
+                return None
+        scope = disabled.scope or scope_of(self._system, self._states[-1]).bind("self", disabled.index)
+        fields = MessageFilter(rule, tuple(tests), scope) if tests else None
+        return MessageNeed(rule.subject, disabled.who, disabled.missing_senders, fields)
 
     def _last_run(self, disabled: DisabledStep) -> int:
         """Return the 1-based number of the last step in which this process ran this handler, or 0."""
         return self._latest.get(_identity(disabled.rule, disabled.bindings), 0)
 
-    def _indices(self, rule: Rule, need: Need) -> range:
+    def _indices(self, rule: Rule, need: Need) -> Sequence[int]:
         """Return the processes of a rule that can meet a need. A process assigns only its own variables."""
         assert rule.process is not None
         if isinstance(need, ChangeNeed) and (indices := need.scope.layout.slots[need.slot][1]):
-            return range(indices[0], indices[0] + 1)
-        return range(self._system.processes[rule.process])
+            return indices[:1]
+        everyone = range(self._system.processes[rule.process])
+        if isinstance(need, MessageNeed) and need.senders:
+            return [index for index in everyone if self._system.process_name(rule.process, index) in need.senders]
+        return everyone
 
     def _closest(self, rule: Rule, need: Need) -> DisabledStep | None:
         """Return the disabled step of a rule that is closest to being enabled, among all variants of its handler."""
@@ -327,7 +348,7 @@ class _Search:
         for number in self._traced_steps(need):
             flow = self._flow(number)
             if isinstance(need, MessageNeed):
-                is_met = any(message[0] == need.kind for message in flow.sends)
+                is_met = any(map(need.accepts, flow.sends))
             else:
                 is_met = self._states[number][need.slot] != self._states[number + 1][need.slot]
             for decision in reversed(flow.decisions):

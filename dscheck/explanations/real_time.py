@@ -174,9 +174,9 @@ class _Wording:
         if len(ends) == 2 and ends[0].value == ends[1].value:
             bound = f"exactly {amount_text(ends[0].value, unit)}"
         if isinstance(parameter, str):
-            return f"possible only if {parameter} is {bound}"
+            return f"this order of steps is possible only if {parameter} is {bound}"
         end = {None: "", "low": "the lower bound of ", "high": "the upper bound of "}[parameter.side]
-        return f"possible only if {end}{_setting(parameter.kind)} is {bound}"
+        return f"this order of steps is possible only if {end}{_setting(parameter.kind)} is {bound}"
 
     def limit(self, limit: Limit, *, drifts: bool) -> str:
         countdown = limit.countdown

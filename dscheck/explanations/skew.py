@@ -56,7 +56,7 @@ def explain_skew(run: Run, times: Times, start: int) -> Skew:
             place = "the end" if times.run.repeats_from is None else f"{place}, in a later round"
         because.append(Reason(f"at {place}, {owner} reads {shown}, which is {skew}", ""))
     bound = f"{'at least' if least.attained else 'more than'} {amount_text(amount, unit)}"
-    reason = Reason(f"possible only if a clock can be off by {bound}", "", tuple(because))
+    reason = Reason(f"this order of steps is possible only if a clock can be off by {bound}", "", tuple(because))
     return Skew((reason,), frozenset(needed))
 
 

@@ -14,6 +14,7 @@ from dscheck.explorer.saving import command_of, export_run
 from dscheck.model.layout import layout_of
 from dscheck.report.text.columns import WIDTH, flow, printable
 from dscheck.report.text.counterexample_as_text import counterexample_as_text
+from dscheck.report.text.reasons import reason_text
 from dscheck.results.counterexample import Reason
 from dscheck.results.links import Move, RunLink
 from dscheck.results.times_with_units import with_units
@@ -131,7 +132,7 @@ def _values(position: Position) -> dict[str, str]:
 
 def _reasons(reasons: Iterable[Reason], depth: int = 1) -> Iterator[str]:
     for reason in reasons:
-        yield "  " * depth + printable(reason.statement)
+        yield "  " * depth + printable(reason_text(reason))
         yield from _reasons(reason.because, depth + 1)
 
 

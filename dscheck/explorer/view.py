@@ -14,6 +14,7 @@ from dscheck.report.diagrams.layout import layout_of as laid_out
 from dscheck.report.diagrams.picture import figure_of_run
 from dscheck.report.diagrams.svg import drawing
 from dscheck.report.diagrams.viewer.run_view import run_data, source_data
+from dscheck.report.text.reasons import reason_text
 from dscheck.results.counterexample import Reason
 
 
@@ -85,7 +86,7 @@ def _violated_line(position: Position) -> int:
 
 
 def _reason(reason: Reason) -> dict[str, Any]:
-    return {"text": reason.statement, "why": list(map(_reason, reason.because))}
+    return {"text": reason_text(reason), "why": list(map(_reason, reason.because))}
 
 
 def expression_data(position: Position, text: str) -> dict[str, Any]:

@@ -71,7 +71,7 @@ def _variables(reasons: Iterable[Reason], within: str, run: Counterexample) -> I
 
 
 def cause_reasons(run: Counterexample) -> Iterator[Reason]:
-    """Quote the header of each action or handler that caused the violation, with its conditions and assignments."""
+    """Quote the header of each action or handler that led to the values, with its conditions and assignments."""
     for assignment in run.initial_assignments:
         yield Reason(f":{assignment.line} {assignment.text} (on start)", "")
     causes = run.causes

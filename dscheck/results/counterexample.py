@@ -226,6 +226,34 @@ class Cause:
 
 
 @record
+class Difference:
+    """A step that behaves differently under other constants.
+
+    Attributes:
+        step: the 1-based number of the step, or 0 for the start.
+        text: what it does under those constants, such as `does not set owner = none (line 16)`.
+    """
+
+    step: int
+    text: str
+
+
+@record
+class Contrast:
+    """The steps of a counterexample under the constants of a check that expects the property to hold.
+
+    Attributes:
+        check: the name of that check. It need not have run, so its constants need not be a repair.
+        constants: the values that are taken from it, as strings.
+        differences: the first steps that differ, up to one that cannot happen.
+    """
+
+    check: str
+    constants: Mapping[str, str]
+    differences: tuple[Difference, ...]
+
+
+@record
 class ClockReading:
     """What the clock of a process shows in a step. Times have their units if the spec has any.
 
@@ -292,6 +320,8 @@ class Counterexample:
         time_unit: the unit of the times of steps and timers: `ms`, `us` or `ns`. Empty if the spec has no units.
         readings: what each clock shows at the start and where it matters, in the order of the steps.
         initial_assignments: the statements of `on start` that gave variables of the explanation their values.
+        faults: the faults of the run, each with what it erased.
+        contrast: how the steps differ under the constants of a check that expects the property to hold.
     """
 
     property: str
@@ -316,6 +346,8 @@ class Counterexample:
     time_unit: str = ""
     readings: tuple[ClockReading, ...] = ()
     initial_assignments: tuple[Assignment, ...] = ()
+    faults: tuple[Reason, ...] = ()
+    contrast: Contrast | None = None
 
     @builtins.property  # The field `property` shadows the built-in.
     def length(self) -> int:

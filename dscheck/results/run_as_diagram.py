@@ -54,7 +54,8 @@ class _DiagramBuilder:
         self._wrong_clocks = _wrong_clocks(counterexample)
         senders = (message.sender for message in counterexample.sent)
         readers = (lane for lane in lanes if (0, lane) in self._wrong_clocks)
-        for sender in dict.fromkeys((*senders, *readers)):
+        differing = (lane for lane in lanes if _differs_at_start(counterexample, lane))
+        for sender in dict.fromkeys((*senders, *readers, *differing)):
             sent = tuple(message for message in counterexample.sent if message.sender == sender)
             self.take(-1, Step(sender, "start", "start", "on start", {}, sent))
         for lane in lanes:
@@ -119,7 +120,10 @@ class _DiagramBuilder:
                 yield NetworkMark("duplicated", ends, here, state, message.message)
 
     def _event(self, number: int, step: Step) -> DiagramEvent:
-        notes = [*self._blamed.get(number, ()), *([f"fails: {step.failure}"] if step.failure else [])]
+        is_marked = number in self._blamed and (number >= 0 or _differs_at_start(self._run, step.process))
+        notes = list(self._blamed[number]) if is_marked else []
+        if step.failure:
+            notes.append(f"fails: {step.failure}")
         if reading := self._wrong_clocks.get((number + 1, step.process)):
             # The name of the fault already ends in `clock is set back`.
             notes.insert(0, f"clock {reading.error}".removeprefix("clock set back "))
@@ -128,7 +132,7 @@ class _DiagramBuilder:
             self._lanes.index(step.process),
             _kind(step),
             mark=_mark(step),
-            guilty=number in self._blamed or bool(step.failure),
+            guilty=is_marked or bool(step.failure),
             note=", ".join(notes),
             state=number + 1,
         )
@@ -173,10 +177,21 @@ def _timer_spans(run: Counterexample) -> Iterator[TimerSpan]:
 
 
 def _marked_steps(run: Counterexample) -> Mapping[int, tuple[str, ...]]:
-    """Map the 0-based index of each step to highlight to its annotations."""
+    """Map the 0-based index of each step to highlight to its annotations. The start has the index -1."""
+    marked = {} if run.shows else dict(blamed_steps(run))
     if run.unmatched:  # The explanation names abstract variables, even if the spec has some of the same names.
-        return {run.length - 1: ("no abstract counterpart",)}
-    return {} if run.shows else blamed_steps(run)
+        marked = {run.length - 1: ("no abstract counterpart",)}
+    if run.contrast is not None and run.contrast.differences:
+        first = run.contrast.differences[0].step - 1
+        marked[first] = (*marked.get(first, ()), f"differs in check {run.contrast.check}")
+    return marked
+
+
+def _differs_at_start(run: Counterexample, process: str) -> bool:
+    """Return whether a contrast names a variable, timer or message of a process in the initial state."""
+    differences = () if run.contrast is None else run.contrast.differences
+    texts = (difference.text for difference in differences if not difference.step)
+    return any(f" {process}." in text or f" from {process} " in text for text in texts)
 
 
 def _title(counterexample: Counterexample) -> str:

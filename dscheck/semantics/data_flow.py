@@ -12,8 +12,8 @@ from dscheck.base.record import mutable, record
 from dscheck.base.source import Span
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Value
-from dscheck.model.effects import Assert, Choose, Effects, ForEach, If, LetIn, Note, Write
-from dscheck.model.expressions import Bound, Expression
+from dscheck.model.effects import Assert, Choose, Effects, ForEach, If, LetIn, Note, Require, Write
+from dscheck.model.expressions import Apply, Bound, Expression
 from dscheck.model.layout import State, layout_of
 from dscheck.model.physical_time import NUMBERS
 from dscheck.model.system import System
@@ -57,7 +57,7 @@ class Output:
         value: the expression that was assigned, sent or tested.
         reads: the slots of the state before the step from which the value was computed.
         decisions: the enclosing `if` statements, outermost first.
-        statement: the location of an assignment of the spec.
+        statement: the location of an assignment or `send` of the spec.
     """
 
     value: Expression
@@ -76,6 +76,7 @@ class Flow:
         decisions: all evaluated `if` statements, in order.
         failure: the statement that failed, if any.
         refuted: the condition of the assertion that failed, if any, with the state and names at that point.
+        unmet: likewise for a false `require`, if the step is traced from a state in which it is not enabled.
         reads: the slots of the state before the step that its statements read.
     """
 
@@ -84,6 +85,7 @@ class Flow:
     decisions: list[Decision] = field(default_factory=list)
     failure: Output | None = None
     refuted: tuple[Expression, EvaluationScope] | None = None
+    unmet: tuple[Expression, EvaluationScope] | None = None
     reads: set[int] = field(default_factory=set)
 
 
@@ -130,7 +132,7 @@ def initial_flow(system: System, end: Failed | State) -> Flow:
 
 
 class _Stopped(Exception):
-    """The step ended at a false assertion or an empty choice, or its statements are over."""
+    """The step ended at a false assertion or requirement or an empty choice, or its statements are over."""
 
 
 @record
@@ -152,6 +154,7 @@ class _Tracer:
         self.flow = Flow()
         self._state = state
         self._choices = choices
+        self._send: Span | None = None  # The statement that built the latest message.
 
     def value(self, expression: Expression, block: _Block) -> Value:
         try:
@@ -192,13 +195,19 @@ class _Tracer:
                 case Choose(name, over, body):
                     self.run(body, block.bind(name, self._choices.pop(0), self._output(over, block).reads))
                 case LetIn(name, value, body):
+                    if isinstance(value, Apply) and value.operator == "message":
+                        self._send = value.span
                     self.run(body, block.bind(name, self.value(value, block), self._output(value, block).reads))
                 case Assert(test) if not self.value(test, block):
                     condition = effect.original or test
                     self.flow.refuted = condition, block.scope.at(self._state)
                     raise self._stop(condition, block)
+                case Require(test) if not self.value(test, block):
+                    self.flow.unmet = test, block.scope.at(self._state)
+                    raise _Stopped
                 case Note("sent" | "dropped", message):
-                    self.flow.sends[self.value(message, block)] = self._output(message, block)
+                    output = replace(self._output(message, block), statement=self._send)
+                    self.flow.sends[self.value(message, block)] = output
                 case _:
                     pass
 

@@ -249,7 +249,8 @@ def _name(lowering: Lowering, expression: syntax.Name, scope: LoweringScope) -> 
             return scope.old_arguments[name]()
         case checked.LocalMeaning(name):
             local = scope.local[name]
-            return replace(local, span=span) if isinstance(local, Bound | Literal) else local
+            is_field = isinstance(local, Apply) and local.operator == "payload"
+            return replace(local, span=span) if is_field or isinstance(local, Bound | Literal) else local
         case checked.OwnVariableMeaning(process, name):
             return read_variable(lowering, process, name, (scope.local["self"],), scope, span)
         case checked.SharedVariableMeaning(name):

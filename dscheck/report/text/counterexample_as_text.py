@@ -8,8 +8,8 @@ from itertools import groupby
 from typing import Literal
 
 from dscheck.base.source import SourceFile
-from dscheck.report.text.changed_parts import changed_parts
 from dscheck.report.text.columns import WIDTH, beside, display_width, flow, pad, printable, sentence_lines
+from dscheck.report.text.reasons import contrast_reason, reason_parts
 from dscheck.report.text.run_ending import (
     CYCLE_IS_FAIR,
     REPEATS,
@@ -20,6 +20,7 @@ from dscheck.report.text.run_ending import (
 )
 from dscheck.report.text.style import Style, plain
 from dscheck.results.blame import cause_reasons
+from dscheck.results.changed_parts import changed_parts
 from dscheck.results.counterexample import (
     Change,
     Counterexample,
@@ -36,6 +37,8 @@ _MAX_LABEL_WIDTH = WIDTH * 48 // 100
 _MAX_FORMULA_WIDTH = WIDTH * 64 // 100
 _MAX_DRAWN_STEPS = 10
 _MAX_REASONS = 8  # In an abridged explanation.
+_MAX_FAULTS = 6  # Likewise.
+_ABRIDGED = "… (-v shows all)"
 _DEFAULTS = frozenset({"0", "false", "none", "{}", "[]"})
 _MAX_INDENT_DEPTH = 12  # Deeper levels of an explanation are not indented further.
 _VERB = {
@@ -46,7 +49,7 @@ _VERB = {
     "duplicated": ("duplicates", "to"),
     "discarded": ("discards", "from"),
 }  # fmt: skip
-_LOCATED = re.compile(r":(?P<line>\d+) (?P<text>.*)", re.DOTALL)  # A reason that begins with its source line.
+_WORD = re.compile(r"\((?:line|step) \d+\)\S*|\S+")  # A reference stays on one line.
 _ENTRY = re.compile(r"(?P<before>[^\[]*)\[(?P<index>\d+)\](?P<after>.*)", re.DOTALL)
 
 
@@ -71,7 +74,7 @@ def counterexample_as_text(
         style: applies colours.
         earlier: the runs printed above this one. Steps that they already show are not repeated.
         detail: `text` prints the whole explanation, and `all` adds the diagram of a counterexample. `short` abridges
-            the explanation, and draws only a short run with messages.
+            the explanation, and draws only a short run with messages whose labels fit.
         with_headline: false if the violation has just been announced.
     """
     is_short = detail == "short"
@@ -87,7 +90,7 @@ def counterexample_as_text(
     if not explanation and source is not None and 0 < counterexample.line <= len(source.line_starts):
         quoted = printable(source.line(counterexample.line).strip())
         explanation = [f"{' ' * _INDENT}{style('heading', 'at')}    {quoted[: WIDTH - _INDENT - 6]}"]
-    explanation += _causes(counterexample, path, style)
+    explanation += _origins(counterexample, original if is_repeated else None, path, style, is_short=is_short)
     is_wanted = counterexample.fairness and not (is_short and all(map(_is_routine, counterexample.fairness)))
     if is_wanted and not (original is not None and _is_same_lasso(counterexample, original)):
         repeats = not counterexample.stops
@@ -100,14 +103,16 @@ def counterexample_as_text(
 
 
 def _diagram(run: Counterexample, style: Style, *, only_if_short: bool) -> list[str]:
-    """Draw a counterexample after an empty line. Without messages, a diagram would only repeat the steps."""
-    is_worthwhile = run.length <= _MAX_DRAWN_STEPS and any(step.received for step in run.steps)
+    """Draw a counterexample after an empty line. Without messages or cuts, a diagram only repeats the steps."""
+    is_worthwhile = run.length <= _MAX_DRAWN_STEPS and any(step.received or step.kind == "cut" for step in run.steps)
     if run.shows or not run.steps or (only_if_short and not is_worthwhile):
         return []
     from dscheck.report.text.spacetime_as_text import diagram_as_text
     from dscheck.results.run_as_diagram import diagram_of
 
-    return ["", diagram_as_text(replace(diagram_of(_with_field_names(run)), title=""), style=style)]
+    diagram = replace(diagram_of(_with_field_names(run)), title="")
+    text = diagram_as_text(diagram, style=style, only_if_fits=only_if_short)
+    return ["", text] if text else []
 
 
 def _with_field_names(run: Counterexample) -> Counterexample:
@@ -123,7 +128,8 @@ def _with_field_names(run: Counterexample) -> Counterexample:
         return replace(
             step,
             label=label,
-            bindings={},
+            # `full_label` would repeat a message that has been renamed.
+            bindings={name: value for name, value in step.bindings.items() if value in label},
             sent=named(step.sent),
             received=named(step.received),
             discarded=named(step.discarded),
@@ -273,27 +279,37 @@ def _routes(messages: Iterable[MessageEvent], down: Container[str] = ()) -> list
     return [f"{sent} to {_process_range(names)}" for sent, names in receivers.items()]
 
 
-def _causes(run: Counterexample, path: str, style: Style) -> Iterator[str]:
-    lines: list[str] = []
-    room = WIDTH - _INDENT - 6
-    for cause in cause_reasons(run):
-        lines += _hanging(path + cause.text if path else _line_last(cause.text), room)
-        for branch in cause.because:
-            lines += (f"  {line}" for line in _hanging(_line_last(branch.text), room - 2))
-    yield from _row(f"{' ' * _INDENT}{style('heading', 'by')}    " if lines else "", lines, _INDENT + 6)
+def _origins(
+    run: Counterexample, above: Counterexample | None, path: str, style: Style, *, is_short: bool
+) -> Iterator[str]:
+    """Render the sections after `why`. In a short report, a contrast takes the place of `by`.
+
+    `above` is a run with the same steps, whose sections are not repeated.
+    """
+    faults = () if above is not None and above.faults == run.faults else run.faults
+    if is_short and len(faults) > _MAX_FAULTS + 1:
+        with_advice = (fault for fault in faults[_MAX_FAULTS:] if fault.because)
+        faults = (*faults[:_MAX_FAULTS], *with_advice, Reason(_ABRIDGED, ""))
+    yield from _section("fault", faults, style)
+    if run.contrast is not None and (above is None or above.contrast != run.contrast):
+        yield from _section("with", [contrast_reason(run.contrast)], style)
+    if run.contrast is None or not is_short:
+        yield from _section("by", (replace(one, text=path + one.text) for one in cause_reasons(run)), style)
 
 
-def _line_last(text: str) -> str:
-    """Turn `:34 enter needs a grant` into `enter needs a grant (line 34)`."""
-    located = _LOCATED.fullmatch(text)
-    return text if located is None else f"{located['text']} (line {located['line']})"
+def _section(heading: str, reasons: Iterable[Reason], style: Style) -> Iterator[str]:
+    """Render sentences after a heading, or nothing if there are none."""
+    lines = [text for reason in reasons for text, _ in _reason_rows(reason, 0)]
+    if lines:
+        yield from _row(" " * _INDENT + style("heading", heading) + " " * (6 - len(heading)), lines, _INDENT + 6)
 
 
 def _hanging(text: str, width: int) -> list[str]:
     """Wrap a sentence, indenting all lines but the first."""
-    first, *_ = sentence_lines(text, width) or [""]
-    rest = " ".join(printable(text).split()).removeprefix(first)
-    return [first, *(f"    {line}" for line in sentence_lines(rest, width - 4))]
+    words = _WORD.findall(printable(text))
+    first, *_ = flow(words, width, " ") or [""]
+    rest = words[len(_WORD.findall(first)) :]
+    return [first, *(f"    {line}" for line in flow(rest, width - 4, " "))]
 
 
 def _divider(text: str, style: Style) -> str:
@@ -477,7 +493,7 @@ def _why(reasons: tuple[Reason, ...], style: Style, *, abridged: bool) -> Iterat
     shown = _most_telling(reasons) if abridged else reasons
     rows = [row for reason in shown for row in _reason_rows(reason, 0)]
     if shown != reasons:
-        rows.append(("… (-v shows all)", ""))
+        rows.append((_ABRIDGED, ""))
     column = min(_MAX_FORMULA_WIDTH, max((display_width(text) for text, value in rows if value), default=0))
     head = f"{' ' * _INDENT}{style('heading', 'why')}   "
     for text, value in rows:
@@ -520,9 +536,7 @@ def _most_telling(reasons: tuple[Reason, ...]) -> tuple[Reason, ...]:
 def _reason_rows(reason: Reason, depth: int) -> Iterator[tuple[str, str]]:
     """Yield (text, value) rows for an explanation tree. A wrapped expression has its value on its last row."""
     margin = "  " * min(depth, _MAX_INDENT_DEPTH)
-    text, predicate = _line_last(reason.text), reason.predicate
-    if text.startswith("for ") and reason.value in {"true", "false"}:
-        text, predicate = f"{reason.value} {text}", ""
+    text, predicate = reason_parts(reason)
     if predicate:
         lines = sentence_lines(text, _MAX_FORMULA_WIDTH - len(margin)) or [""]
     else:

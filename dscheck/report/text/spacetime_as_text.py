@@ -28,12 +28,12 @@ _IN_FLIGHT = "…"
 _MIN_MARGIN_WIDTH = 30  # Minimum cells for the annotations to the right of the lanes.
 
 
-def diagram_as_text(diagram: Diagram, *, style: Style = plain, width: int = WIDTH) -> str:
+def diagram_as_text(diagram: Diagram, *, style: Style = plain, width: int = WIDTH, only_if_fits: bool = False) -> str:
     """Draw a diagram within `width` cells.
 
     If it is too wide, annotations move to the right of the lanes: first the timestamps, then the event names,
     then the message names, at which point the lanes are numbered. If even that does not fit, the events are
-    listed.
+    listed. With `only_if_fits`, the result is empty unless the lanes and messages keep their names.
     """
     diagram = with_decimals(diagram)
     clocks = dict.fromkeys(clock for event in diagram.events for clock in event.values)
@@ -55,6 +55,8 @@ def diagram_as_text(diagram: Diagram, *, style: Style = plain, width: int = WIDT
     body = _draw(diagram, both, [], style, width)
     body = body or _draw(diagram, names, values, style, width)
     body = body or _draw(diagram, [""] * len(names), both, style, width)
+    if only_if_fits and not body:
+        return ""
     body = body or _numbered(diagram, both, style, width)
     body = body or list(_list(diagram, width))
     titled = [f"{' ' * INDENT}{head}"] if head else []

@@ -24,6 +24,7 @@ from dscheck.base.source import Span
 from dscheck.explanations.assertions import explain_assertion
 from dscheck.explanations.descriptions import Describer, describe_run, failure_text
 from dscheck.explanations.disabled_actions import disabled_steps
+from dscheck.explanations.faults import faults_of
 from dscheck.host.memory import peak_resident_bytes
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
@@ -468,6 +469,6 @@ def check_scenario(
     )
     if unmet is None:
         return replace(result, witnesses=(replace(run, shows=f"{plan.name} ends", line=plan.line),))
-    run = replace(run, line=system.source.line_of(unmet.span))
+    run = replace(run, line=system.source.line_of(unmet.span), faults=faults_of(system, played, run))
     reason = f"line {run.line}: {unmet}"
     return replace(result, outcome=Outcome.VIOLATED, met=False, reason=reason, counterexamples=(run,))

@@ -25,6 +25,7 @@ from dscheck.report.diagrams.viewer.run_view import (
     viewer_script,
     viewer_style,
 )
+from dscheck.report.text.reasons import contrast_reason, reason_parts
 from dscheck.report.text.run_ending import CYCLE_IS_FAIR, REPEATS, STOPS_BECAUSE, fairness_groups
 from dscheck.results.blame import cause_reasons
 from dscheck.results.counterexample import Counterexample, Reason
@@ -158,9 +159,9 @@ def _run_columns(number: int, picture: Figure, layout: Layout) -> str:
         "aria_label": f"Space-time diagram: {picture.title}",
     }
     svg = element("svg", attributes, "\n" + drawing(layout, f"picture-{number}"))
-    explanation = f"<h2>Why</h2>\n{''.join(_reasons(picture.why))}" if picture.why else ""
-    causes = tuple(cause_reasons(picture.run)) if picture.run is not None else ()
-    explanation += f"<h2>Caused by</h2>\n{''.join(_reasons(causes))}" if causes else ""
+    explanation = "".join(
+        f"<h2>{heading}</h2>\n{''.join(_reasons(reasons))}" for heading, reasons in _sections(picture) if reasons
+    )
     explanation += _fairness(picture.run) if picture.run is not None and picture.run.fairness else ""
     why = f'<div class="why">{explanation}</div>\n' if explanation else ""
     commands = filter(None, (picture.replay, picture.run.open_with if picture.run is not None else ""))
@@ -179,6 +180,16 @@ def _run_columns(number: int, picture: Figure, layout: Layout) -> str:
 {_steps(picture)}{replay}</div>
 </div>
 """
+
+
+def _sections(picture: Figure) -> Iterator[tuple[str, Sequence[Reason]]]:
+    """Yield the parts of the explanation with their headings, in the order of the text report."""
+    yield "Why", picture.why
+    if (run := picture.run) is not None:
+        yield "Faults", run.faults
+        if run.contrast is not None:
+            yield "With", [contrast_reason(run.contrast)]
+        yield "Values set by", tuple(cause_reasons(run))
 
 
 def _cycle_columns(picture: Figure) -> str:
@@ -232,8 +243,9 @@ def _fairness(run: Counterexample) -> str:
 def _reasons(reasons: Sequence[Reason]) -> Iterator[str]:
     yield "<ul>"
     for reason in reasons:
-        value = f'<b class="value"> {escaped(reason.predicate)}</b>' if reason.value else ""
-        yield f"<li><code>{escaped(reason.text)}</code>{value}"
+        text, predicate = reason_parts(reason)
+        value = f'<b class="value"> {escaped(predicate)}</b>' if predicate else ""
+        yield f"<li><code>{escaped(text)}</code>{value}"
         if reason.because:
             yield from _reasons(reason.because)
         yield "</li>\n"
