@@ -25,17 +25,35 @@ from dscheck.semantics.explain import source_of
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
 
-IMPOSSIBLE = "cannot happen"
 _MAX_SENTENCE_WIDTH = 160  # Characters. Further effects of a step are omitted.
 _MAX_VALUES_WIDTH = 80
 _MAX_RECEIVERS = 3
 _LINK_FAULTS = frozenset({"cut", "heal"})
 
 
-def differences(system: System, run: Run, variant: System) -> Iterator[Difference]:
-    """Yield the steps of a run that differ in a variant of its system, up to one that fails or cannot happen there."""
-    if run.initial is not None and initial_states(variant)[0]:
-        yield from _Replay(system, variant, run.initial).follow(run)
+class Comparison(NamedTuple):
+    """How a run goes in a variant of its system.
+
+    Attributes:
+        differences: the steps that differ, up to one that fails or cannot happen there.
+        is_averted: whether the same steps no longer lead to the violation; None if their end alone does not show it.
+    """
+
+    differences: tuple[Difference, ...]
+    is_averted: bool | None
+
+
+def compare(system: System, run: Run, violated: str, variant: System) -> Comparison:
+    """Take the steps of a run that violates the named property in a variant of its system."""
+    if run.initial is None or not initial_states(variant)[0]:
+        return Comparison((), None)
+    replay = _Replay(system, variant, run.initial)
+    differences = tuple(replay.follow(run))
+    prop = next((prop for prop in variant.properties if prop.name == violated), None)
+    if replay.is_averted is None and prop is not None and prop.kind == "invariant":
+        with suppress(StepFailed):
+            return Comparison(differences, evaluate(prop.condition, scope_of(variant, replay.state)))
+    return Comparison(differences, replay.is_averted)
 
 
 class _Match(NamedTuple):
@@ -55,28 +73,32 @@ class _Replay:
         self._original = Describer(system, layout_of(system))
         self._other = Describer(variant, layout_of(variant))
         wanted = _snapshot(self._original, initial)
-        self._state = min(initial_states(variant)[0], key=lambda state: len(_snapshot(self._other, state) ^ wanted))
+        self.state = min(initial_states(variant)[0], key=lambda state: len(_snapshot(self._other, state) ^ wanted))
+        self.is_averted: bool | None = None
         self._substitutes: set[StepEffect] = set()  # The messages that only the variant has sent.
         self._unsent: set[StepEffect] = set()  # Those that only the run has sent.
 
     def follow(self, run: Run) -> Iterator[Difference]:
         states = run.states
         effects = initial_effects(self._original, states[0])
-        if text := self._compare(effects, initial_effects(self._other, self._state), states[0], ""):
+        if text := self._compare(effects, initial_effects(self._other, self.state), states[0], ""):
             yield Difference(0, text)
         for number, (before, step) in enumerate(zip(states, run.steps, strict=False), start=1):
             process = self._original.step(before, step).process
             effects = effects_of(self._original, before, step)
             match = min(self._matches(step, effects), key=lambda one: one.distance, default=None)
             if match is None:
-                yield Difference(number, IMPOSSIBLE + self._obstacle(step, process))
+                yield Difference(number, f"cannot happen{self._obstacle(step, process)}")
+                self.is_averted = True
                 return
             if match.transition.successor is None:
-                if match.effects != effects:
+                self.is_averted = match.effects != effects
+                if self.is_averted:
                     yield Difference(number, _sentence([], match.effects, process))
                 return
-            self._state = match.transition.successor
+            self.state = match.transition.successor
             if step.successor is None:
+                self.is_averted = True
                 yield Difference(number, "does not fail")
             elif text := self._compare(effects, match.effects, step.successor, process):
                 yield Difference(number, text)
@@ -84,7 +106,7 @@ class _Replay:
     def _compare(self, original: list[StepEffect], other: list[StepEffect], after: State, process: str) -> str:
         """Describe how the variant's latest step differs, or return an empty string."""
         # After an earlier difference, only one side may have to change a variable to arrive at the same value.
-        agreed = {name for name, _ in {*self._original.values(after)} & {*self._other.values(self._state)}}
+        agreed = {name for name, _ in {*self._original.values(after)} & {*self._other.values(self.state)}}
 
         def matters(effect: StepEffect) -> bool:
             return effect.verb not in {"set", "stop"} or effect.subject not in agreed
@@ -109,11 +131,11 @@ class _Replay:
         arguments = _arguments(self._system.rules[step.rule], step)
         choices = set(self._original.shown_bindings(step))
         for number, rule in self._rules_like(step):
-            for other in rule_transitions(self._variant, number, self._state):
+            for other in rule_transitions(self._variant, number, self.state):
                 other_inputs = inputs_of(self._other, other)
                 has_same_input = all(send.text in messages for send in other_inputs - self._substitutes)
                 if has_same_input and _arguments(rule, other) == arguments:
-                    other_effects = effects_of(self._other, self._state, other)
+                    other_effects = effects_of(self._other, self.state, other)
                     distance = (
                         len(inputs ^ other_inputs),
                         len(choices.difference(self._other.shown_bindings(other))),
@@ -125,8 +147,10 @@ class _Replay:
     def _obstacle(self, step: Transition, process: str) -> str:
         """Return why the variant cannot take a step, after a colon, or nothing if that is not known."""
         arguments = {binding.name: binding.value for binding in step.bindings}
-        scope = replace(scope_of(self._variant, self._state), bindings=arguments)
+        scope = replace(scope_of(self._variant, self.state), bindings=arguments)
         for number, rule in self._rules_like(step):
+            if rule.kind == "observation":
+                return f": the clocks cannot show times that violate {rule.about} then"
             if all(parameter.name in arguments for parameter in rule.parameters):
                 with suppress(StepFailed):
                     reason = self._missing_argument(rule, step, scope)
@@ -141,7 +165,7 @@ class _Replay:
         disabled = None if evaluate(rule.guard, scope) else explain_disabled(rule, process, scope)
         is_in_body = disabled is None or disabled.needs.startswith(GET_PAST)
         if is_in_body and _choices(rule) == _choices(self._system.rules[step.rule]):
-            unmet = flow_of(self._variant, self._state, replace(step, rule=number)).unmet
+            unmet = flow_of(self._variant, self.state, replace(step, rule=number)).unmet
             if unmet is not None and unmet[0].span is not None:
                 test, inner = unmet
                 disabled = explain_disabled(replace(rule, guard=test), process, inner)

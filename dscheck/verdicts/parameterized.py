@@ -9,6 +9,7 @@ from itertools import combinations_with_replacement, tee
 from pathlib import Path
 
 from dscheck.base.diagnostics import SpecError
+from dscheck.base.explanation_errors import explaining
 from dscheck.base.limits import LimitReached, SearchEnd, guarded
 from dscheck.base.options import CheckOptions
 from dscheck.base.progress import Observer
@@ -22,11 +23,12 @@ from dscheck.engines.strategy import explore_system
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
 from dscheck.language.checked import CheckedSpec
+from dscheck.language.inputs import overrides_of
 from dscheck.model.constants import evaluate_constant
 from dscheck.model.lower import lower
 from dscheck.model.lowering.assumptions import assumed
 from dscheck.model.lowering.context import Lowering
-from dscheck.model.overrides import Override
+from dscheck.model.overrides import Override, command_line_overrides
 from dscheck.model.plans import Plan
 from dscheck.model.settings import Configuration, configure
 from dscheck.model.system import System
@@ -34,6 +36,7 @@ from dscheck.results.verdict import CheckResult, Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.verdicts.check_results import VACUITY, result_of, skipped_result
 from dscheck.verdicts.expectations import awaited, evaluate_expectation, expected_property
+from dscheck.verdicts.partner_checks import ViolatedCheck, with_contrasts
 
 LONGEST = 120.0  # CPU seconds to look for a proof where no limit is given
 _SHARE = 0.75  # The proof search's share of a user's time limit; the rest is for refutation in larger instances.
@@ -159,6 +162,9 @@ class _Check:
         result = result_of(self._checked, self._plan, system, self._options, exploration, verdict)
         instance = ", ".join(f"{name} = {system.settings[name]}" for name in self._least)
         if exploration.violations:
+            if not (self._options.is_brief and result.met):
+                with explaining():
+                    result = with_contrasts(self._instance(system), result, tuple(exploration.violations.values()))
             return replace(result, reason=f"{result.reason} with {instance}", warnings=(), notes=tuple(self._notes))
         every = " and ".join(f"every {name} from {least}" for name, least in self._least.items())
         routine = [f"the statistics count {how_much} states with {instance}"]
@@ -212,6 +218,15 @@ class _Check:
             enabled = frozenset[str]() if self._checked.assumes else None
             configurations.append(replace(settings, only=self._invariants, deadlock=False, assumptions=enabled))
         return configurations
+
+    def _instance(self, system: System) -> ViolatedCheck:
+        """Return the check at the fixed size of an explored system."""
+        sizes = command_line_overrides(overrides_of({name: system.settings[name] for name in self._least}))
+        overrides = (*self._plan.overrides, *sizes)
+        configuration, _ = configure(self._checked, overrides)
+        assert configuration is not None, "the system was lowered with these settings"
+        plan = replace(self._plan, configuration=configuration, every=(), overrides=overrides)
+        return ViolatedCheck(self._checked, plan, system, self._options, lambda spec, of: lower(spec, of.configuration))
 
     def _search_instances(self, processes: int, states: int) -> Configuration:
         """Explore instances within the size limits until one decides the check. Returns the last configuration."""

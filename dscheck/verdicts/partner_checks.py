@@ -9,8 +9,9 @@ from itertools import islice
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.explanation_errors import explaining
 from dscheck.base.limits import LimitReached, guarded
-from dscheck.base.options import Limits
-from dscheck.explanations.contrast import IMPOSSIBLE, differences
+from dscheck.base.options import CheckOptions, Limits
+from dscheck.base.record import record
+from dscheck.explanations.contrast import Comparison, compare
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.inputs import overrides_of
@@ -23,41 +24,47 @@ from dscheck.results.verdict import CheckResult
 from dscheck.search.exploration import Violation
 from dscheck.verdicts.counterexamples import violating_run
 from dscheck.verdicts.expectations import depth_bound
-from dscheck.verdicts.running_check import RunningCheck
 
 _MAX_DIFFERENCES = 3
 _MAX_PARTNERS = 8  # A sweep may have thousands of members.
 _TIME_BUDGET = Limits(timeout=3)  # CPU time. A partner's constants may give far more initial states or arguments.
 
-Lower = Callable[[CheckedSpec, Plan], System]
+
+@record
+class ViolatedCheck:
+    """A check that has counterexamples. `lower` is the function that made its system from its plan."""
+
+    checked: CheckedSpec
+    plan: Plan
+    system: System
+    options: CheckOptions
+    lower: Callable[[CheckedSpec, Plan], System]
 
 
-def with_contrasts(
-    check: RunningCheck, result: CheckResult, violations: Sequence[Violation], lower: Lower
-) -> CheckResult:
+def with_contrasts(check: ViolatedCheck, result: CheckResult, violations: Sequence[Violation]) -> CheckResult:
     """Add a contrast to each counterexample that has one. `violations` are in the order of the counterexamples."""
     runs = list(result.counterexamples)
     with explaining(), suppress(LimitReached), guarded(_TIME_BUDGET, time.process_time):
         for number, violation in enumerate(violations):
-            runs[number] = replace(runs[number], contrast=_contrast(check, violation, lower))
+            runs[number] = replace(runs[number], contrast=_contrast(check, violation))
     return replace(result, counterexamples=tuple(runs))
 
 
-def _contrast(check: RunningCheck, violation: Violation, lower: Lower) -> Contrast | None:
+def _contrast(check: ViolatedCheck, violation: Violation) -> Contrast | None:
     """Compare a violation with the first partner under whose constants some step differs."""
     for partner in islice(_partners(check, violation), _MAX_PARTNERS):
-        variant = _variant(check, partner, lower)
+        variant = _variant(check, partner)
         if variant is None:
             continue
         run = violating_run(check.system, violation)
-        found = tuple(differences(check.system, run, variant))
-        if found and (found[-1].text.startswith(IMPOSSIBLE) or not _may_be_mere_bounds(check.plan, partner)):
+        comparison = compare(check.system, run, violation.property, variant)
+        if comparison.differences and _is_relevant(check.plan, partner, comparison):
             constants = {name: variant.settings[name] for name in _adopted_constants(check.plan, partner)}
-            return Contrast(partner.name, constants, found[:_MAX_DIFFERENCES])
+            return Contrast(partner.name, constants, comparison.differences[:_MAX_DIFFERENCES])
     return None
 
 
-def _partners(check: RunningCheck, violation: Violation) -> Iterator[Plan]:
+def _partners(check: ViolatedCheck, violation: Violation) -> Iterator[Plan]:
     """Yield one partner for each set of constants: switches before numbers, and then the fewest differences."""
 
     def distance(partner: Plan) -> tuple[bool, int, int]:
@@ -83,13 +90,17 @@ def _partners(check: RunningCheck, violation: Violation) -> Iterator[Plan]:
             yield partner
 
 
-def _may_be_mere_bounds(plan: Plan, partner: Plan) -> bool:
-    """Return whether a partner has only other numbers, and lacks a fault or network setting that the check asks for.
+def _is_relevant(plan: Plan, partner: Plan, comparison: Comparison) -> bool:
+    """Return false for a partner that seems to be just another configuration, such as one with two requests.
 
-    A check with two requests instead of one says nothing about a run that loses a message.
+    If both checks are expected to hold, they probably share the bug. A partner that has other numbers, and lacks a
+    fault or network setting of the check, probably holds because of that setting.
     """
+    is_unexpected = isinstance(plan.expectation, syntax.ExpectHolds)
+    if _is_switch(plan, _adopted_constants(plan, partner)[0]):
+        return comparison.is_averted is not False or not is_unexpected
     lacking = {one.name for one in plan.overrides if "." in one.name} - {one.name for one in partner.overrides}
-    return bool(lacking) and not _is_switch(plan, _adopted_constants(plan, partner)[0])
+    return bool(comparison.is_averted) or not (is_unexpected or lacking)
 
 
 def _environment(plan: Plan) -> frozenset[tuple[str, str]]:
@@ -97,7 +108,7 @@ def _environment(plan: Plan) -> frozenset[tuple[str, str]]:
     return frozenset((key, value) for key, value in plan.configuration.shown().items() if "." in key)
 
 
-def _declared_plans(check: RunningCheck) -> Iterator[Plan]:
+def _declared_plans(check: ViolatedCheck) -> Iterator[Plan]:
     """Yield the checks of the spec, also without `--set`, which may be what breaks the property."""
     if not check.checked.checks:
         return
@@ -120,7 +131,7 @@ def _expects_to_hold(checked: CheckedSpec, plan: Plan, violation: Violation) -> 
     return only is None or violation.property in only or violation.property not in checked.properties
 
 
-def _has_same_sizes(check: RunningCheck, plan: Plan) -> bool:
+def _has_same_sizes(check: ViolatedCheck, plan: Plan) -> bool:
     sizes = {name: info.declaration.size for name, info in check.checked.processes.items()}
     constants = {
         **plan.configuration.constants,
@@ -147,7 +158,7 @@ def _adopted_constants(plan: Plan, partner: Plan) -> list[str]:
     return [name for name in names if _is_switch(plan, name)] or names
 
 
-def _variant(check: RunningCheck, partner: Plan, lower: Lower) -> System | None:
+def _variant(check: ViolatedCheck, partner: Plan) -> System | None:
     """Lower the check with a partner's constants, but its own network, faults and scenario. None if that fails."""
     plan = check.plan
     names = _adopted_constants(plan, partner)
@@ -158,7 +169,7 @@ def _variant(check: RunningCheck, partner: Plan, lower: Lower) -> System | None:
         return None
     configuration = replace(plan.configuration, constants=mixed.constants, durations=mixed.durations)
     try:
-        variant = lower(check.checked, replace(plan, configuration=configuration))
+        variant = check.lower(check.checked, replace(plan, configuration=configuration))
     except SpecError:
         return None
     return variant if variant.processes == check.system.processes else None

@@ -168,7 +168,7 @@ def test_the_html_report_shows_the_causes(tmp_path):
     text = LOCK.replace("        ticket = number", "        if 1 < number: assert false")
     (tmp_path / "lock.dsc").write_text(text, "utf-8")
     run(["check", str(tmp_path / "lock.dsc"), "--format", "html", "-o", str(tmp_path / "lock.html")])
-    causes = (tmp_path / "lock.html").read_text("utf-8").split("<h2>Caused by</h2>")[1].split("</div>")[0]
+    causes = (tmp_path / "lock.html").read_text("utf-8").split("<h2>Values set by</h2>")[1].split("</div>")[0]
     assert "on Grant" in causes
     assert "1 &lt; number" in causes
 

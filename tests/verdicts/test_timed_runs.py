@@ -209,11 +209,17 @@ def test_scenario_takes_only_steps_that_one_clock_allows(line, met):
 @pytest.mark.parametrize(
     ("a", "b", "drift", "time", "expected"),
     [
-        ("FAST", "SLOW", "0.01", "11881.2", "possible only if FAST is at least 1188000/101 ≈ 11,762.4"),
-        ("TWICE", "90", "0", "90", "possible only if BASE is at least 45"),
-        ("BASE * factor", "90", "0", "90", "possible only if BASE is at least 45"),
-        ("factor + BASE", "40", "0", "40", "possible only if BASE is at least 38"),
-        ("10..30", "25", "0", "25", "possible only if the duration of B.u is at most 30"),
+        (
+            "FAST",
+            "SLOW",
+            "0.01",
+            "11881.2",
+            "this order of steps is possible only if FAST is at least 1188000/101 ≈ 11,762.4",
+        ),
+        ("TWICE", "90", "0", "90", "this order of steps is possible only if BASE is at least 45"),
+        ("BASE * factor", "90", "0", "90", "this order of steps is possible only if BASE is at least 45"),
+        ("factor + BASE", "40", "0", "40", "this order of steps is possible only if BASE is at least 38"),
+        ("10..30", "25", "0", "25", "this order of steps is possible only if the duration of B.u is at most 30"),
         ("5..inf", "BASE", "0", "50", "the durations allow these steps for every value of BASE"),
     ],
 )
@@ -236,10 +242,10 @@ def test_missed_deadline_is_explained_with_its_limits():
         "Client.waiting is true after step 1",
         "Client.done is false from time 0 to 201",
         "the wait lasts 201, but the limit is 200",
-        "possible only if RETRY is more than 98",
+        "this order of steps is possible only if RETRY is more than 98",
         "from step 1 to step 3, Client.retry runs for at most RETRY = 100 on a clock that may lose 2%",
         "from step 3 to the end, Client.retry runs for at most RETRY = 100 on a clock that may lose 2%",
-        "possible only if LIMIT is less than 10000/49 ≈ 204.1",
+        "this order of steps is possible only if LIMIT is less than 10000/49 ≈ 204.1",
     ]
 
 
@@ -416,7 +422,7 @@ invariant in_order: not A.overtook
 """
     (run,) = check_text(text, CheckOptions()).checks[0].counterexamples
     why = [reason.text for reason in run.why]
-    assert "possible only if T is at most 6" in why
+    assert "this order of steps is possible only if T is at most 6" in why
     assert any("the variables in `wait + 4` keep their values" in line for line in why) == is_qualified
 
 
