@@ -252,6 +252,11 @@ class Contrast:
     constants: Mapping[str, str]
     differences: tuple[Difference, ...]
 
+    @property
+    def settings(self) -> str:
+        """The constants as a check would set them, such as `FENCE = true`."""
+        return ", ".join(f"{name} = {value}" for name, value in self.constants.items())
+
 
 @record
 class ClockReading:

@@ -183,7 +183,7 @@ def _marked_steps(run: Counterexample) -> Mapping[int, tuple[str, ...]]:
         marked = {run.length - 1: ("no abstract counterpart",)}
     if run.contrast is not None and run.contrast.differences:
         first = run.contrast.differences[0].step - 1
-        marked[first] = (*marked.get(first, ()), f"differs in check {run.contrast.check}")
+        marked[first] = (*marked.get(first, ()), f"differs with {run.contrast.settings}")
     return marked
 
 

@@ -86,7 +86,7 @@ def test_first_difference_is_described_and_marked(old, new, step, text):
     first = found.contrast.differences[0]
     assert first.step == step
     assert text in first.text
-    assert {event.state for event in diagram_of(found).events if "check fixed" in event.note} == {step}
+    assert {event.state for event in diagram_of(found).events if "FIX = true" in event.note} == {step}
 
 
 @pytest.mark.parametrize(

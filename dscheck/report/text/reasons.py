@@ -28,6 +28,5 @@ def reason_text(reason: Reason) -> str:
 
 def contrast_reason(contrast: Contrast) -> Reason:
     """Return the constants of a contrast, with its differences below them."""
-    constants = ", ".join(f"{name} = {value}" for name, value in contrast.constants.items())
     texts = (f"step {one.step or '0 (the start)'} {one.text}" for one in contrast.differences)
-    return Reason(f"{constants}, as in check {contrast.check}", "", tuple(Reason(text, "") for text in texts))
+    return Reason(f"{contrast.settings}, as in check {contrast.check}", "", tuple(Reason(text, "") for text in texts))
