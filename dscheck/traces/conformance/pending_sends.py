@@ -39,7 +39,6 @@ class PendingSends:
         self._positions = {index: position for position, index in enumerate(steps)}
         self._sends: defaultdict[_Route, list[int]] = defaultdict(list)  # their positions
         self._last_crash: dict[Actor, int] = {}
-        self._logged_attempts: set[_Route] = set()  # the sends to processes that may be down
         deliveries: Counter[_Route] = Counter()
         for position, step in enumerate(steps.values()):
             if fault_of(system, step):
@@ -48,8 +47,6 @@ class PendingSends:
                 for kind in pattern.kinds or (None,):
                     if pattern.is_send:
                         self._sends[step.actor, pattern.peer, kind].append(position)
-                        if pattern.peer in step.circumstances.absent:
-                            self._logged_attempts.add((step.actor, pattern.peer, kind))
                     else:
                         deliveries[pattern.peer, step.actor, kind] += 1
         self._sent_kinds = {kind for _, _, kind in self._sends}
@@ -58,9 +55,9 @@ class PendingSends:
         self._steps = steps
         self._has_deliveries = bool(deliveries)
         # More deliveries than sends show that some wording of the send is not declared, or that the log is cut.
-        self._partly_logged = {route[2] for route, times in deliveries.items() if times > self._count(route, after=-1)}
+        partly_logged = {route[2] for route, times in deliveries.items() if times > self._count(route, after=-1)}
         self._fully_logged = {  # pairs of a type of process and a kind of message
-            (sender[0], kind) for sender, _, kind in self._sends if sender and kind not in self._partly_logged
+            (sender[0], kind) for sender, _, kind in self._sends if sender and kind not in partly_logged
         }
 
     def _count(self, route: _Route, *, after: int) -> int:
@@ -88,10 +85,8 @@ class PendingSends:
         kept = []
         for one in reversed(earlier):
             route = _route_of(one)
-            # `cannot send to 3` may follow several elections, once for each of them.
-            may_pile_up = route in self._logged_attempts or one.message[0] in self._partly_logged
-            limit = _MAX_ATTEMPTS if may_pile_up else 1
-            may_still_be_logged = one.message[0] in self._sent_kinds and newer[route] < limit
+            # `cannot send to 3` may follow several elections, and two threads may each be in a broadcast.
+            may_still_be_logged = one.message[0] in self._sent_kinds and newer[route] < _MAX_ATTEMPTS
             if one.is_required or may_still_be_logged:
                 kept.append(one if one.is_overtaken else replace(one, is_overtaken=True))
             newer[route] += 1

@@ -221,9 +221,16 @@ RESTART = "@400 3 does recover, @401 3 send Coordinator 2, @402 2 recv Coordinat
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize(("last", "outcome"), [("3", "accepted"), ("2", "rejected")])
+@pytest.mark.parametrize(
+    ("last", "outcome"),
+    [
+        ("3 send Coordinator 1", "accepted"),
+        ("2 send Coordinator 1", "accepted"),
+        ("2 send Coordinator 1, @900 3 does notice", "rejected"),
+    ],
+)
 def test_recovery_implies_an_unrecorded_crash(tmp_path, last, outcome):
-    report = verify(tmp_path, f"{LATE_START}, {RESTART}, @700 {last} send Coordinator 1", "bully", declared=True)
+    report = verify(tmp_path, f"{LATE_START}, {RESTART}, @700 {last}", "bully", declared=True)
     assert report.outcome == outcome, str(report)
 
 
