@@ -3,9 +3,10 @@
 Recorded arguments, senders and message fields fix parameter values, so the search need not enumerate the others.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 
+from dscheck.model.analysis.read_sets import read_by, written_by
 from dscheck.model.analysis.traversal import effects_in, parts_of
 from dscheck.model.domains import Id, Value, element_of
 from dscheck.model.effects import Choose, ForEach, LetIn
@@ -37,6 +38,25 @@ def multicasts(system: System) -> Multicasts:
                 case ForEach(over=over, body=body) if isinstance(element_of(over.domain), Id):
                     in_loops.update((at, kind) for kind, _ in _messages_sent(replace(rule, body=body)))
     return Multicasts(to_sets, to_sets | in_loops)
+
+
+def postponable_actions(system: System, unlogged: Collection[str]) -> frozenset[int]:
+    """Return the actions of some process sets that send one kind of message, and on which no other send depends.
+
+    A client may call any number of times. Such a call can wait until the previous one is delivered, so that the search
+    is finite.
+    """
+    sent = kinds_sent(system)
+    declared = {one.name for one in system.variables if one.role in ("variable", "shared", "timer")}
+    postponable = set()
+    for at, action in enumerate(system.rules):
+        if action.kind != "action" or action.process not in unlogged or len(sent[at]) != 1:
+            continue
+        others = [rule for other, rule in enumerate(system.rules) if other != at and sent[other]]
+        needed = read_by(system, (*(rule.guard for rule in system.rules), *(rule.body for rule in others)))
+        if needed.isdisjoint(declared & written_by(action.body)):
+            postponable.add(at)
+    return frozenset(postponable)
 
 
 def _messages_sent(rule: Rule) -> Iterator[tuple[str, tuple[Expression, ...]]]:

@@ -25,9 +25,9 @@ from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.happens_before import is_program_log, matching_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import BROADCAST_PEERS
-from dscheck.traces.conformance.absences import Absences
+from dscheck.traces.conformance.absences import Absences, fault_of
 from dscheck.traces.conformance.broadcasts import NO_MULTICASTS
-from dscheck.traces.conformance.candidates import kinds_sent, multicasts
+from dscheck.traces.conformance.candidates import kinds_sent, multicasts, postponable_actions
 from dscheck.traces.conformance.constraints import Circumstances
 from dscheck.traces.conformance.coverage import (
     STEP_KINDS,
@@ -186,6 +186,9 @@ def conforms(
         steps = steps.with_receipts
     if habits.has_own_clocks:
         steps = FreeClockSteps(steps.system)
+    if ending is not None:
+        waived = (at for name in hidden for at in rules_named(steps.system, (words or {}).get(name, name)))
+        ending = replace(ending, waived=frozenset(waived))
     problem = _Problem(
         trace, steps, nodes or {}, words or {}, hidden, sends_only, invariants,
         effort, classes, chosen, list(distinct.values()), habits, ignored, declarations, ending, time,
@@ -489,7 +492,14 @@ def _validate_steps(
     if unseen := _unseen_steps(problem, matcher, grouped, hidden):
         hidden |= unseen.rules
     moves = Moves(
-        problem.steps, matcher, hidden, grouped, sends_only=problem.sends_only, habits=problem.habits, unseen=unseen
+        problem.steps,
+        matcher,
+        hidden,
+        grouped,
+        sends_only=problem.sends_only,
+        habits=problem.habits,
+        unseen=unseen,
+        postponable=postponable_actions(system, _without_log(problem, matcher)),
     )
     end_check = _end_check(problem, grouped, moves, properties, initial)
     time = _time_settings(problem, grouped, moves)
@@ -500,7 +510,7 @@ def _validate_steps(
         cause = f"`step_of` at {place} names no earlier delivery, so the send was matched with the step before it."
         remedy = "Record the id of that delivery, or pass --sends-only."
         return unconfirmed(finding, "assumption", Doubt(Cause.INCOMPLETE, cause, remedy, place))
-    if Fact.DECLARED in trace.edges.facts and (doubt := _undeclared_sender(finding, system, grouped, hidden)):
+    if Fact.DECLARED in trace.edges.facts and (doubt := _undeclared_sender(finding, matcher, grouped, hidden)):
         return doubted(finding, "no sends", doubt)
     if finding.outcome is not TraceOutcome.ACCEPTED:
         return finding
@@ -575,14 +585,24 @@ def _end_check(
     if not ending.is_finished and len(grouped.steps) > MAX_NOTE_STEPS:
         return None
     recordable = _recordable(problem, moves.matcher, grouped)
+    recordable.skip_deliveries_at(_without_log(problem, moves.matcher))
     settling = partial(Settling, moves, final, recordable, properties)
-    return EndCheck(grouped, initial, settling, is_finished=ending.is_finished)
+    return EndCheck(grouped, initial, settling, ending)
+
+
+def _without_log(problem: _Problem, matcher: StepMatcher) -> frozenset[str]:
+    """Return the process sets that have no event in a program's log. A silent node among others that print may hang."""
+    if not problem.habits.omits_steps:
+        return frozenset()
+    actors = (matcher.names.actors.get(event.node) for event in problem.classes.representatives.values())
+    return frozenset(matcher.system.processes).difference(actor[0] for actor in actors if actor)
 
 
 def _undeclared_sender(
-    finding: TraceFinding, system: System, grouped: GroupedSteps, hidden: frozenset[int]
+    finding: TraceFinding, matcher: StepMatcher, grouped: GroupedSteps, hidden: frozenset[int]
 ) -> Doubt | None:
-    """Return a doubt if a delivery is refused, and no event records any of the steps that send its message."""
+    """Return a doubt if a delivery is refused, its sender has no log, and no event records a step that sends it."""
+    system = matcher.system
     refused = grouped.steps.get(finding.data.get("event", -1))
     pattern = refused.first.message if refused else None
     if pattern is None or not (kinds := pattern.delivered_kinds):
@@ -590,6 +610,12 @@ def _undeclared_sender(
     senders = {at for at, sent in enumerate(kinds_sent(system)) if sent & kinds}
     may_be_sent = senders & hidden or any(senders & step.rules for step in grouped.steps.values())
     if not senders or may_be_sent:
+        return None
+    logging = {step.actor for step in grouped.steps.values() if fault_of(system, step) != "crash"}
+    sets = system.processes.keys() & {system.rules[at].process for at in senders}
+    members = {(name, number) for name in sets for number in range(system.processes[name])}
+    possible_senders = {pattern.peer} if pattern.peer else members
+    if possible_senders <= logging:  # Then --ignore would hide a message that its sender should not have sent.
         return None
     event = grouped.events[finding.data["event"]]
     name = event.other.get("message", min(kinds))

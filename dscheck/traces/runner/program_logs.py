@@ -7,11 +7,14 @@ and applies to every log that names no spec or check of its own. A trace that ma
 this, and is accepted without the assumptions.
 """
 
+import re
 from collections.abc import Iterable
 from dataclasses import replace
+from functools import cache
 from typing import Protocol
 
 from dscheck.base.property_kinds import KINDS
+from dscheck.base.source import examples_folder
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.settings import full_key
 from dscheck.model.system import System
@@ -28,6 +31,7 @@ from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.finding import DURATIONS, STUCK, TraceFinding, TraceOutcome, assuming
 
 PROGRAM_CHECK = "real_programs"
+_HEADING = re.compile(r'^protocol \w+ ".+"', re.MULTILINE)
 _BRIEF_EFFORT = 2_000  # enough for a trace that matches with little backtracking
 _OWN_CLOCKS = Assumption(
     AssumptionKind.CLOCKS,
@@ -63,6 +67,35 @@ def with_program_note(accepted: TraceFinding, declared: System, used: System) ->
     if omitted := [f"`{name}`" for name in safety if name not in checked]:
         text += f", without {', '.join(omitted)}"
     return assuming(accepted, Assumption(AssumptionKind.SCOPE, f"{text}; --check selects others."))
+
+
+def with_spec_advice(finding: TraceFinding, trace: Trace, checked: CheckedSpec, *, skips_check: bool) -> TraceFinding:
+    """Say if a rejection may be due to a spec, or to settings, that are not fitted to programs.
+
+    Args:
+        skips_check: the check for programs would apply, but for `--sends-only`.
+    """
+    if finding.outcome is not TraceOutcome.REJECTED:
+        return finding
+    if skips_check:
+        advice = f"--sends-only keeps the spec's own settings; --check {PROGRAM_CHECK} allows more of what programs do."
+    elif Fact.DECLARED in trace.edges.facts and not has_program_check(checked) and _is_shipped(checked):
+        advice = f"The example {checked.protocol} models one design, which correct programs may not follow."
+    else:
+        return finding
+    return replace(finding, reason=f"{finding.reason}\n{advice}")
+
+
+def _is_shipped(checked: CheckedSpec) -> bool:
+    """Return whether a spec has the name and the title of an example, of which it may be an edited copy."""
+    heading = _HEADING.search(checked.source.text)
+    return heading is not None and heading[0] in _shipped_headings()
+
+
+@cache
+def _shipped_headings() -> frozenset[str]:
+    texts = (path.read_text("utf-8") for path in examples_folder().glob("*.dsc"))
+    return frozenset(heading for text in texts for heading in _HEADING.findall(text))
 
 
 def validate_with_habits(

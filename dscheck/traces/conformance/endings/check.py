@@ -12,16 +12,17 @@ from typing import NamedTuple
 from dscheck.model.layout import State
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
-from dscheck.traces.conformance.endings.ending import FINAL
+from dscheck.traces.conformance.endings.ending import FINAL, Ending
 from dscheck.traces.conformance.endings.explanation import OPEN, StuckRun, closest_end
 from dscheck.traces.conformance.endings.goal import FinalGoal
 from dscheck.traces.conformance.endings.last_values import fixed_slots
 from dscheck.traces.conformance.endings.local_runs import LocalRuns
 from dscheck.traces.conformance.endings.settling import Settling
+from dscheck.traces.conformance.endings.unseen_waits import unseen_waits
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
 from dscheck.traces.conformance.steps import Process
-from dscheck.traces.finding import PRESUMED_DOWN, STUCK, TraceFinding, TraceOutcome, assuming, unconfirmed
+from dscheck.traces.finding import PRESUMED_DOWN, STUCK, TraceFinding, TraceOutcome, assuming, unconfirmed, warned
 
 
 class _Limits(NamedTuple):
@@ -40,14 +41,15 @@ class EndCheck:
     """Gives the searches of one validation their goal, and explains why they miss it."""
 
     def __init__(
-        self, grouped: GroupedSteps, initial: list[State], settling: Callable[[int], Settling], *, is_finished: bool
+        self, grouped: GroupedSteps, initial: list[State], settling: Callable[[int], Settling], ending: Ending
     ) -> None:
         """Prepare the check. `settling` takes its limit of states."""
         self._grouped = grouped
         self._initial = initial
-        self._is_finished = is_finished
-        self._has_goal = is_finished
-        self._limits = _FOR_VERDICT if is_finished else _FOR_NOTE
+        self._is_finished = ending.is_finished
+        self._has_goal = ending.is_finished
+        self._waived = ending.waived
+        self._limits = _FOR_VERDICT if ending.is_finished else _FOR_NOTE
         self._settling = settling(self._limits.settling)
         self._presumed: Collection[Process] = ()  # taken to have crashed after their last lines; none if finished
         self._search: ConformanceSearch  # the latest one
@@ -143,7 +145,9 @@ class EndCheck:
             repeat: runs the searches again, with the goal of this check.
         """
         if self._is_finished:
-            return replace(accepted, data={**accepted.data, FINAL: True})
+            state = self._settling.valid_ends.get(end.configuration, end.state)  # A timed search ends in a valid one.
+            waits = unseen_waits(self._search.moves.steps, self._settling, state, self._waived)
+            return warned(replace(accepted, data={**accepted.data, FINAL: True}), *waits)
         self._presumed = self._processes_named(accepted.data.get(PRESUMED_DOWN, ()))
         try:
             settles = self._settling.settles(end.configuration, self._presumed)

@@ -13,9 +13,11 @@ class Ending:
 
     Attributes:
         is_finished: the run came to rest, so an invalid end rejects it. Otherwise that only adds a note.
+        waived: the rules that the user has hidden, so that a wait after them needs no warning.
     """
 
     is_finished: bool
+    waived: frozenset[int] = frozenset()
 
 
 def final_of(system: System) -> Property | None:

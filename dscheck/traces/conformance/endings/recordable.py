@@ -20,7 +20,8 @@ from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Actor
 
 _Fields = Mapping[str, DeclaredField]
-_Traffic = dict[str, set[tuple[str | None, str]]]  # for `send` and `recv`: a process set, and a kind of message
+_KindAt = tuple[str | None, str]  # a process set, and a kind of message
+_Traffic = dict[str, set[_KindAt]]  # for `send` and `recv`
 
 
 class Recordable:
@@ -56,9 +57,14 @@ class Recordable:
         self.recorded: _Traffic = {"send": set(), "recv": set()}
         self.observed: defaultdict[Actor, set[int]] = defaultdict(set)
         self._announced: defaultdict[Actor, list[tuple[int, DeclaredField]]] = defaultdict(list)
+        self._shown: defaultdict[Actor, list[tuple[int, DeclaredField]]] = defaultdict(list)  # also by `observes`
+        self._has_unnamed_sections = _has_unnamed_sections(declarations)
+        self._deliveries: list[set[_KindAt]] = []  # `declared["recv"]`, by declaration
+        self._skipped_deliveries: set[_KindAt] = set()
         for template in declarations:
             self._declare({field.key: field for field in template.fields})
-        if _has_unnamed_sections(declarations):
+        self._named_by_action = frozenset(self.named_rules)
+        if self._has_unnamed_sections:
             self.named_rules.update(at for at, rule in enumerate(self._system.rules) if rule.kind == "action")
         for step in {step.index: step for step in steps}.values():
             self._record(step)
@@ -66,6 +72,45 @@ class Recordable:
     def skip_deliveries(self) -> None:
         """Allow for a validation by sends and actions alone, which reads no delivery."""
         self.declared["recv"].clear()
+
+    def skip_deliveries_at(self, unlogged: Collection[str]) -> None:
+        """Let process sets without events receive without one. The messages to them stay declared.
+
+        A declaration that only they can match still awaits its line: a worker that hangs never prints `takes a job`.
+        That is not so if their log is certainly missing, since others receive what they would have printed as sent.
+        """
+        rules = self._system.rules
+        handlers = {(rule.process, rule.about) for rule in rules if rule.kind in ("arrival", "quorum")}
+        of_unlogged = {(process, kind) for process, kind in handlers if process in unlogged}
+        dedicated = (one for one in self._deliveries if one & handlers <= of_unlogged)
+        missing = self._with_missing_sends()
+        awaited = {(process, kind) for one in dedicated for process, kind in one if process not in missing}
+        self._skipped_deliveries = of_unlogged - awaited
+
+    def _with_missing_sends(self) -> set[str | None]:
+        """Return the process sets with a declared kind of message that is delivered, although no event sends it."""
+        unsent = {kind for _, kind in self.recorded["recv"]} - {kind for _, kind in self.recorded["send"]}
+        rules = zip(self._system.rules, kinds_sent(self._system), strict=True)
+        sends = {(rule.process, kind) for rule, kinds in rules for kind in kinds & unsent}
+        return {process for process, _ in sends & self.declared["send"]}
+
+    def undeclared_actions(self) -> frozenset[int]:
+        """Return the actions without fairness of which neither the name nor a message is declared or ignored."""
+        if not self._has_declarations:
+            return frozenset()
+        ignored = [self._words.get(word, word) for word in self._ignored]
+        known_rules = self._named_by_action.union(*(rules_named(self._system, name) for name in ignored))
+        known_kinds = {kind for _, kind in self.declared["recv"]}
+        known_kinds.update(*(messages_named(name, self._matcher.kinds) for name in ignored))
+        undeclared = set()
+        for at, (rule, sent) in enumerate(zip(self._system.rules, kinds_sent(self._system), strict=True)):
+            if rule.kind != "action" or rule.fairness or rule.is_fault or at in known_rules:
+                continue
+            has_known_message = any(one in known_kinds or (rule.process, one) in self.declared["send"] for one in sent)
+            may_be_hold = self._has_unnamed_sections and not sent  # `hold=true` records an entry, but no request.
+            if not has_known_message and not may_be_hold:
+                undeclared.add(at)
+        return frozenset(undeclared)
 
     def unrecorded_rules(self) -> frozenset[int]:
         """Return the deliveries, timeouts, quorum steps and fair actions that no declaration can record."""
@@ -76,6 +121,8 @@ class Recordable:
 
     def _happens_unseen(self, rule: Rule) -> bool:
         inbox = (rule.process, rule.about)
+        if rule.kind in ("arrival", "quorum") and inbox in self._skipped_deliveries:
+            return True
         if rule.kind == "arrival":
             return inbox not in self.declared["recv"]
         if rule.kind == "quorum":  # With recorded votes, it counts only those. It has none if their line is missing.
@@ -102,7 +149,14 @@ class Recordable:
         sends = (note for note in step.notes if note.note.kind == "sent" and ends_of(note)[1] != actor)
         if any((actor[0], note.message[0]) in self.declared["send"] for note in sends):
             return True
-        changed = ((slot, field) for slot, field in self._announced[actor] if before[slot] != after[slot])
+        return self._prints_change(self._announced[actor], before, after)
+
+    def shows_change(self, actor: Actor, before: State, after: State) -> bool:
+        """Return whether a declaration can record a new value of a variable of a process."""
+        return self._prints_change(self._shown[actor], before, after)
+
+    def _prints_change(self, fields: Iterable[tuple[int, DeclaredField]], before: State, after: State) -> bool:
+        changed = ((slot, field) for slot, field in fields if before[slot] != after[slot])
         return any(field.holes or field.parts[0].lower() == self._text(slot, after) for slot, field in changed)
 
     def _text(self, slot: int, state: State) -> str:
@@ -123,7 +177,10 @@ class Recordable:
         directions = [one for one in self.declared if kind and (kind.holes or kind.parts == (one,))]
         for direction in directions:
             kinds = self._messages(fields.get("message") or fields.get("action"), direction)
-            self.declared[direction].update((process, name) for process in processes for name in kinds)
+            traffic: set[_KindAt] = {(process, name) for process in processes for name in kinds}
+            self.declared[direction] |= traffic
+            if direction == "recv":
+                self._deliveries.append(traffic)
         if action := fields.get("action"):
             self.named_rules.update(at for at in self._rules(action) if self._system.rules[at].process in processes)
         names_a_step = action or directions  # unlike `vars.leader={id}` alone
@@ -169,8 +226,10 @@ class Recordable:
             is_named = name in names or "vars" in names
             if is_own and is_named:
                 self.observed[process, indices[0]].add(slot)
+                field = names.get(name) or names["vars"]
+                self._shown[process, indices[0]].append((slot, field))
                 if "observes" not in names:  # The line is that of the step which assigns the value.
-                    self._announced[process, indices[0]].append((slot, names.get(name) or names["vars"]))
+                    self._announced[process, indices[0]].append((slot, field))
 
 
 def is_bare_hold(template: Template) -> bool:

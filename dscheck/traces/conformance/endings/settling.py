@@ -38,6 +38,7 @@ class Settling:
     Attributes:
         rules: those that may fire after the last event.
         closest: for each configuration that does not settle, the state after it in which `final` is nearest to true.
+        valid_ends: for each configuration that settles, a state after it in which `final` is true.
     """
 
     def __init__(
@@ -46,6 +47,7 @@ class Settling:
         self.final = final
         self.recordable = recordable
         self.closest: dict[Configuration, State] = {}
+        self.valid_ends: dict[Configuration, State] = {}
         self._moves = moves
         self._system = moves.steps.system
         self._slots = moves.matcher.layout.slots
@@ -133,6 +135,7 @@ class Settling:
             gap, _, source = heappop(queue)
             conjuncts = false_conjuncts(self.final.condition, self.scope(source.state))
             if not conjuncts and not self.owed(source):
+                self.valid_ends[end] = source.state
                 return True
             if gap < nearest[0]:
                 nearest = (gap, source.state)
