@@ -230,7 +230,7 @@ RESTART = "@400 3 does recover, @401 3 send Coordinator 2, @402 2 recv Coordinat
     ],
 )
 def test_recovery_implies_an_unrecorded_crash(tmp_path, last, outcome):
-    report = verify(tmp_path, f"{LATE_START}, {RESTART}, @800 {last}", "bully", declared=True)
+    report = verify(tmp_path, f"{LATE_START}, {RESTART}, @800 {last}", "bully", declared=True, skew=0)
     assert report.outcome == outcome, str(report)
 
 

@@ -60,7 +60,7 @@ class Recordable:
         self._shown: defaultdict[Actor, list[tuple[int, DeclaredField]]] = defaultdict(list)  # also by `observes`
         self._has_unnamed_sections = _has_unnamed_sections(declarations)
         self._deliveries: list[set[_KindAt]] = []  # `declared["recv"]`, by declaration
-        self._skipped_deliveries: set[_KindAt] = set()
+        self._skipped_handlers: set[int] = set()
         for template in declarations:
             self._declare({field.key: field for field in template.fields})
         self._named_by_action = frozenset(self.named_rules)
@@ -79,13 +79,14 @@ class Recordable:
         A declaration that only they can match still awaits its line: a worker that hangs never prints `takes a job`.
         That is not so if their log is certainly missing, since others receive what they would have printed as sent.
         """
-        rules = self._system.rules
-        handlers = {(rule.process, rule.about) for rule in rules if rule.kind in ("arrival", "quorum")}
+        rules = enumerate(self._system.rules)
+        inboxes = {at: (rule.process, rule.about) for at, rule in rules if rule.kind in ("arrival", "quorum")}
+        handlers = self.declared["recv"].intersection(inboxes.values())
         of_unlogged = {(process, kind) for process, kind in handlers if process in unlogged}
         dedicated = (one for one in self._deliveries if one & handlers <= of_unlogged)
         missing = self._with_missing_sends()
         awaited = {(process, kind) for one in dedicated for process, kind in one if process not in missing}
-        self._skipped_deliveries = of_unlogged - awaited
+        self._skipped_handlers = {at for at, inbox in inboxes.items() if inbox in of_unlogged - awaited}
 
     def _with_missing_sends(self) -> set[str | None]:
         """Return the process sets with a declared kind of message that is delivered, although no event sends it."""
@@ -117,12 +118,11 @@ class Recordable:
         if not self._has_declarations:
             return frozenset()
         rules = enumerate(self._system.rules)
-        return frozenset(at for at, rule in rules if at not in self.named_rules and self._happens_unseen(rule))
+        unseen = frozenset(at for at, rule in rules if at not in self.named_rules and self._happens_unseen(rule))
+        return unseen | self._skipped_handlers
 
     def _happens_unseen(self, rule: Rule) -> bool:
         inbox = (rule.process, rule.about)
-        if rule.kind in ("arrival", "quorum") and inbox in self._skipped_deliveries:
-            return True
         if rule.kind == "arrival":
             return inbox not in self.declared["recv"]
         if rule.kind == "quorum":  # With recorded votes, it counts only those. It has none if their line is missing.

@@ -1,0 +1,107 @@
+"""Designs that the shipped specs must accept, processes without a log, and waits that no declaration shows."""
+
+import pytest
+
+import dscheck
+from tests.support.fixtures.conformance_inputs import SPECS
+
+pytestmark = pytest.mark.second_tier
+
+EVENTS = {
+    "out": '"{node} sends {m} to {q}" as "kind=send message={m} peer={q}"',
+    "got": '"{node} got {m} from {q}" as "kind=recv message={m} peer={q}"',
+    "does": '"{node} does {a}" as "action={a}"',
+    "holds": '"{node} holds {it}" as "lock=L hold={it}"',
+    "mode": '"{node} is {mode}" as "observes=true vars.mode={mode}"',
+    "inside": '"{node} is inside" as "observes=true vars.mode=inside"',
+}
+
+
+def declaration(name):
+    """Also derive declarations from names such as `does_enter` and `got_Done`."""
+    general, _, value = name.partition("_")
+    text = EVENTS[general].replace("{m}", value or "{m}").replace("{a}", value or "{a}")
+    return f"optional event {name} = {text}\n"
+
+
+@pytest.fixture
+def verify(tmp_path):
+    def run(spec, log, events="out got does", **options):
+        """Return the finding of conformance. In the log, `1 > Ack > 2` is a send and its delivery."""
+        lines = []
+        for line in log.split("; "):
+            match line.split(" > "):
+                case sender, message, receiver:
+                    lines += [f"{sender} sends {message} to {receiver}", f"{receiver} got {message} from {sender}"]
+                case _:
+                    lines.append(line)
+        (tmp_path / "run.log").write_text("\n".join(lines) + "\n", "utf-8")
+        rules = tmp_path / "events.dsc"
+        rules.write_text("".join(map(declaration, events.split())), "utf-8")
+        report = dscheck.verify(tmp_path / "run.log", SPECS / f"{spec}.dsc", rules=rules, order="total", **options)
+        return next(one for one in report.traces[0].findings if one.check == "conformance")
+
+    return run
+
+
+CROSSING = "1 sends Request to 2; 2 > Request > 1; 2 got Request from 1; 1 sends Ack to 2; 2 sends Ack to 1"
+ANSWERED = "2 > Election > 3; 3 > Answer > 2"
+PREPARED = (
+    "Coordinator > Prepare > rm1; Coordinator > Prepare > rm2; rm1 > Vote > Coordinator; rm2 > Vote > Coordinator"
+)
+DECIDED = "Coordinator > Decide > rm1; Coordinator > Decide > rm2"
+CALL = "n1 got Operation from Client"
+UPDATE = f"{CALL}; n1 > Update > n2"
+WRITE = f"{UPDATE}; n2 > Ack > n1; n1 sends Done to Client"
+RUNS = {
+    "later request": ("lamport_mutex", f"{CROSSING}; 1 does enter", False, "accepted"),
+    "earlier request": ("lamport_mutex", f"{CROSSING}; 2 does enter", False, "rejected"),
+    "heir asks nobody": ("bully", "3 does crash; 2 > Coordinator > 1", True, "accepted"),
+    "answered heir": ("bully", f"{ANSWERED}; 2 > Coordinator > 1", False, "rejected"),
+    "late challenge": ("bully", f"3 > Coordinator > 1; 3 > Coordinator > 2; {ANSWERED}", True, "accepted"),
+    "no announcement": ("bully", f"1 does recover; {ANSWERED}", True, "rejected"),
+    "restart": ("two_phase_commit", f"{PREPARED}; Coordinator does recover; {DECIDED}", True, "accepted"),
+    "unlogged client": ("primary_backup", f"{WRITE}; {WRITE}", True, "accepted"),
+    "dropped call": ("primary_backup", f"{WRITE}; {CALL}", True, "rejected"),
+    "missing reply": ("primary_backup", f"{UPDATE}; n2 > Ack > n1", True, "rejected"),
+    "early reply": ("primary_backup", f"{UPDATE}; n1 sends Done to Client", False, "rejected"),
+    "client misses its reply": ("primary_backup", f"Client sends Operation to n1; {WRITE}", True, "rejected"),
+}
+
+
+@pytest.mark.parametrize(("spec", "log", "finished", "outcome"), RUNS.values(), ids=RUNS)
+def test_run_has_its_outcome(verify, spec, log, finished, outcome):
+    assert verify(spec, log, finished=finished).outcome == outcome
+
+
+@pytest.mark.parametrize(("sends", "outcome"), [("out", "accepted"), ("out_Update out_Ack out_Done", "rejected")])
+def test_line_of_a_silent_process_is_awaited_unless_its_log_is_missing(verify, sends, outcome):
+    events = f"{sends} got_Operation got_Update got_Ack got_Done"
+    assert verify("primary_backup", WRITE, events, finished=True).outcome == outcome
+
+
+def test_message_that_a_logged_sender_cannot_send_is_rejected(verify):
+    log = f"2 does notice; {ANSWERED}; 2 > Coordinator > 1"
+    assert verify("bully", log, "does_notice out_Answer got", finished=True).outcome == "rejected"
+
+
+@pytest.mark.parametrize(
+    ("events", "options", "warns"),
+    [
+        ("", {}, True),
+        ("inside", {}, True),
+        ("holds", {}, True),
+        ("", {"finished": False}, False),
+        ("", {"hidden": ["request"]}, False),
+        ("", {"ignored": ["Request"]}, False),
+        ("does_request", {}, False),
+        ("out_Request", {}, False),
+        ("got_Request", {}, False),
+        ("mode", {}, False),
+    ],
+)
+def test_finished_warns_if_no_declaration_shows_a_request(verify, events, options, warns):
+    log = "1 does request; 1 > Request > 2; 1 does enter; 1 does leave"
+    options = {"finished": True, "constants": {"N": 2}, **options}
+    finding = verify("ricart_agrawala", log, f"does_enter does_leave {events}", **options)
+    assert (finding.outcome, bool(finding.warnings)) == ("accepted", warns)
