@@ -74,6 +74,7 @@ from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import (
     DURATIONS,
     STUCK,
+    UNLOGGED,
     UNPRINTED,
     TraceFinding,
     TraceOutcome,
@@ -528,7 +529,12 @@ def _validate_steps(
     if unseen:  # Assumed pauses are listed one by one, and a timeout may be recorded by its send.
         hidden = frozenset(at for at in hidden if system.rules[at].kind not in UNOBSERVED_KINDS)
         hidden -= unseen.rules & {at for step in grouped.steps.values() for at in step.rules if step.is_lone_send}
-    gaps = uncovered(system, grouped, hidden, moves.deliveries.assumed, coverage["blank"])
+    gaps = list(uncovered(system, grouped, hidden, moves.deliveries.assumed, coverage["blank"]))
+    if unlogged := _unlogged_handlers(problem, matcher, grouped):
+        data[UNLOGGED] = unlogged
+    if unlogged and problem.is_finished:
+        processes = listed_values(sorted(_without_log(problem, matcher)))
+        gaps.append(f"No event is of {processes}, so the messages sent there are assumed to arrive.")
     assumptions = [Assumption(AssumptionKind.COMPLETENESS, text) for text in gaps]
     assumptions += limitations(*_unchecked(system))
     tested = f"{counted(len(grouped.steps), 'step')} of {system.protocol}: {', '.join(compared)}"
@@ -596,6 +602,17 @@ def _without_log(problem: _Problem, matcher: StepMatcher) -> frozenset[str]:
         return frozenset()
     actors = (matcher.names.actors.get(event.node) for event in problem.classes.representatives.values())
     return frozenset(matcher.system.processes).difference(actor[0] for actor in actors if actor)
+
+
+def _unlogged_handlers(problem: _Problem, matcher: StepMatcher, grouped: GroupedSteps) -> list[str]:
+    """Name the handlers whose lines are declared, but which only processes without a log have."""
+    if not (unlogged := _without_log(problem, matcher)):
+        return []
+    recordable = _recordable(problem, matcher, grouped)
+    recordable.skip_deliveries_at(unlogged)
+    rules = matcher.system.rules
+    others = {rule.name for at, rule in enumerate(rules) if at not in recordable.skipped_handlers}
+    return sorted({rule.name for rule in rules} - others)
 
 
 def _undeclared_sender(

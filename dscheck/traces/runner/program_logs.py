@@ -22,6 +22,7 @@ from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.happens_before import is_program_log, may_log_sends_late
 from dscheck.traces.conformance.checker import EFFORT
 from dscheck.traces.conformance.endings.ending import FINAL
+from dscheck.traces.conformance.endings.verdicts import advised
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.free_clocks import lamport_clocks, recorded_timestamps, timestamp_names
 from dscheck.traces.conformance.moves import NO_HABITS, Habits
@@ -73,17 +74,17 @@ def with_spec_advice(finding: TraceFinding, trace: Trace, checked: CheckedSpec, 
     """Say if a rejection may be due to a spec, or to settings, that are not fitted to programs.
 
     Args:
-        skips_check: the check for programs would apply, but for `--sends-only`.
+        skips_check: `--sends-only` has kept the declared settings.
     """
     if finding.outcome is not TraceOutcome.REJECTED:
         return finding
-    if skips_check:
-        advice = f"--sends-only keeps the spec's own settings; --check {PROGRAM_CHECK} allows more of what programs do."
+    if skips_check and has_program_check(checked):
+        advice = f"--check {PROGRAM_CHECK} allows more designs than the settings that --sends-only keeps"
     elif Fact.DECLARED in trace.edges.facts and not has_program_check(checked) and _is_shipped(checked):
-        advice = f"The example {checked.protocol} models one design, which correct programs may not follow."
+        advice = "this example spec models one design, which correct programs may not follow"
     else:
         return finding
-    return replace(finding, reason=f"{finding.reason}\n{advice}")
+    return advised(finding, advice)
 
 
 def _is_shipped(checked: CheckedSpec) -> bool:

@@ -26,7 +26,7 @@ def declaration(name):
 
 @pytest.fixture
 def verify(tmp_path):
-    def run(spec, log, events="out got does", **options):
+    def run(spec, log, events="out got does_enter does_crash does_recover", **options):
         """Return the finding of conformance. In the log, `1 > Ack > 2` is a send and its delivery."""
         lines = []
         for line in log.split("; "):
@@ -53,7 +53,11 @@ DECIDED = "Coordinator > Decide > rm1; Coordinator > Decide > rm2"
 CALL = "n1 got Operation from Client"
 UPDATE = f"{CALL}; n1 > Update > n2"
 WRITE = f"{UPDATE}; n2 > Ack > n1; n1 sends Done to Client"
+GRANTED = "Server got Request from c1; Server sends Grant to c1"
+QUEUED = f"{GRANTED}; Server got Request from c2; Server got Release from c1"
 RUNS = {
+    "unlogged holder": ("centralized_lock", f"{GRANTED}; Server got Release from c1", True, "accepted"),
+    "forgotten queue": ("centralized_lock", QUEUED, True, "rejected"),
     "later request": ("lamport_mutex", f"{CROSSING}; 1 does enter", False, "accepted"),
     "earlier request": ("lamport_mutex", f"{CROSSING}; 2 does enter", False, "rejected"),
     "heir asks nobody": ("bully", "3 does crash; 2 > Coordinator > 1", True, "accepted"),
@@ -64,7 +68,7 @@ RUNS = {
     "unlogged client": ("primary_backup", f"{WRITE}; {WRITE}", True, "accepted"),
     "dropped call": ("primary_backup", f"{WRITE}; {CALL}", True, "rejected"),
     "missing reply": ("primary_backup", f"{UPDATE}; n2 > Ack > n1", True, "rejected"),
-    "early reply": ("primary_backup", f"{UPDATE}; n1 sends Done to Client", False, "rejected"),
+    "early reply": ("primary_backup", f"{UPDATE}; n1 sends Done to Client; n2 > Ack > n1", False, "rejected"),
     "client misses its reply": ("primary_backup", f"Client sends Operation to n1; {WRITE}", True, "rejected"),
 }
 
@@ -78,6 +82,19 @@ def test_run_has_its_outcome(verify, spec, log, finished, outcome):
 def test_line_of_a_silent_process_is_awaited_unless_its_log_is_missing(verify, sends, outcome):
     events = f"{sends} got_Operation got_Update got_Ack got_Done"
     assert verify("primary_backup", WRITE, events, finished=True).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("spec", "log", "options", "advice"),
+    [
+        ("paxos", "proposer1 sends Accept to acceptor1", {}, {"one design"}),
+        ("lamport_mutex", "1 sends Release to 2", {}, set()),
+        ("lamport_mutex", "1 sends Release to 2", {"sends_only": True}, {"--check real_programs"}),
+    ],
+)
+def test_rejection_says_if_the_spec_is_not_fitted_to_programs(verify, spec, log, options, advice):
+    reason = verify(spec, log, **options).reason
+    assert {text for text in ("one design", "--check real_programs") if text in reason} == advice
 
 
 def test_message_that_a_logged_sender_cannot_send_is_rejected(verify):

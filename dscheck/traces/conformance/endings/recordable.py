@@ -37,6 +37,7 @@ class Recordable:
         declared: the messages whose sends or deliveries would be recorded.
         recorded: those for which some event does so.
         observed: for each process, the slots of its variables that a declaration observes.
+        skipped_handlers: the rules that `skip_deliveries_at` has freed from their declared events.
     """
 
     def __init__(
@@ -60,7 +61,7 @@ class Recordable:
         self._shown: defaultdict[Actor, list[tuple[int, DeclaredField]]] = defaultdict(list)  # also by `observes`
         self._has_unnamed_sections = _has_unnamed_sections(declarations)
         self._deliveries: list[set[_KindAt]] = []  # `declared["recv"]`, by declaration
-        self._skipped_handlers: set[int] = set()
+        self.skipped_handlers: set[int] = set()
         for template in declarations:
             self._declare({field.key: field for field in template.fields})
         self._named_by_action = frozenset(self.named_rules)
@@ -86,7 +87,7 @@ class Recordable:
         dedicated = (one for one in self._deliveries if one & handlers <= of_unlogged)
         missing = self._with_missing_sends()
         awaited = {(process, kind) for one in dedicated for process, kind in one if process not in missing}
-        self._skipped_handlers = {at for at, inbox in inboxes.items() if inbox in of_unlogged - awaited}
+        self.skipped_handlers = {at for at, inbox in inboxes.items() if inbox in of_unlogged - awaited}
 
     def _with_missing_sends(self) -> set[str | None]:
         """Return the process sets with a declared kind of message that is delivered, although no event sends it."""
@@ -119,7 +120,7 @@ class Recordable:
             return frozenset()
         rules = enumerate(self._system.rules)
         unseen = frozenset(at for at, rule in rules if at not in self.named_rules and self._happens_unseen(rule))
-        return unseen | self._skipped_handlers
+        return unseen | self.skipped_handlers
 
     def _happens_unseen(self, rule: Rule) -> bool:
         inbox = (rule.process, rule.about)
