@@ -8,6 +8,8 @@ most one of each kind begins in a word.
 
 import re
 
+from dscheck.base.level_names import CAPITALS, LEVEL_WORDS
+
 SKIP = "..."
 DISCARD = "{_}"
 VALUE_HOLE = re.compile(r"(\{[A-Za-z_]\w*\})", re.ASCII)
@@ -16,8 +18,14 @@ _QUOTED_WORD = r""""[^"\s]*+"|'[^'\s]*+'"""
 _NUMBERS = r"-?\d[\d.]*+(?:,? ++-?\d[\d.]*+)++"
 # A dict, a set or a struct with spaces, or a map of Go. Within a template, its first word alone is tried first.
 _OBJECT = r"\{[^{}\s]*+\s[^{}]*+\}|map\[[^\[\]\s]*+\s[^\[\]]*+\]"
-# Python's default layout leaves no space before the message, as in `INFO:root:17 done`.
-_START_OF_VALUE = r"(?<!\S)(?:(?>\S*?\b(?:DEBUG|INFO|WARNING|ERROR|CRITICAL)[:|])(?:[A-Za-z_][\w.]*+[:|])?(?=\S))?"
+# Some layouts leave no space between the level and the message. Python's default is `INFO:root:17 done`.
+_PYTHON_LEVEL = r"(?>\S*?\b(?:DEBUG|INFO|WARNING|ERROR|CRITICAL)[:|])"
+_LEVEL = rf"(?:(?i:{LEVEL_WORDS})|{CAPITALS})"
+_AFTER_TIME = r"(?<=[\d:.,]{3}[\dZ\]] )"
+_FIRST_LEVEL = rf"(?:{_AFTER_TIME}{_LEVEL}|\A(?:{CAPITALS}))[:|]"  # `10:00:01 warn:17 done`, but not `got trace:17`
+_BRACKETED_LEVEL = rf"(?>(?:\[[^\s\[\]]*+\]|[^\sa-z\[<]++)*?[\[<] *+{_LEVEL} *+[\]>])[:|]?"  # `[main][INFO]17 done`
+_GLUED_LEVEL = rf"(?:{_PYTHON_LEVEL}|{_FIRST_LEVEL})(?:[A-Za-z_][\w.]*+[:|])?|{_BRACKETED_LEVEL}"
+_START_OF_VALUE = rf"(?<!\S)(?:(?=[^\s:|\[<]*+\S)(?:{_GLUED_LEVEL})(?=\S))?"  # The lookahead skips plain words quickly.
 _CLOSER = r"""[.,;:!?)\]}>"']"""
 _END_OF_WORD = rf"{_CLOSER}*+(?!\S)"
 _NEXT_PAIR = r"""[,;](?:[A-Za-z_]\w*+=|["']\w++["']:)"""

@@ -25,7 +25,7 @@ named mapping in `mapping/systems` may supply.
 | batch or wrapper of a collector | `formats.exports.records` |
 | label for a writer | `formats.writer_labels` |
 | name for a field | `log_fields.ALIASES` |
-| spelling of a level | `formats.level_names` |
+| spelling of a level | `dscheck.base.level_names` |
 | object around its fields | `log_fields.lift_nested_fields` |
 | phrase for an event or for lost lines | `signals` |
 

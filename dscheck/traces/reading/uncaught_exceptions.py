@@ -3,7 +3,7 @@
 The interpreter prints them without a level, so they inherit that of whatever was logged last.
 """
 
-from dscheck.traces.formats.level_names import logged_level
+from dscheck.base.level_names import logged_level
 
 _OUTERMOST_FRAMES = ("in <module>", "in _run_module_as_main")  # of a script, and of `python -m`
 _HARMLESS_LEVELS = ("trace", "debug", "info")

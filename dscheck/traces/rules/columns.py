@@ -7,6 +7,7 @@ from enum import Enum, auto
 from functools import cache, cached_property
 from typing import Any, NamedTuple, assert_never
 
+from dscheck.base.level_names import ERROR_LEVELS, logged_level, resembled_error
 from dscheck.language.rules.terms import ALL_EVENTS, ALL_LINES, TIMESTAMP, Field, Term, Value, equates_timestamps
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder
@@ -17,7 +18,6 @@ from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.level_names import ERROR_LEVELS, logged_level, resembled_error
 from dscheck.traces.formats.timestamps import TimeDefaults
 from dscheck.traces.rules.bounds import Column
 from dscheck.traces.rules.dates import DateReader, Dates

@@ -3,10 +3,10 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from dscheck.base.level_names import level_named
 from dscheck.language.rules.terms import ALL_LINES, Field, Operation, RuleFile, Term, Value, terms_of
 from dscheck.traces.events.event import Place
 from dscheck.traces.finding import Omission, TraceFinding, warned
-from dscheck.traces.formats.level_names import level_named
 from dscheck.traces.rules.needs import may_mean_lines
 
 Scale = Mapping[str, str]  # the level of each number

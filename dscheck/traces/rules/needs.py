@@ -3,6 +3,7 @@
 from dataclasses import fields, is_dataclass, replace
 from typing import Any
 
+from dscheck.base.level_names import level_named
 from dscheck.language.rules.templates import HOLE, Template
 from dscheck.language.rules.terms import (
     ALL_EVENTS,
@@ -16,7 +17,6 @@ from dscheck.language.rules.terms import (
     terms_of,
     uses,
 )
-from dscheck.traces.formats.level_names import level_named
 from dscheck.traces.formats.service_logs.log_envelopes import STREAM
 
 PARTS_OF_LINE = frozenset({"level", "message"})

@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator, Sequence
 
+from dscheck.base.level_names import resembled_error
 from dscheck.base.wording import listed
 from dscheck.language.rules.terms import Field, Operation, Quantified, Term, Value, is_timestamp, subterms, uses
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.events.arrays import Marks, np
-from dscheck.traces.formats.level_names import resembled_error
 from dscheck.traces.formats.time_bases import scale_name
 from dscheck.traces.formats.timestamps import parse_time
 from dscheck.traces.rules.bounds import exactly

@@ -52,6 +52,13 @@ CASES = {
         "INFO:root:7 done ; ERROR:a.b:7 done",
         "rejected",
     ),
+    "level in brackets": ('event done = "{id} done"\n' + ONCE, "[INFO]7 done ; [main][warn ]:7 done", "rejected"),
+    "level with a colon": ('event done = "{id} done"\n' + ONCE, "WARN:7 done ; 10:00:01 info:7 done", "rejected"),
+    "level within a value": (
+        'event done = "{id} done"\n' + ONCE,
+        "job 7 done ; job error:7 done ; job log[info]7 done",
+        "accepted",
+    ),
     "colon in the first value": ('event done = "{id} done"\n' + ONCE, "INFO a:7 done ; INFO b:7 done", "accepted"),
     "colours in JSON": (DONE + ONCE, 'Task 7 succeeded ; {"msg": "\\u001b[1mTask 7 succeeded"}', "rejected"),
     "two events in a line": (DONE + ONCE, "Task 7 succeeded, Task 8 succeeded ; Task 8 succeeded", "unreadable"),

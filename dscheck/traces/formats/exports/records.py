@@ -5,6 +5,7 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from functools import cache, lru_cache
 from typing import Any, NamedTuple
 
+from dscheck.base.level_names import OF_OTLP
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.exports.documents import Lines
 from dscheck.traces.formats.exports.payloads import (
@@ -19,7 +20,6 @@ from dscheck.traces.formats.exports.payloads import (
     writer_fields,
 )
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
-from dscheck.traces.formats.level_names import OF_OTLP
 from dscheck.traces.formats.origins import Origin, origin_of
 from dscheck.traces.formats.writer_labels import Label, flattened, label_of
 from dscheck.traces.lazy_pattern import lazy_pattern

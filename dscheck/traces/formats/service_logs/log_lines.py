@@ -13,11 +13,11 @@ from enum import Enum, auto
 from functools import cache, lru_cache
 from typing import Any
 
+from dscheck.base.level_names import LEVEL_WORDS, MAIN_LEVELS
 from dscheck.traces.events.event import NOTHING
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
-from dscheck.traces.formats.level_names import LEVEL_WORDS, MAIN_LEVELS
 from dscheck.traces.formats.service_logs.key_values import (
     SPEC_VALUES,
     DamagedLine,

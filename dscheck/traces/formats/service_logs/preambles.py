@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from dscheck.traces.formats.level_names import BY_LETTER, CAPITALS, LEVEL_WORDS
+from dscheck.base.level_names import BY_LETTER, CAPITALS, LEVEL_WORDS
 from dscheck.traces.formats.service_logs.log_lines import syslog_header
 from dscheck.traces.lazy_pattern import lazy_pattern
 
