@@ -322,6 +322,7 @@ class ImageStruct(ctypes.Structure):
         ("zone_slot", ctypes.c_uint32),
         ("ranks", ctypes.c_uint32),
         ("times", ctypes.c_uint32),
+        ("timed_steps", ctypes.c_uint32),
     )
 
 

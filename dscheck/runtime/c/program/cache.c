@@ -45,9 +45,14 @@ static void resize(struct cache *cache, struct vm *vm, uint32_t forks)
     memory_count(vm->memory, cache->bytes);
 }
 
-static void clear(struct cache *cache, struct vm *vm)
+void cache_forget(struct cache *cache)
 {
     memset(cache->roots, 0, cache->queries * sizeof *cache->roots);
+}
+
+static void clear(struct cache *cache, struct vm *vm)
+{
+    cache_forget(cache);
     if (cache->fork_mask == 0)
         resize(cache, vm, MIN_FORKS);
     else if (cache->fork_mask + 1 < MAX_FORKS && GROWTH * cache->bytes <= cache->max_bytes)

@@ -38,6 +38,8 @@ struct cache {
 /* Create an empty cache that may grow to about `max_bytes`. Returns false if there is no memory. */
 bool cache_open(struct cache *, uint32_t queries, uint64_t max_bytes);
 void cache_close(struct cache *);
+/* Forget all results. */
+void cache_forget(struct cache *);
 
 /* Store a result that `cache_find` did not have, and that depends on the slots `vm->reads` of `state`. A full cache is
  * emptied first, because a search moves on to other values. */
