@@ -34,14 +34,6 @@ static uint32_t most_added_rows(const struct context *context, struct items step
     return most;
 }
 
-static void apply_changes(struct vm *vm, struct zone *zone, const value *changes, uint32_t count)
-{
-    if (vm->timed.present == NONE)
-        change_zone(vm, zone, changes, count);
-    else
-        (void)change_clock_zone(vm, zone, changes, count); /* the step has required that they are possible */
-}
-
 static void apply_symmetry(struct context *context, word *rest, struct zone *zone)
 {
     decode(&context->after, rest, context->width);
@@ -87,15 +79,21 @@ void offer_successors(struct context *context, const word *state, struct items s
     const uint32_t added = most_added_rows(context, due);
     LOCAL_ZONE(before, stride_for(vm, packed, added));
     LOCAL_ZONE(after, stride_for(vm, packed, added));
-    load_zone(vm, &before, packed);
+    const bool has_clocks = vm->timed.present != NONE;
+    if (!has_clocks)
+        load_zone(vm, &before, packed);
     for (uint32_t i = 0; i < due.count; i++) {
         const struct step *step = step_at(&context->steps, due, i);
         if (step->flags & STEP_FAILS)
             continue;
         const value changes = timed_part(context, step)->deferred.changes;
         poll_halt(vm);
-        copy_zone(&after, &before);
-        apply_changes(vm, &after, items_of(&vm->pool, changes), length_of(&vm->pool, changes));
+        if (has_clocks) {
+            (void)load_clock_zone_after(vm, &after, packed, changes); /* the step has required that they are possible */
+        } else {
+            copy_zone(&after, &before);
+            change_zone(vm, &after, changes);
+        }
         offer_step(context, step, rest, &after);
     }
     for (uint32_t i = 0; i < due.count; i++) /* last, since the state is expanded again after an overflow */
