@@ -8,8 +8,10 @@ A matrix holds remaining times and not ages. Its entries are therefore sums of d
 minus the greatest one, and there are finitely many for finitely many deadlines, without any extrapolation.
 """
 
+from collections import defaultdict
 from collections.abc import Callable, Collection, Sequence
 from functools import lru_cache
+from itertools import count
 from math import inf
 
 from dscheck.model.domains import Domain, Value, element_of, inner_domains, order_key
@@ -33,8 +35,10 @@ def limited(rows: Rows, left: int, right: int, bound: float) -> Rows | None:
     for at, row in enumerate(rows):
         first = row[left] + bound
         if first < row[right]:
-            pairs = zip(row, onward, strict=True)
-            result[at] = [min(known, first + second) for known, second in pairs]
+            tightened = result[at] = row.copy()
+            for column, second in enumerate(onward):
+                if first + second < row[column]:
+                    tightened[column] = first + second
     return result
 
 
@@ -54,27 +58,51 @@ def is_due(zone: Value, key: Value, ignored: Collection[Value]) -> bool:
 @lru_cache(maxsize=4096)
 def advanced(zone: Value, changes: tuple[Value, ...]) -> tuple[Value, Value]:
     """Apply `ZoneChange`s in order. New keys come last, and the result is left to be `reordered`."""
+    keys, bounds = zone
+    # Only the equality of keys matters. With numbers in their place, symmetric states share one computation.
+    numbers: defaultdict[Value, int] = defaultdict(count().__next__)
+    numbered_keys = tuple([numbers[key] for key in keys])
+    numbered_changes = tuple(
+        (operation, numbers[key], number, low, high, tuple([numbers[other] for other in after]))
+        for operation, key, number, low, high, after in changes
+    )
+    remaining, matrix = _changed((numbered_keys, bounds), numbered_changes)
+    originals = list(numbers)
+    return tuple([originals[number] for number in remaining]), matrix
+
+
+@lru_cache(maxsize=4096)
+def _changed(zone: Value, changes: tuple[Value, ...]) -> tuple[Value, Value]:
     matrix = _Matrix(zone)
     for change in map(ZoneChange._make, changes):
         matrix.apply(change)
-    return tuple(matrix.keys), tuple(None if bound == inf else bound for row in matrix.rows for bound in row)
+    return tuple(matrix.keys), tuple([None if bound == inf else bound for row in matrix.rows for bound in row])
 
 
-def reordered(domain: Domain, keys: Sequence[Value], bounds: Sequence[_Bound]) -> Value:
+def reordered(domain: Domain, keys: Sequence[Value], bounds: tuple[_Bound, ...]) -> Value:
     """Return the zone with its deadlines in the canonical order.
 
     One that is sure to precede more others comes first, and ties are sorted by key. Zones that differ only in who has
     which deadline then tend to share one matrix. Equal keys keep their order, since each precedes the next.
     """
     sort_key: Callable[[Value], Value] = order_key(element_of(inner_domains(domain)[0])) or (lambda key: key)
-    size = len(keys) + 1
-    rows = [bounds[row * size + 1 : (row + 1) * size] for row in range(1, size)]
-    followers = [sum(bound is not None and bound <= 0 for bound in row) for row in rows]
-    order = sorted(range(len(keys)), key=lambda index: (-followers[index], sort_key(keys[index])))
+    followers = _followers(bounds, len(keys) + 1)
+    order = tuple(sorted(range(len(keys)), key=lambda index: (-followers[index], sort_key(keys[index]))))
+    return tuple([keys[index] for index in order]), _permuted(bounds, order)
+
+
+@lru_cache(maxsize=4096)
+def _followers(bounds: tuple[_Bound, ...], size: int) -> tuple[int, ...]:
+    """Return for each deadline how many are sure not to precede it."""
+    precedes = [bound is not None and bound <= 0 for bound in bounds]
+    return tuple(sum(precedes[row * size + 1 : (row + 1) * size]) for row in range(1, size))
+
+
+@lru_cache(maxsize=4096)
+def _permuted(bounds: tuple[_Bound, ...], order: tuple[int, ...]) -> tuple[_Bound, ...]:
     variables = [0, *(index + 1 for index in order)]
-    return tuple(keys[index] for index in order), tuple(
-        bounds[row * size + column] for row in variables for column in variables
-    )
+    size = len(variables)
+    return tuple([bounds[row * size + column] for row in variables for column in variables])
 
 
 class _Matrix:
