@@ -2,7 +2,7 @@
 
     python bench/versions.py symmetric kafka central-9 --baseline /path/to/other/bin/dscheck
     python bench/versions.py default --reduce none values,symmetry values,dead,symmetry all
-    python bench/versions.py timed timed-shipped --runs 3 --filled-cache /tmp/cache --baseline OTHER
+    python bench/versions.py timed-large overheads --runs 3 --filled-cache /tmp/cache --baseline OTHER
     python bench/versions.py threads --threads 2 --wall
 
 An argument is a group, a row, or FILE:CHECK, which runs with default options. Every command starts from an empty cache,
@@ -115,7 +115,6 @@ GROUPS = {
         "csma-4": check_of(MODELS / "csma_bus.dsc", f"safe --set N=4 {TIMED_LIMIT}"),
         "csma-8": check_of(MODELS / "csma_bus.dsc", f"safe --set N=8 {TIMED_LIMIT}"),
         "kubernetes-3": check_of(MODELS / "kubernetes_lease.dsc", f"defaults --set N=3 {TIMED_LIMIT}"),
-        "election-5": check_of(MODELS / "raft_election.dsc", f"three --set N=5 --set TERMS=1 {TIMED_LIMIT}"),
         "heartbeats-3": check_of(
             MODELS / "mutual_heartbeats.dsc", f"enough --set N=3 --set clock.drift=0.001 {TIMED_LIMIT}"
         ),
@@ -127,7 +126,20 @@ GROUPS = {
         "lamport-4": Row(SHIPPED / "lamport_mutex.dsc", f"N = 4, {LOCK_SAFETY}", CLOCK_LIMIT),
         "lock-row-5": check_of(SHIPPED / "lock_row.dsc", f"enough --set N=5 {TIMED_LIMIT}"),
     },
-    "comparisons": {"many-comparisons": check_of(MODELS / "many_comparisons.dsc", "c")},
+    "timed-large": {
+        "election-5": check_of(MODELS / "raft_election.dsc", "three --set N=5 --set TERMS=1"),
+        "kubernetes-4": check_of(MODELS / "kubernetes_lease.dsc", "defaults --set N=4"),
+        "kubernetes-5": check_of(MODELS / "kubernetes_lease.dsc", "defaults --set N=5"),
+        "many-comparisons": check_of(MODELS / "many_comparisons.dsc", "c"),
+        "grants-3": check_of(MODELS / "cache_grants.dsc", "safe --set N=3"),
+    },
+    "overheads": {  # of a warning, a drift, restarts and an analysis
+        "readings": check_of(MODELS / "fresh_readings.dsc", "roomy"),
+        "mute": check_of(MODELS / "mute.dsc", "main"),
+        "mute-no-drift": check_of(MODELS / "mute.dsc", "main --set clock.drift.Monitor=0"),
+        "zab-depth-27": check_of(MODELS / "zab.dsc", "repaired --max-depth 27"),
+        "relayed-all": check_of(SHIPPED / "primary_backup.dsc", "relayed --reduce all"),
+    },
     "timed-shipped": {
         f"{name}:{check}": check_of(SHIPPED / f"{name}.dsc", check)
         for name in TIMED_SPECS
@@ -213,17 +225,21 @@ def print_table(arguments: argparse.Namespace) -> None:
     common = ["--workers", "1", "--max-memory", arguments.max_memory]
     ratios = defaultdict(list)
 
-    def fastest(program: list[str], row: Row, options: list[str]) -> Measurement:
-        return min(measure(program, row, options, cache, wall=arguments.wall) for _ in range(arguments.runs))
+    def one_turn(row: Row) -> list[Measurement]:
+        """Run each command once. Taking turns spreads a changing load over all of them."""
+        turn = [measure(this, row, common, cache, wall=arguments.wall)]
+        for title, (program, options) in others.items():
+            limit = ["--timeout", f"{2 * turn[0].wall:.1f}"] if title in reductions else []
+            turn.append(measure(program, row, common + options + limit, cache, wall=arguments.wall))
+        return turn
 
     print(" | ".join(["row", "this checkout", *others]))
     for name, row in (item for argument in arguments.rows for item in rows_named(argument).items()):
-        own = fastest(this, row, common)
+        turns = [one_turn(row) for _ in range(arguments.runs)]
+        own, *fastest = map(min, zip(*turns, strict=True))
         cells = [name, own.cell]
         finished = []
-        for title, (program, options) in others.items():
-            limit = ["--timeout", f"{2 * own.wall:.1f}"] if title in reductions else []
-            other = fastest(program, row, common + options + limit)
+        for title, other in zip(others, fastest, strict=True):
             cells.append(f"{other.cell} ({other.seconds / own.seconds:.2f}x)")
             if title not in reductions:
                 ratios[title].append(other.seconds / own.seconds)
