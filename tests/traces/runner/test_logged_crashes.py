@@ -1,0 +1,158 @@
+"""A crash ends roles and locks at the last line of its process, by fields, by a mapping and by `as`."""
+
+from contextlib import nullcontext
+from random import Random
+
+import pytest
+from click.testing import CliRunner
+
+import dscheck
+from dscheck.cli.convert import convert
+from dscheck.traces.reading.thresholds import AT_ONCE, fast_path
+from tests.support.rule_logs import verified_files
+
+FIELDS = {
+    "wins": "role=leader",
+    "yields": "role=follower",
+    "enters": "lock=L hold=true",
+    "leaves": "lock=L hold=false",
+    "dies": "action=crash",
+    "returns": "action=recover",
+}
+RULES = "".join(f'optional event {word} = "{word}" as "{fields}"\n' for word, fields in FIELDS.items())
+MAPPING = """
+node = who
+ts = @time
+role = did
+  wins -> leader
+  yields -> follower
+  * -> null
+lock = did
+  enters -> L
+  leaves -> L
+  * -> null
+hold = did
+  enters -> true
+  leaves -> false
+  * -> null
+action = did
+  dies -> crash
+  returns -> recover
+  * -> null
+"""
+TAKEOVER = "all.log: @1 node=a role=leader, @3 node=a action=crash, @5 node=b role=leader"
+
+
+def outcomes(folder, steps: list[str], *, is_shared: bool = True, **options) -> list[str]:
+    """Verify steps such as `a wins` by fields, by a mapping and by `as`."""
+
+    def logs(line) -> str:
+        files = {}
+        for at, step in enumerate(steps):
+            node, text = step.split(" ", 1)
+            files.setdefault("all" if is_shared else node, []).append(f"@{2 * at} INFO {line(node, text)}")
+        return " | ".join(f"{name}.log: {', '.join(lines)}" for name, lines in files.items())
+
+    by_fields = logs(lambda node, text: f"{FIELDS.get(text, text)} node={node}")
+    mapped = logs(lambda node, text: f"did={text} who={node}" if text in FIELDS else f"{text} who={node}")
+    declared = logs(lambda node, text: f"{text} node={node}")
+    return [
+        verified_files(folder, by_fields, **options).outcome,
+        verified_files(folder, mapped, mapping=MAPPING, **options).outcome,
+        verified_files(folder, declared, RULES, **options).outcome,
+    ]
+
+
+@pytest.mark.parametrize(
+    ("steps", "outcome"),
+    [
+        ("a wins, a dies, b wins", "accepted"),
+        ("a wins, b wins, a works, a dies", "rejected"),
+        ("a wins, a dies, a drains, b wins", "accepted"),
+        ("a wins, a dies, a drains, b wins, a works", "unknown"),
+        ("a wins, a dies, b wins, a returns, a works", "accepted"),
+        ("a Starting server, a wins, a dies, a drains, b wins, a flushes, a Starting server", "unknown"),
+        ("a loads, a Starting server, a wins, a dies, a drains, b wins, a loads, a Starting server", "accepted"),
+        ("a enters, a dies, b enters", "accepted"),
+        ("a enters, a dies, a leaves, b enters, b dies, c enters", "accepted"),
+        ("a enters, a dies, b enters, a leaves", "rejected"),
+        ("a enters, a dies, a leaves, a leaves, b enters", "rejected"),
+    ],
+)
+@pytest.mark.parametrize("order", [None, "total"])
+def test_crash_counts_from_the_last_line_of_its_process(tmp_path, steps, outcome, order):
+    assert outcomes(tmp_path, steps.split(", "), order=order) == [outcome] * 3
+
+
+@pytest.mark.parametrize("seed", [*range(20), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(20, 300))])
+def test_random_crash_log_has_one_verdict_by_fields_mapping_and_declarations(tmp_path, seed):
+    random = Random(seed)
+    takes, gives_up = random.choice([("wins", "yields"), ("enters", "leaves")])
+    steps = [f"a {takes}"]
+    is_healthy = True
+    for old, new in ("ab", "bc")[: random.randint(1, 2)]:
+        extra = random.sample(["works", "drains", "dies", gives_up], random.randint(0, 2))
+        handover = [f"{old} {text}" for text in ("dies", *extra)]
+        random.shuffle(handover)
+        at = random.choice([len(handover), random.randint(0, len(handover))])
+        before, after = set(handover[:at]), set(handover[at:])
+        is_healthy &= f"{old} {gives_up}" in before or (f"{old} dies" in before and after <= {f"{old} dies"})
+        steps += [*handover[:at], f"{new} {takes}", *handover[at:]]
+        if random.random() < 0.3:
+            steps += ["c waits", f"{old} returns", f"{old} works"]
+    with fast_path(AT_ONCE) if seed % 2 else nullcontext():
+        found = outcomes(tmp_path, steps, is_shared=random.random() < 0.5)
+    assert len(set(found)) == 1, steps
+    assert (found[0] == "accepted") == is_healthy, steps
+
+
+def test_postponed_crash_is_an_assumption(tmp_path):
+    report = verified_files(tmp_path, TAKEOVER.replace("@5", "@4 node=a drains, @5"))
+    assert any("all.log:3" in text for text in report.traces[0].assumptions)
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"pattern": r"(?<ts>\S+) node=(?<node>\w) (?:role=(?<role>\w+)|action=(?<action>\w+))", "skip_unmatched": True},
+        {"mapping": "keep = @text\n  *=* -> true\n  * -> false"},
+        {"mapping": "node = @text\n  node=a* -> a\n  node=b* -> b"},
+    ],
+    ids=["pattern", "keep", "translated node"],
+)
+def test_crash_excuses_nothing_if_later_lines_are_hidden(tmp_path, options):
+    assert verified_files(tmp_path, f"{TAKEOVER}, @7 a works", **options).outcome == "rejected"
+
+
+@pytest.mark.parametrize("writer", ["host={}", "client={}", "[raft.{}]"])
+@pytest.mark.parametrize(("last", "outcome"), [("n1", "unknown"), ("n2", "accepted")])
+def test_later_line_is_found_by_any_source_of_the_node(tmp_path, writer, last, outcome):
+    lines = [("n1", FIELDS["enters"]), ("n1", FIELDS["dies"]), ("n2", FIELDS["enters"]), (last, "done=1")]
+    log = ", ".join(f"@{at} INFO {writer.format(node)} {text}" for at, (node, text) in enumerate(lines))
+    assert verified_files(tmp_path, f"all.log: {log}").outcome == outcome
+
+
+def test_lines_of_the_next_run_do_not_outlive_a_crash(tmp_path):
+    log = f"{TAKEOVER}, === RUN, @7 node=a works"
+    assert verified_files(tmp_path, log, delimiter="^=== RUN").outcome == "accepted"
+
+
+@pytest.mark.parametrize(
+    ("log", "is_refused"),
+    [
+        (TAKEOVER, True),
+        (TAKEOVER.replace("@3", "@2 node=a role=follower, @3"), False),
+        (
+            "all.log: @0 host=b role=follower, @1 host=a role=leader pid=7, @3 host=a role=leader pid=8, @5 host=a pid=7",
+            True,
+        ),
+    ],
+)
+def test_conversion_keeps_the_verdict_or_is_refused(tmp_path, log, is_refused):
+    outcome = verified_files(tmp_path, log).outcome
+    converted = tmp_path / "converted.jsonl"
+    result = CliRunner().invoke(convert, [str(tmp_path / "all.log"), "-o", str(converted)])
+    if is_refused:
+        assert f"is {outcome}" in str(result.exception)
+    else:
+        assert dscheck.verify(converted).outcome == outcome
