@@ -26,8 +26,14 @@ def unless_nodes_hide_rivals(
     choices: Iterable[OtherNodes],
     output: NodeOutput,
     check: Callable[[Trace], TraceFinding],
+    *,
+    captures_pid: bool = False,
 ) -> TraceFinding:
-    """Doubt an acceptance if one of the `choices` is rejected, or if the concurrent processes of a node are."""
+    """Doubt an acceptance if one of the `choices` is rejected, or if the concurrent processes of a node are.
+
+    Args:
+        captures_pid: the process ids come from templates, so that a mapping cannot read them.
+    """
 
     def reading(other: Trace, doubt: Doubt) -> OtherReading:
         return OtherReading(doubt, partial(check, with_crash_effects(other)))
@@ -35,7 +41,7 @@ def unless_nodes_hide_rivals(
     def readings() -> Iterator[OtherReading]:
         for choice in choices:
             yield reading(_with_nodes(trace, choice.names), choice.doubt)
-        if by_processes := _by_processes(trace, output):
+        if by_processes := _by_processes(trace, output, captures_pid=captures_pid):
             yield reading(*by_processes)
 
     return unless_readings_differ(acceptance, "guessed node", readings())
@@ -73,7 +79,7 @@ def contested_nodes(trace: Trace) -> list[str]:
     return sorted(contested)
 
 
-def _by_processes(trace: Trace, output: NodeOutput) -> tuple[Trace, Doubt] | None:
+def _by_processes(trace: Trace, output: NodeOutput, *, captures_pid: bool) -> tuple[Trace, Doubt] | None:
     """If the processes of a node write in turns, make each a node that ends at its last line."""
     names: dict[tuple[str, Place], str] = {}
     last_lines: dict[str, Line] = {}
@@ -97,6 +103,8 @@ def _by_processes(trace: Trace, output: NodeOutput) -> tuple[Trace, Doubt] | Non
         f"Pass --mapping with a file that has `node = {key}` if they do not compete, and otherwise:\n"
         f'  node = {key} + "/" + {PID}'
     )
+    if captures_pid:
+        remedy = "Add `node={node}/{pid}` to each `as`, or `node={node}` if they do not compete."
     return with_presumed_crashes(renamed, ends), Doubt(Cause.AMBIGUOUS, problem, remedy)
 
 

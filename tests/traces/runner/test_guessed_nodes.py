@@ -114,6 +114,14 @@ def test_proposed_mapping_separates_the_processes_of_syslog(tmp_path, rules):
     assert verified_files(tmp_path, log, rules, mapping=together).outcome == "accepted"
 
 
+def test_proposed_fields_separate_captured_processes(tmp_path):
+    rules = 'event e = "process {pid} leads {t}" as "role=leader term={t} %s"'
+    log = "b.log: @0 process 5 leads 1 | a.log: @1 process 7 leads 2, @2 process 8 leads 2, @3 process 7 leads 3"
+    apart, together = re.findall(r"node=[^`]+", verified_files(tmp_path, log, rules % "").traces[0].answered[0].remedy)
+    assert verified_files(tmp_path, log, rules % apart).outcome == "rejected"
+    assert verified_files(tmp_path, log, rules % together).outcome == "accepted"
+
+
 def loki_export(*records: tuple[dict[str, str], str]) -> str:
     lines = ({"labels": labels, "line": text, "timestamp": f"@{at}"} for at, (labels, text) in enumerate(records))
     return "all.jsonl: " + ", ".join(json.dumps(line, separators=(",", ":")) for line in lines)
@@ -122,7 +130,7 @@ def loki_export(*records: tuple[dict[str, str], str]) -> str:
 @pytest.mark.parametrize(("term", "outcome"), [(2, "unknown"), (3, "accepted")])
 def test_streams_of_one_node_must_not_lead_the_same_term(tmp_path, term, outcome):
     east, west = ({"host": "db", "zone": zone} for zone in ("east", "west"))
-    log = loki_export((east, "leads 1 node=n9"), (east, "leads 2"), (west, f"leads {term}"))
+    log = loki_export(({"host": "web"}, "leads 1 node=n9"), (east, "leads 2"), (west, f"leads {term}"))
     assert verified_files(tmp_path, log, ROLES).outcome == outcome
 
 

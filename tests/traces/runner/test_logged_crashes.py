@@ -41,6 +41,7 @@ action = did
   * -> null
 """
 TAKEOVER = "all.log: @1 node=a role=leader, @3 node=a action=crash, @5 node=b role=leader"
+WORKERS = "all.log: @0 host=b role=follower, @1 host=a role=leader pid=7, @3 host=a role=leader pid=8, @5 host=a pid=7"
 
 
 def outcomes(folder, steps: list[str], *, is_shared: bool = True, **options) -> list[str]:
@@ -102,7 +103,7 @@ def test_random_crash_log_has_one_verdict_by_fields_mapping_and_declarations(tmp
             steps += ["c waits", f"{old} returns", f"{old} works"]
     with fast_path(AT_ONCE) if seed % 2 else nullcontext():
         found = outcomes(tmp_path, steps, is_shared=random.random() < 0.5)
-    assert len(set(found)) == 1, steps
+    assert len(set(found)) == 1, ", ".join(steps)
     assert (found[0] == "accepted") == is_healthy, steps
 
 
@@ -132,6 +133,12 @@ def test_later_line_is_found_by_any_source_of_the_node(tmp_path, writer, last, o
     assert verified_files(tmp_path, f"all.log: {log}").outcome == outcome
 
 
+@pytest.mark.parametrize(("last", "outcome"), [("@4", "accepted"), ("@7", "unknown")])
+def test_supervisor_may_report_a_crash(tmp_path, last, outcome):
+    logs = f"a.log: @1 role=leader, {last} works | b.log: @5 role=leader | chaos.log: @3 node=a action=crash, @9 done"
+    assert verified_files(tmp_path, logs, merge=True).outcome == outcome
+
+
 def test_lines_of_the_next_run_do_not_outlive_a_crash(tmp_path):
     log = f"{TAKEOVER}, === RUN, @7 node=a works"
     assert verified_files(tmp_path, log, delimiter="^=== RUN").outcome == "accepted"
@@ -142,10 +149,7 @@ def test_lines_of_the_next_run_do_not_outlive_a_crash(tmp_path):
     [
         (TAKEOVER, True),
         (TAKEOVER.replace("@3", "@2 node=a role=follower, @3"), False),
-        (
-            "all.log: @0 host=b role=follower, @1 host=a role=leader pid=7, @3 host=a role=leader pid=8, @5 host=a pid=7",
-            True,
-        ),
+        (WORKERS, True),
     ],
 )
 def test_conversion_keeps_the_verdict_or_is_refused(tmp_path, log, is_refused):
