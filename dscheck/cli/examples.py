@@ -4,6 +4,7 @@ import os
 import re
 from contextlib import ExitStack
 from pathlib import Path
+from typing import NamedTuple
 
 import click
 
@@ -16,6 +17,21 @@ from dscheck.results.verdict import EXIT_MET
 
 _RULES = "rules"  # the subfolder of the rule files
 _INDEX_ROW = re.compile(r"\| \[(\w+)\]\((?:rules/)?\1\.dsc\) \| (.*) \|")
+
+
+class _TimedLogs(NamedTuple):
+    """A folder of traces/ with the spec `NAME.dsc`, the declarations `steps.dsc`, and a faulty `run`."""
+
+    folder: str
+    run: str
+    options: tuple[str, ...]
+    description: str
+
+
+_TIMED_LOGS = {
+    "failover": _TimedLogs("failover", "late", (), "An election with heartbeats: a healthy, late and missing failover"),
+    "lease": _TimedLogs("leases", "late_renewal", ("--check", "calm"), "A lock in Redis, and a renewal that is late"),
+}
 
 
 def _complete_name(_context: click.Context, _parameter: click.Parameter, prefix: str) -> list[str]:
@@ -34,7 +50,7 @@ def examples(name: str | None, copies_all: bool) -> int:
       dscheck examples paxos
       dscheck examples --all
 
-    An example's certificate is copied too, if it has one. Existing files are never overwritten.
+    An example's certificate or logs are copied too. Existing files are never overwritten.
     """
     if copies_all:
         if name is not None:
@@ -46,7 +62,13 @@ def examples(name: str | None, copies_all: bool) -> int:
     if name is None:
         write_stdout(_listing())
         return EXIT_MET
-    files = _files_of(name.removesuffix(".dsc"))
+    name = name.removesuffix(".dsc")
+    if logs := _TIMED_LOGS.get(name):
+        _copy_here({name: _traces_folder() / logs.folder})
+        options = ("--rules", f"{name}/steps.dsc", "--spec", f"{name}/{name}.dsc", *logs.options, "--durations")
+        write_stdout(f"wrote {name}/\nnext:  {dscheck_command('verify', [f'{name}/{logs.run}'], *options)}\n")
+        return EXIT_MET
+    files = _files_of(name)
     _copy_here({file.name: file for file in files})
     command = dscheck_command("check", [files[0].name])
     if files[0].parent.name == _RULES:
@@ -67,7 +89,7 @@ def _paths() -> dict[str, Path]:
 
 
 def _names() -> list[str]:
-    return sorted(_paths())
+    return sorted([*_paths(), *_TIMED_LOGS])
 
 
 def _listing() -> str:
@@ -79,6 +101,8 @@ def _listing() -> str:
             lines += ["", line.removeprefix("## ")]
         elif row := _INDEX_ROW.fullmatch(line):
             lines.append(f"  {row[1]:<{width}}  {row[2]}")
+    lines += ["", "Specs with logs, for verify --durations"]
+    lines += [f"  {name:<{width}}  {logs.description}" for name, logs in _TIMED_LOGS.items()]
     lines += ["", "Copy one into this folder with `dscheck examples NAME`, or all specs and logs with --all."]
     return "\n".join(lines).lstrip() + "\n"
 

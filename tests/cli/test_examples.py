@@ -19,7 +19,14 @@ def test_every_spec_is_listed_under_a_topic(capsys):
     assert run(["examples"]) == 0
     lines = capsys.readouterr().out.splitlines()
     assert "Consensus" in lines
-    assert {line.split()[0] for line in lines if line.startswith("  ")} == {path.stem for path in SPECS.rglob("*.dsc")}
+    names = {path.stem for path in SPECS.rglob("*.dsc")} | {"failover", "lease"}
+    assert {line.split()[0] for line in lines if line.startswith("  ")} == names
+
+
+@pytest.mark.parametrize("name", ["lease", pytest.param("failover", marks=pytest.mark.slow)])
+def test_timed_example_is_copied_with_a_command_that_finds_its_bug(name, capsys):
+    assert run(["examples", name]) == 0
+    assert run(shlex.split(capsys.readouterr().out.partition("dscheck ")[2])) == 1
 
 
 @pytest.mark.parametrize(

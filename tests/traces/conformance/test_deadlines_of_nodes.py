@@ -4,6 +4,7 @@ import pytest
 
 from dscheck.cli.commands import run
 from dscheck.traces.reading.thresholds import THRESHOLDS
+from tests.support.generators.heartbeat_logs import write_logs
 from tests.support.generators.lease_logs import log_line
 from tests.traces.conformance.test_durations import CRASH, PING, conformance, of_log, verdict
 from tests.traces.conformance.test_durations import EVENTS as PING_EVENTS
@@ -118,7 +119,8 @@ JOB = 'optional event job = "job done" as "action=job"\n'
         ),
         # A node needs no event to have deadlines.
         (JOB, {"client": "10 asking", "server1": "3000 cache is warm"}, "accepted"),
-        (JOB, {"client": "10 asking", "server1": "9000 cache is warm"}, "Server.job long"),
+        (JOB, {"client": "10 asking", "server1": "0 cache is cold, 9000 cache is warm"}, "Server.job long"),
+        (JOB, {"client": "10 asking", "server1": "9000 cache is warm"}, "unknown"),  # Its log may have been cut.
         (JOB, {"client": "10 asking", "proxy1": "9000 cache is warm"}, "accepted"),
         (JOB, {"client": "10 asking", "harness": "9000 cache is warm"}, "accepted"),
     ],
@@ -127,10 +129,7 @@ def test_one_file_for_each_node(more, logs, expected, tmp_path):
     has_faults = "terminated" in str(logs)
     (tmp_path / "spec.dsc").write_text(JOBS if has_faults else JOBS.partition("faults:")[0])
     (tmp_path / "events.dsc").write_text(EVENTS + more)
-    (tmp_path / "run").mkdir()
-    for node, lines in logs.items():
-        parts = (line.split(" ", 1) for line in lines.split(", "))
-        (tmp_path / "run" / f"{node}.log").write_text("".join(log_line(int(time), text) for time, text in parts))
+    write_logs(tmp_path / "run", logs)
     finding = conformance(tmp_path / "run", spec=tmp_path / "spec.dsc", rules=tmp_path / "events.dsc")
     assert verdict(finding) == expected, finding.reason
 

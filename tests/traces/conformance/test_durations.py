@@ -361,6 +361,9 @@ LINKS = "    cut up to 1\n    heal\n"
         ("", [step(0, "ping", step=1), send(3000, "a", step=1)], {}, "rejected"),
         ("", [*TWO_STEPS, delivery(1950, "a"), delivery(2800, "b")], {}, "accepted"),
         ("", [*TWO_STEPS, delivery(1950, "b"), delivery(2800, "a")], {}, "rejected"),
+        # Unlike a declared line, a native crash event is never reported late.
+        (CRASH, [step(0, "arm"), step(1000, "crash")], {}, "accepted"),
+        (CRASH, [step(0, "arm"), step(9000, "crash")], {}, "rejected"),
         (LINKS, [*OUTAGE, delivery(10_500, "a")], {}, "accepted"),
         (LINKS, [*OUTAGE, delivery(9000, "a")], {}, "rejected"),
     ],
@@ -368,6 +371,21 @@ LINKS = "    cut up to 1\n    heal\n"
 def test_native_traces(more, events, options, outcome, tmp_path):
     finding = of_trace(tmp_path, PING + more, events, **options)
     assert finding.outcome == outcome, finding.reason
+
+
+@pytest.mark.parametrize(("time", "outcome"), [(2000, "accepted"), (3500, "rejected")])
+def test_healing_another_link_renews_no_delay(time, outcome, tmp_path):
+    third = "process C:\n    action call:\n        send Ping to B\nnetwork:"
+    spec = PING.replace("network:", third) + LINKS
+    # The first delivery shows that the failed link is not that of A.
+    events = [
+        send(0, "a"),
+        send(0, "b"),
+        step(10, "cut", "network"),
+        delivery(1500, "a"),
+        step(1900, "heal", "network"),
+    ]
+    assert of_trace(tmp_path, spec, [*events, delivery(time, "b")]).outcome == outcome
 
 
 @pytest.mark.parametrize(("time", "outcome"), [(1000, "accepted"), (3000, "rejected")])
@@ -421,6 +439,7 @@ def test_limit_gives_unknown(monkeypatch):
         (RACE, {"timed": False}, "timed = false"),
         (RACE.replace("1s", "1").replace("5s", "5"), {}, "no units"),
         (RACE.replace(" = 1s", "").replace(" = 5s", ""), {}, "has none"),
+        (RACE.replace("1s", "1").replace("5s", "5").replace("A:", "A:\n    clock monotonic"), {}, "clock monotonic"),
     ],
 )
 def test_spec_without_usable_durations_is_an_error(spec, settings, text, tmp_path):

@@ -3,7 +3,7 @@
 Each attempt resumes from the states shortly before the refusal, assumes no further pause, and has a small budget.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from math import inf
@@ -42,13 +42,19 @@ def culprits(search: TimedSearch, states: Mapping[int, Sequence[TimedExplanation
     roots: dict[_Bound, list[TimedExplanation]] = {}
     for source in _shortly_before(search, states):
         for interval, relaxed in _relaxations(search, source):
-            roots.setdefault((interval.subject.kind, interval.subject.name, interval.relaxed), []).append(relaxed)
+            roots.setdefault(_bound_of(interval), []).append(relaxed)
     bounds = sorted(roots, key=lambda bound: get_args(Kind).index(bound[0]))
-    ends = [end for bound in bounds if (end := _Attempt(search, reached, repeats=False).run(roots[bound]))]
-    if bounds and not ends:  # All copies of a broadcast may be late, for example.
-        all_roots = [root for bound in bounds for root in roots[bound]]
-        ends = list(filter(None, [_Attempt(search, reached, repeats=True).run(all_roots)]))
+    ends = [end for bound in bounds if (end := _Attempt(search, reached).run(roots[bound]))]
+    if bounds and not ends:  # All followers may be late, or all copies of a broadcast. Different bounds come last.
+        for group in [*([bound] for bound in bounds), bounds]:
+            if end := _Attempt(search, reached, group).run(root for bound in group for root in roots[bound]):
+                ends = [end]
+                break
     return [_culprit(Execution(search, end), reached) for end in sorted(ends, key=_rank)]
+
+
+def _bound_of(interval: Interval) -> _Bound:
+    return interval.subject.kind, interval.subject.name, interval.relaxed
 
 
 def _rank(end: TimedExplanation) -> tuple[int, int]:
@@ -104,15 +110,15 @@ class _Attempt:
     """A search for the lines just beyond a refusal. It ignores the properties.
 
     Args:
-        repeats: further bounds may be relaxed, until the refusal is passed.
+        repeated: the bounds that further intervals may lose, until the refusal is passed.
     """
 
     has_unrecorded_steps = True
 
-    def __init__(self, search: TimedSearch, reached: int, *, repeats: bool) -> None:
+    def __init__(self, search: TimedSearch, reached: int, repeated: Collection[_Bound] = ()) -> None:
         self._search = search
         self._reached = reached
-        self._repeats = repeats
+        self._repeated = repeated
         self.length = min(search.length, reached + _LINES_BEYOND)
 
     def run(self, roots: Iterable[TimedExplanation]) -> TimedExplanation | None:
@@ -134,5 +140,7 @@ class _Attempt:
 
     def unrecorded_successors(self, source: TimedExplanation) -> Iterator[TimedExplanation]:
         yield from (one for one in self._search.unrecorded_successors(source) if one.cost == source.cost)
-        if self._repeats and source.progress <= self._reached:
-            yield from (replace(one, cost=source.cost) for _, one in _relaxations(self._search, source))
+        if self._repeated and source.progress <= self._reached:
+            for interval, relaxed in _relaxations(self._search, source):
+                if _bound_of(interval) in self._repeated:
+                    yield replace(relaxed, cost=source.cost)

@@ -1,0 +1,217 @@
+"""`--durations` without logged heartbeats: the excuses, the writers without events, and what was measured."""
+
+import pytest
+
+import dscheck
+from dscheck.base.diagnostics import UserError
+from dscheck.traces.conformance.timed import strategy
+from tests.support.fixtures.native import ROOT
+from tests.support.generators.heartbeat_logs import failover_logs, write_logs
+from tests.traces.conformance.test_durations import PING, conformance, verdict
+
+pytestmark = pytest.mark.second_tier
+
+FAILOVER = {"spec": ROOT / "traces/failover/failover.dsc", "rules": ROOT / "traces/failover/steps.dsc"}
+HOUR = 3_600_000
+WATCH = """
+protocol Watch
+const N = 1
+message Beat
+process Leader:
+    timer beat = 1s
+    on start:
+        start beat
+    on recover:
+        start beat
+    on timeout beat:
+        send Beat to Follower
+        start beat
+process Follower[N]:
+    var suspects: bool = false
+    timer watch = 5s
+    on start:
+        start watch
+    action serve:
+        pass
+    on Beat:
+        start watch
+    on timeout watch:
+        suspects = true
+network:
+    delay 0..200ms
+faults:
+    crash up to 2 of Leader
+    recover up to 1 of Leader
+"""
+BLIND = """
+optional event kill = "killed {node}" as "action=crash"
+optional event back = "is back" as "action=recover"
+optional event serve = "serves" as "action=serve"
+"""
+QUIET = f'{BLIND}optional event suspect = "suspects" as "action=watch"\n'
+LOUD = f"""{QUIET}
+optional event beat = "beats" as "action=beat"
+optional event hear = "hears" as "kind=recv message=Beat"
+"""
+KILLED = {"leader": "0 ready", "harness": "9000 killed leader"}
+TWICE = {"leader": "0 ready, 10000 is back", "harness": "9000 killed leader, 19000 killed leader"}
+CUT = {"leader": "0 beats, 1000 beats, 2000 beats", "follower1": "2010 hears"}
+HUNG = {"leader": "0 beats", "follower1": "10 hears, 5010 suspects"}
+
+
+def of_files(folder, spec, events, logs, **options):
+    (folder / "spec.dsc").write_text(spec)
+    (folder / "events.dsc").write_text(events)
+    run = write_logs(folder / "run", logs)
+    return conformance(run, spec=folder / "spec.dsc", rules=folder / "events.dsc", **options)
+
+
+@pytest.mark.parametrize(
+    ("events", "logs", "options", "expected", "stated"),
+    [
+        (QUIET, {**KILLED, "follower1": "0 ready, 13500 suspects"}, {}, "accepted", "Measured"),
+        (QUIET, {**KILLED, "follower1": "0 ready, 30000 suspects"}, {"complete": True}, "unknown", "boot"),
+        (QUIET, {**KILLED, "follower1": "0 ready, 30000 idles"}, {}, "unknown", "boot"),
+        (QUIET, {**KILLED, "follower1": "0 serves, 30000 idles"}, {}, "Follower.watch long", "shutdown"),
+        (LOUD, {"leader": "0 ready, 9000 beats, 10000 beats", "follower1": "9010 hears"}, {}, "accepted", "slow boot"),
+        (LOUD, {"follower1": "0 serves, 9000 suspects"}, {}, "Follower.watch long", "on start"),
+        # Each crash needs its own evidence that it was reported late.
+        (QUIET, {**TWICE, "follower1": "0 serves, 8000 suspects, 18000 suspects"}, {}, "accepted", "log:2 reports"),
+        (QUIET, {**TWICE, "follower1": "0 serves, 8000 suspects, 20000 suspects"}, {}, "unknown", "log the kill"),
+        (
+            QUIET,
+            {"leader": "0 ready", "follower1": "0 serves, 9000 suspects"},
+            {"constants": {"faults.crash": 0}},
+            "accepted",
+            "leader stopped",
+        ),
+        (LOUD, CUT, {}, "unknown", "--complete"),
+        (LOUD, CUT, {"complete": True}, "network.delay long", ""),
+        (LOUD, HUNG, {"finished": True}, "Leader.beat long", ""),
+        (LOUD, {**HUNG, "harness": "500 killed leader"}, {"finished": True}, "accepted", "end state is unchecked"),
+        (BLIND, {**KILLED, "follower1": "0 serves"}, {"finished": True}, "unknown", "final"),
+        (LOUD, {"leader": "0 beats, 960 beats, 1920 beats, 2880 beats"}, {}, "Leader.beat short", "3 periods"),
+    ],
+)
+def test_readings(events, logs, options, expected, stated, tmp_path):
+    finding = of_files(tmp_path, WATCH, events, logs, **options)
+    assert verdict(finding) == expected, finding.reason
+    assert stated in finding.reason
+
+
+def test_needless_stop_is_not_stated(tmp_path):
+    finding = of_files(tmp_path, WATCH, QUIET, {"leader": "0 ready", "follower1": "0 serves, 4000 serves"})
+    assert finding.outcome == "accepted"
+    assert "stopped" not in finding.reason
+
+
+@pytest.mark.parametrize(
+    ("writers", "options", "expected", "stated"),
+    [
+        (["follower2"], {}, "network.delay long", "follower2"),
+        (["bob"], {}, "unknown", "--node 'bob=Follower[1]'"),
+        (["bob"], {"processes": {"bob": "Follower[1]"}}, "network.delay long", "bob"),
+        (["bob", "proxy"], {}, "accepted", "bob, proxy"),
+    ],
+)
+def test_writers_without_events(writers, options, expected, stated, tmp_path):
+    logs = {"leader": "500 beats", "follower1": "510 hears", **dict.fromkeys(writers, "0 ready, 1400 idles")}
+    finding = of_files(tmp_path, WATCH, LOUD, logs, constants={"N": 2}, **options)
+    assert verdict(finding) == expected, finding.reason
+    assert stated in finding.reason
+
+
+ALARM = 'event arm = "arms" as "node=A action=arm"\noptional event ring = "rings" as "node=A action=t"\n'
+
+
+@pytest.mark.parametrize(("file", "expected"), [("a", "A.t long"), ("out", "unknown")])
+def test_constant_node_owns_the_only_file(file, expected, tmp_path):
+    assert verdict(of_files(tmp_path, PING, ALARM, {file: "0 arms, 9000 cache is warm"})) == expected
+
+
+OBSERVED = f'{BLIND}event trust = "trusts" as "observes=true vars.suspects=false"\n'
+
+
+@pytest.mark.parametrize(
+    ("spec", "events", "logs", "measured"),
+    [
+        (PING, ALARM, {"a": "0 arms, 1000 arms"}, {"A.t"}),
+        (PING, ALARM, {"a": "0 arms"}, set()),
+        (PING.replace("t = 2s", "t = 80ms"), ALARM, {"a": "0 arms, 1 rings"}, set()),
+        (WATCH, QUIET, {"follower1": "0 suspects"}, set()),
+        (WATCH, BLIND, {**KILLED, "follower1": "0 serves, 30000 serves"}, set()),
+        (
+            WATCH,
+            OBSERVED,
+            {**KILLED, "follower1": "0 serves, 8000 trusts"},
+            {"Leader.beat", "Follower.watch", "network.delay"},
+        ),
+    ],
+)
+def test_acceptance_lists_measured_durations_or_warns(spec, events, logs, measured, tmp_path):
+    finding = of_files(tmp_path, spec, events, logs)
+    assert finding.outcome == "accepted"
+    assert {name for name, result in finding.data["durations"]["measured"].items() if result} == measured
+    assert bool(finding.warnings) == (not measured)
+
+
+def test_quiet_hour_of_five_nodes_is_accepted(tmp_path):
+    logs = write_logs(tmp_path / "run", failover_logs(HOUR, 1500, nodes=5))
+    assert verdict(conformance(logs, constants={"N": 5}, strict=True, **FAILOVER)) == "accepted"
+
+
+@pytest.mark.parametrize(("gap", "seconds"), [(4000, 4), pytest.param(None, 9, marks=pytest.mark.slow)])
+def test_failover_after_a_quiet_hour_is_timed_from_the_kill(gap, seconds, tmp_path):
+    finding = conformance(write_logs(tmp_path / "run", failover_logs(HOUR, gap)), **FAILOVER)
+    assert verdict(finding) == "Node.election long"
+    assert round(float(finding.data["durations"]["logged"].removesuffix("s"))) == seconds
+
+
+def test_undecided_search_is_unknown_with_its_likely_culprit(tmp_path, monkeypatch):
+    monkeypatch.setattr(strategy, "_MAX_IDLE_WORK", 1_000)
+    monkeypatch.setattr(strategy, "_HULL_WORK_FACTOR", 0)
+    finding = conformance(write_logs(tmp_path / "run", failover_logs(HOUR, 4000)), **FAILOVER)
+    assert (finding.outcome, finding.kind) == ("unknown", "too many")
+    assert "Node.election" in finding.reason
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("run", ["late", "missing"])
+def test_shipped_faulty_failovers_are_rejected(run):
+    assert verdict(conformance(ROOT / "traces" / "failover" / run, **FAILOVER)) == "Node.election long"
+
+
+@pytest.mark.slow
+def test_unrelated_periodic_timer_is_not_blamed(tmp_path):
+    sweep = "timer sweep = 5s\n    on timeout sweep:\n        start sweep\n    on start:\n        start sweep"
+    spec = FAILOVER["spec"].read_text("utf-8").replace("on start:", sweep)
+    finding = of_files(tmp_path, spec, FAILOVER["rules"].read_text("utf-8"), failover_logs(HOUR, 4000))
+    assert verdict(finding) == "Node.election long"
+
+
+TICKS = PING.replace("on timeout u:\n        pass", "on timeout u:\n        start u").replace("t = 2s", "t = 60s")
+
+
+@pytest.mark.parametrize(
+    ("ring", "drift", "expected"), [(60_000, "0", "accepted"), (90_000, "0", "A.t long"), (66_000, "0.1", "accepted")]
+)
+def test_deadline_outlasts_a_hidden_cycle(ring, drift, expected, tmp_path):
+    events = f'{ALARM}event tick = "ticks" as "node=A action=other"\n'
+    logs = {"a": f"0 arms, 0 ticks, {ring} rings"}
+    assert verdict(of_files(tmp_path, TICKS, events, logs, constants={"clock.drift.A": drift})) == expected
+
+
+def test_length_of_a_hidden_timer_includes_the_wait_that_it_causes(tmp_path):
+    spec = PING.replace("action work:\n        pass", "on Ping when state == rung:\n        send Ping to B")
+    spec = spec.replace("action rest:\n        pass", "action rest:\n        send Ping to A")
+    events = "".join(f'event {name} = "{name}s" as "action={name}"\n' for name in ("arm", "rest"))
+    events += 'event got = "got it" as "node=b kind=recv message=Ping"\n'
+    logs = {"a": "0 arms, 9000 idles", "b": "0 rests, 6000 got it"}
+    finding = of_files(tmp_path, spec, events, logs, constants={"network.delay": "0..100ms"})
+    assert verdict(finding) == "A.t long"
+    assert finding.data["durations"]["logged"].startswith("5.")
+
+
+def test_fractional_slack_is_an_error():
+    with pytest.raises(UserError, match="not a duration"):
+        dscheck.verify(ROOT / "traces/failover/healthy", durations=True, slack=0.25, **FAILOVER)

@@ -1,0 +1,4 @@
+# The lines of cluster.py, as steps of failover.dsc. It logs neither heartbeats nor votes.
+event stands = "stands for election" as "action=election"
+event wins = "leads term {t}" as "observes=true vars.role=leader vars.term={t}"
+optional event kill = "killed {node}" as "action=crash"
