@@ -1,6 +1,6 @@
 """Confirmation and explanation of liveness counterexamples (lassos and traps), using only the reference semantics."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import islice, product
 
 from dscheck.base.explanation_errors import explaining, explanatory
@@ -44,11 +44,13 @@ class LassoExplanation:
         fairness: why the cycle satisfies each fairness condition, followed by the clocks that grow in each
             iteration.
         obstacles: the steps that could bring the goal closer, and what stops them.
+        unfair_actions: the actions whose fairness would rule out this run.
     """
 
     why: tuple[Reason, ...]
     fairness: tuple[Reason, ...]
     obstacles: Obstacles
+    unfair_actions: tuple[str, ...] = ()
 
 
 def explain_lasso(
@@ -89,8 +91,9 @@ def explain_lasso(
         ]
     fairness += _restarted_entries(system, conditions, loop, steps, label)
     why, goal = _missed_goal(system, prop, instance, loop, run)
+    unfair = tuple(_unfair_actions(system, cycle, steps))
     if is_brief:
-        return LassoExplanation(why, tuple(fairness), Obstacles())
+        return LassoExplanation(why, tuple(fairness), Obstacles(), unfair)
     if isinstance(goal, Read) and goal.variable.startswith(LIVENESS_FLAG):  # No statement of the spec assigns it.
         read = read_by(system, prop.declared_instances[loop.instance].atoms)
         obstacles = Obstacles(slots=[slot for slot, (variable, _) in enumerate(layout.slots) if variable.name in read])
@@ -104,7 +107,7 @@ def explain_lasso(
     with explaining():
         obstacles.reasons += tuple(islice(_starved_steps(system, conditions, obstacles, label), _MAX_UNFAIR_STEPS))
     bindings = (Reason(f"for {name} = {value}", "") for name, value in instance.bindings.items())
-    return LassoExplanation((*bindings, *why), tuple(fairness), obstacles)
+    return LassoExplanation((*bindings, *why), tuple(fairness), obstacles, unfair)
 
 
 def explain_as_written(system: System, prop: Property, loop: Loop, run: Run) -> tuple[Reason, ...]:
@@ -312,6 +315,25 @@ def _starved_timers(system: System, conditions: Sequence[ObligationStatus], cycl
 def _has_own_fairness(rule: Rule) -> bool:
     is_fair = any(obligation.enables for obligation in rule.obligations)
     return rule.kind in {"action", "timeout", "quorum"} and is_fair and not rule.fault_variant
+
+
+@explanatory
+def _unfair_actions(system: System, cycle: Sequence[State], steps: Sequence[Transition]) -> Iterator[str]:
+    """Name the actions without fairness that some process could take in every state of the cycle, but never does."""
+
+    def with_process(candidates: Iterable[Transition]) -> set[tuple[int, object]]:
+        return {(step.rule, step.bindings[0].value) for step in candidates if step.rule in unfair}
+
+    unfair = {
+        number
+        for number, rule in enumerate(system.rules)
+        if rule.kind == "action" and not rule.is_fault and not _has_own_fairness(rule)
+    }
+    enabled = (with_process(step for step in transitions(system, state) if step.successor != state) for state in cycle)
+    neglected = next(enabled) - with_process(steps)
+    while neglected and (also_enabled := next(enabled, None)) is not None:
+        neglected &= also_enabled
+    yield from sorted({system.rules[number].name for number, _ in neglected})
 
 
 @explanatory

@@ -327,6 +327,7 @@ class Counterexample:
         initial_assignments: the statements of `on start` that gave variables of the explanation their values.
         faults: the faults of the run, each with what it erased.
         contrast: how the steps differ under the constants of a check that expects the property to hold.
+        unfair_actions: for a lasso, the actions that stay enabled but are never taken, because they are not `fair`.
     """
 
     property: str
@@ -353,6 +354,7 @@ class Counterexample:
     initial_assignments: tuple[Assignment, ...] = ()
     faults: tuple[Reason, ...] = ()
     contrast: Contrast | None = None
+    unfair_actions: tuple[str, ...] = ()
 
     @builtins.property  # The field `property` shadows the built-in.
     def length(self) -> int:

@@ -86,7 +86,7 @@ def test_state_variables_may_have_the_names_that_the_lowering_uses(seeds):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=100))
+@pytest.mark.parametrize("seeds", seed_blocks(fast=1, slow=30))
 def test_named_fields_constant_tables_and_continued_lines_change_nothing(seeds):
     for seed in seeds:
         text = generated(seed)

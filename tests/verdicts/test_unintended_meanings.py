@@ -4,6 +4,7 @@ import pytest
 
 from dscheck.base.options import CheckOptions
 from dscheck.pipeline import check_text
+from dscheck.report.text.as_text import report_as_text
 
 
 def result_of(text):
@@ -39,3 +40,27 @@ process A:
     on Ask(n) when n == 1: pass
 check c: deadlock = false expect holds""")
     assert {one.text for one in result.warnings if "Ask" in one.text} == {warning}
+
+
+TICK = "fair action tick: odd = not odd"
+
+
+@pytest.mark.parametrize(
+    ("actions", "is_named"),
+    [
+        (["action sweep: dirty = false"], True),
+        (["action sweep: dirty = false", TICK], True),
+        (["action sweep when not odd: dirty = false", TICK], False),
+        (["action sweep when odd: dirty = false"], False),
+        (["action sweep: dirty = true"], False),
+        ([TICK], False),
+    ],
+)
+def test_an_expected_liveness_violation_names_the_actions_that_fairness_would_force(actions, is_named):
+    process = "\n    ".join(["process A:", "var dirty: bool = true", "var odd: bool = false", *actions])
+    checks = "check one: expect violates clean\ncheck two: expect violates clean"
+    text = f"protocol P\n{process}\neventually clean: not A.dirty\n{checks}\n"
+    report = check_text(text, CheckOptions(is_brief=True))
+    assert report.exit_code() == 0
+    assert report.files[0].checks[0].counterexamples[0].unfair_actions == ("sweep",) * is_named
+    assert ("not fair: sweep" in report_as_text(report)) is is_named

@@ -16,6 +16,7 @@ from dscheck.results.verdict import EXHAUSTIVE, BlockResult, CheckResult, FileRe
 _MAX_LISTED_WIDTH = 20  # Properties whose names take more cells are only counted.
 _MAX_SUMMARY_WIDTH = 44  # A longer summary does not widen its column.
 _MAX_DETAILS = 12  # Lines below a shared qualifier.
+_MAX_UNFAIR_ACTIONS = 4
 _Result = CheckResult | BlockResult
 
 
@@ -141,7 +142,10 @@ def _summary(result: _Result) -> list[str]:
             return [printable(result.reason), "as expected"]
         is_plain = run.loop_from is None and run.property != "deadlock"
         text = printable(with_length(run.property + " violated" * is_plain, run))
-        return [text + " (may not be the shortest)" * (run.lower_bound is not None), "as expected"]
+        phrases = [text + " (may not be the shortest)" * (run.lower_bound is not None), "as expected"]
+        if run.unfair_actions:
+            phrases.append(printable(f"enabled but not fair: {listed(run.unfair_actions, _MAX_UNFAIR_ACTIONS)}"))
+        return phrases
     if result.reason == EXHAUSTIVE:
         return [f"{_what_holds(result)} ({counted(result.statistics.states, 'state')})"]
     return printable(result.reason).split(", ")  # It states the bound, the constraint or the assumptions.
