@@ -65,6 +65,13 @@ def test_compressed_standard_input_is_quoted(tmp_path, monkeypatch):
         assert quotes(dscheck.verify("-", rules=tmp_path / "rules.dsc")) == ["job 7 done"]
 
 
+@pytest.mark.parametrize("limit", [0, 1 << 20])
+def test_record_of_a_long_or_short_document_is_quoted(tmp_path, monkeypatch, limit):
+    monkeypatch.setattr("dscheck.traces.reading.excerpts._MAX_DOCUMENT_BYTES", limit)
+    records = [{"timestamp": f"@{n}", "textPayload": f"job {n} done", "logName": "app", "resource": {}} for n in (1, 7)]
+    assert quotes(verified(tmp_path, RULES, json.dumps(records, indent=2))) == ["job 7 done"]
+
+
 def test_deleted_log_has_no_quotations(tmp_path):
     assert not entries_at(str(tmp_path / "gone.log"), {1}, ["log"], ReadOptions())
 
@@ -80,7 +87,7 @@ def test_format_has_the_rule_the_line_and_the_run_as_text(tmp_path, render):
 
 def test_note_of_several_runs_is_printed_once(tmp_path):
     log = "=== RUN A ; job 7 done ; === RUN B ; job 8 done ; === RUN C ; job 1 done"
-    report = verified(tmp_path, RULES + 'optional event lost = "link lost"', log, delimiter="^=== RUN")
+    report = verified(tmp_path, RULES + 'event done = "link lost {id}"', log, delimiter="^=== RUN")
     assert str(report).count("link lost") == 1
 
 

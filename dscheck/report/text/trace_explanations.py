@@ -37,7 +37,7 @@ def reason_beside_core(finding: TraceFinding) -> str:
         if event.quote:
             described = f"{event.place}: {event.text}"
             reason = re.sub(rf"\n.* · {re.escape(f'{event.text} ({event.place})')}(?!.)", "", reason)
-            reason = reason.removeprefix(f"{described}: ")
+            reason = reason.removeprefix(f"{described}: ").removeprefix(f"{event.place}: ")
             reason = f"{reason}\n".replace(f"{described}\n", f"{event.place}\n").removesuffix("\n")
     return reason
 

@@ -1,7 +1,9 @@
 """Reads a few entries of a log again, by their line numbers."""
 
+import json
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
+from contextlib import suppress
 from itertools import chain
 
 from dscheck.traces.errors import PipeNotKept, TraceError
@@ -14,6 +16,8 @@ from dscheck.traces.reading.entries import LogEntry
 from dscheck.traces.reading.log_formats import LOG_FORMATS, entry_reader
 from dscheck.traces.reading.skipped_lines import SkippedLines
 
+_MAX_DOCUMENT_BYTES = 2 << 20
+_MAX_RECORD_LINES = 500
 _CONTEXT = 8  # lines before an entry, which may hold its timestamp or the first parts of a split line
 
 
@@ -31,8 +35,9 @@ def entries_at(
         if form not in LOG_FORMATS:
             return {}
         if _is_document(source, form):
-            return _entries(source, form, options, lines)
-        excerpt = dict(_excerpt(source, lines))
+            return _entries_of_document(source, form, options, lines)
+        nearby = {near for line in lines for near in range(max(1, line - _CONTEXT), line + 1)}
+        excerpt = dict(_excerpt(source.line_blocks("backslashreplace"), nearby))
         wanted = {at: line for at, line in enumerate(excerpt, 1) if line in lines}
         entries = _entries(source_of("\n".join(excerpt.values()) + "\n", str(file)), form, options, wanted)
         return {wanted[at]: entry for at, entry in entries.items()}
@@ -47,10 +52,35 @@ def _is_document(source: Source, form: str) -> bool:
     return starts_array_of_objects(source.head)
 
 
-def _excerpt(source: Source, lines: Collection[int]) -> Iterator[tuple[int, str]]:
-    """Yield some lines with their context. Blocks without any are not split, and the rest of the file is not read."""
-    pending = sorted({near for line in lines for near in range(max(1, line - _CONTEXT), line + 1)}, reverse=True)
-    for block in source.line_blocks("backslashreplace"):
+def _entries_of_document(
+    source: Source, form: str, options: ReadOptions, lines: Collection[int]
+) -> dict[int, LogEntry]:
+    """Parse a short document again. Of a long one, for which that is too slow, cut out the indented records."""
+    blocks = source.line_blocks("backslashreplace", limit_length=False)
+    start: list[LineBlock] = []
+    size = 0
+    while size <= _MAX_DOCUMENT_BYTES:
+        if (block := next(blocks, None)) is None:
+            return _entries(Source(source.name, (one.data for one in start)), form, options, lines)
+        start.append(block)
+        size += len(block.data)
+    spans = {line: range(line, line + _MAX_RECORD_LINES) for line in lines}
+    texts = dict(_excerpt(chain(start, blocks), {number for span in spans.values() for number in span}))
+    entries = {}
+    for line, span in spans.items():
+        if texts.get(line, "").strip() != "{":
+            continue
+        with suppress(ValueError, TraceError):  # The record is too long, or needs the objects around it.
+            record, _ = json.JSONDecoder().raw_decode("".join(texts.get(number, "") for number in span).lstrip())
+            if alone := _entries(source_of(json.dumps([record]), source.name), form, options, (1,)):
+                entries[line] = alone[1]
+    return entries
+
+
+def _excerpt(blocks: Iterable[LineBlock], lines: Collection[int]) -> Iterator[tuple[int, str]]:
+    """Yield some lines. Blocks without any are not split, and the rest of the file is not read."""
+    pending = sorted(lines, reverse=True)
+    for block in blocks:
         end = block.first_line + block.line_count
         if pending and pending[-1] < end:
             texts = dict(block.lines())

@@ -137,8 +137,12 @@ def _message(entry: LogEntry, witness: Witness, keys: Collection[str], *, of_rul
     if is_logfmt and len(line) <= _MAX_WHOLE_RECORD:
         return line
     pairs = _pairs(entry, witness.node, words)
+    sentences = [key for key, value in pairs.items() if " " in value]
+    has_unknown_key = not message and len(sentences) == 1  # such as `Output`, of `go test -json`
+    if has_unknown_key:
+        message = pairs.pop(sentences[0]).strip()
     text = " ".join((message, *(f"{key}={value}" for key, value in pairs.items())))
-    if message and (len(text) > _MAX_WHOLE_RECORD or not of_rule):
+    if message and (len(text) > _MAX_WHOLE_RECORD or has_unknown_key or not of_rule):
         names = {*keys, *words}
         text = message
         for key, value in pairs.items():

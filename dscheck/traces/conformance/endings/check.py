@@ -125,7 +125,7 @@ class EndCheck:
     def rejection(self) -> TraceFinding:
         """Explain why none of the explanations that the latest search has found meets the goal."""
         end = closest_end(self._settling, self._ends)
-        finding = StuckRun(self._search, self._grouped, self._settling, end).rejection()
+        finding = StuckRun(self._search, self._grouped, self._settling, end).rejection(seeks_culprit=self._is_finished)
         return replace(finding, counts={"explained": len(self._grouped.steps), "explanations": len(self._ends)})
 
     def after_stop(self, undecided: TraceFinding) -> TraceFinding:

@@ -96,10 +96,10 @@ class StuckRun:
         if culprit:
             self._concerned = list(dict.fromkeys((culprit[0], *self._concerned)))
         shown = self._concerned[:_MAX_NODES]
-        undone = list(islice(chain(self._unsent(), self._undelivered(), self._enabled()), _MAX_OPEN))
-        undone = [one for one in undone if not one.is_routine] or undone
+        open_steps = list(islice(chain(self._unsent(), self._undelivered(), self._enabled()), _MAX_OPEN))
+        undone = [one for one in open_steps if not one.is_routine] or open_steps
         lines = [*self._broken_final(), *identities(self._matcher, shown)]
-        if culprit:
+        if culprit and (len(open_steps) != 1 or undone[0].is_routine):  # The only open step speaks for itself.
             process, names = culprit
             lines.append(f"{self._name(process)} never takes {' and then '.join(names)}, which would make `final` true")
         for one in undone:
