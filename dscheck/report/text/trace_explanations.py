@@ -38,6 +38,8 @@ def reason_beside_core(finding: TraceFinding) -> str:
             described = f"{event.place}: {event.text}"
             reason = re.sub(rf"\n.* · {re.escape(f'{event.text} ({event.place})')}(?!.)", "", reason)
             reason = reason.removeprefix(f"{described}: ").removeprefix(f"{event.place}: ")
+            if event.role in ("starts it", "ends it"):  # of a duration
+                reason = re.sub(rf"\n  it \w+ at {re.escape(described)}(?!.)", "", reason)
             reason = f"{reason}\n".replace(f"{described}\n", f"{event.place}\n").removesuffix("\n")
     return reason
 

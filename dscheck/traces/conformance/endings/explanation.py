@@ -86,7 +86,7 @@ class StuckRun:
         self._live = [actor for actor in self._moves.steps.actors if actor and actor not in down]
         self._concerned = self._concerned_processes()
 
-    def rejection(self, *, seeks_culprit: bool = True) -> TraceFinding:
+    def rejection(self, *, seeks_culprit: bool) -> TraceFinding:
         """Return the finding. Its core has the last event of each node concerned.
 
         Args:
