@@ -2,6 +2,7 @@
 
     python bench/traces_templates.py [--megabytes 100] [--layout text] [--baseline OTHER/bin/dscheck] [--keep FOLDER]
     python bench/traces_templates.py --prefix kubectl
+    python bench/traces_templates.py --suite tests --megabytes 50 [--layout json]
     python bench/traces_templates.py --export loki --export elasticsearch --export otlp [--lines 100000] [--layout text]
     python bench/traces_templates.py --cluster all --megabytes 50 [--layout text] [--per-node] [--violated]
 
@@ -19,7 +20,7 @@ import tempfile
 from collections.abc import Iterator
 from datetime import datetime, timedelta
 from importlib.util import find_spec
-from itertools import islice
+from itertools import count, islice
 from pathlib import Path
 from uuid import UUID
 
@@ -137,6 +138,28 @@ def compare_on_cluster(name: str, folder: Path, options: argparse.Namespace) -> 
             compare(f"{name}: {row}", [log, "--rules", rules], options, status)
 
 
+def compare_on_suite(folder: Path, options: argparse.Namespace) -> None:
+    """Check the output of Go tests of 5,000 lines each. The baseline finds the delimiter in JSON only without `^`."""
+    log = folder / "suite.log"
+    with log.open("w", encoding="utf-8") as file:
+        for number in count():
+            part, position = divmod(number, 5000)
+            test = f"Test{part}"
+            if options.suite == "subtests":
+                test = f"Test{part // 4}" + (f"/step{part % 4}" if part % 4 else "")
+            line = f"2025/03/14 10:00:01 server {number % 5} {'polls queue' if number % 4 else 'ships order'} {number}"
+            if position == 0:
+                if file.tell() >= options.megabytes * 1e6:
+                    break
+                line = f"=== RUN   {test}"
+            if options.layout == "json":
+                line = json.dumps({"Action": "output", "Package": "shop", "Test": test, "Output": f"{line}\n"})
+            print(line, file=file)
+    rules = folder / "suite.dsc"
+    rules.write_text('event e = "ships order {id}"\nrule r: forall a, b in e: a.id == b.id implies a == b\n', "utf-8")
+    compare(options.suite, [log, "--rules", rules, "--delimiter", "=== RUN"], options)
+
+
 def main() -> None:
     parser = comparison_parser(__doc__)
     parser.add_argument("--megabytes", type=float, default=100)
@@ -147,6 +170,7 @@ def main() -> None:
     parser.add_argument("--export", choices=EXPORTS, action="append")
     parser.add_argument("--lines", type=int, default=100_000, help="of an export")
     parser.add_argument("--cluster", choices=(*CLUSTERS, "all"))
+    parser.add_argument("--suite", choices=("tests", "subtests"), help="split the output of `go test`")
     parser.add_argument("--per-node", action="store_true", help="give each node of the cluster a file")
     parser.add_argument("--violated", action="store_true", help="end the log of the cluster with a violation")
     options = parser.parse_args()
@@ -157,6 +181,9 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as temporary:
         folder = Path(options.keep or temporary).resolve()
         folder.mkdir(parents=True, exist_ok=True)
+        if options.suite:
+            compare_on_suite(folder, options)
+            return
         if options.cluster:
             for name in CLUSTERS:
                 if options.cluster in (name, "all"):

@@ -6,6 +6,7 @@ import re
 import pytest
 
 from dscheck.traces.formats import sources
+from dscheck.traces.rules.checker import RuleChecker
 from tests.support.rule_logs import verified
 
 ONCE = 'event e = "ships {id}"\nrule once: forall a, b in e: a.id == b.id implies a == b\n'
@@ -148,3 +149,23 @@ def test_skipped_parts_are_reported(tmp_path):
 
 def test_parallel_tests_have_a_note(tmp_path):
     assert "-parallel 1" in checked(tmp_path, ONCE, f"{PAUSED}, CONT A, CONT B, ships 1").traces[0].notes[0]
+
+
+def test_unfinished_check_of_joined_subtests_is_unknown(tmp_path, monkeypatch):
+    check = RuleChecker.check
+
+    def limited(checker, name):
+        if len(checker.trace.events) > 1:
+            raise MemoryError
+        return check(checker, name)
+
+    monkeypatch.setattr(RuleChecker, "check", limited)
+    assert checked(tmp_path, ONCE, "RUN A, ships 1, RUN A/x, ships 2").outcome == "unknown"
+
+
+def test_delimiter_of_a_script_ends_the_runs_of_all_packages(tmp_path):
+    def layout(line):
+        return line if line.startswith("seed") else as_record(line)
+
+    report = checked(tmp_path, PAID, "RUN A, pays 1, ships 1, seed 2, ships 1", layout, delimiter="^=== RUN|^seed")
+    assert summary(report) == "A accepted, 2 rejected"

@@ -69,7 +69,7 @@ def outcomes(folder, steps: list[str], *, is_shared: bool = True, **options) -> 
     [
         ("a wins, a dies, b wins", "accepted"),
         ("a wins, b wins, a works, a dies", "rejected"),
-        ("a wins, a dies, a drains, b wins", "accepted"),
+        ("a wins, a dies, a drains, b wins, a dies", "accepted"),
         ("a wins, a dies, a drains, b wins, a works", "unknown"),
         ("a wins, a dies, b wins, a returns, a works", "accepted"),
         ("a Starting server, a wins, a dies, a drains, b wins, a flushes, a Starting server", "unknown"),
@@ -85,7 +85,7 @@ def test_crash_counts_from_the_last_line_of_its_process(tmp_path, steps, outcome
     assert outcomes(tmp_path, steps.split(", "), order=order) == [outcome] * 3
 
 
-@pytest.mark.parametrize("seed", [*range(20), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(20, 300))])
+@pytest.mark.parametrize("seed", [*range(10), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(10, 300))])
 def test_random_crash_log_has_one_verdict_by_fields_mapping_and_declarations(tmp_path, seed):
     random = Random(seed)
     takes, gives_up = random.choice([("wins", "yields"), ("enters", "leaves")])
