@@ -165,6 +165,7 @@ def test_failover_after_a_quiet_hour_is_timed_from_the_kill(gap, seconds, tmp_pa
     finding = conformance(write_logs(tmp_path / "run", failover_logs(HOUR, gap)), **FAILOVER)
     assert verdict(finding) == "Node.election long"
     assert round(float(finding.data["durations"]["logged"].removesuffix("s"))) == seconds
+    assert any("more rounds" in str(event) for event in finding.diagram.events)
 
 
 def test_undecided_search_is_unknown_with_its_likely_culprit(tmp_path, monkeypatch):

@@ -43,6 +43,8 @@ def _event(execution: Execution, move: int, lanes: tuple[str, ...], row: int, ti
     node = execution.name(execution.actor(move))
     name = rule.name if rule else execution.witness(move).text.removeprefix(f"{node} ")
     source = f":{line.witness.place.line}" if line else "unlogged"
+    if move in execution.skips:
+        source += ", then more rounds"
     kind: EventKind = "receive" if rule and rule.kind == "arrival" else "local"
     mark = _MARKS.get(rule.kind, "") if rule else ""
     lane = lanes.index(node)
@@ -59,7 +61,7 @@ def _arrows(execution: Execution, rows: Mapping[int, int]) -> Iterator[Arrow]:
         flights = list(_oldest_first(execution))
     for message, start, end in flights:
         is_drawn = start in rows and end in rows
-        if end is not None and is_drawn:
+        if end is not None and is_drawn and not any(start <= skip < end for skip in execution.skips):
             yield Arrow(message, rows[start] - 1, rows[end] - 1)
 
 

@@ -17,7 +17,7 @@ from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.conformance.timed.blame import Culprit, culprits
 from dscheck.traces.conformance.timed.execution import Execution
-from dscheck.traces.conformance.timed.intervals import Interval, Subject
+from dscheck.traces.conformance.timed.intervals import NOW, Interval, Subject
 from dscheck.traces.conformance.timed.measured import is_measured
 from dscheck.traces.conformance.timed.search import Excuses, TimedSearch
 from dscheck.traces.conformance.timed.strategy import Outcome, prompt_search, run_searches
@@ -199,7 +199,10 @@ def _may_be_cut(failed: Reading) -> bool:
         return False
     for execution, span, _ in failed.blamed:
         first = failed.search.timestamps.first_lines.get(span.interval.subject.owner)
-        if first and span.interval.relaxed == "high" and execution.times()[span.start] < first.earliest:
+        if first is None or span.interval.relaxed != "high":
+            continue
+        earliest_start = -execution.path[span.start].zone[first.origin][NOW]
+        if earliest_start < first.earliest and execution.times()[span.start] < first.earliest:
             return True
     return False
 
