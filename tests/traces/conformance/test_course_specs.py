@@ -26,7 +26,7 @@ def declaration(name):
 
 @pytest.fixture
 def verify(tmp_path):
-    def run(spec, log, events="out got does_enter does_crash does_recover", **options):
+    def run(spec, log, events="out got does_enter does_crash does_recover", *, is_timed=False, **options):
         """Return the finding of conformance. In the log, `1 > Ack > 2` is a send and its delivery."""
         lines = []
         for line in log.split("; "):
@@ -35,6 +35,8 @@ def verify(tmp_path):
                     lines += [f"{sender} sends {message} to {receiver}", f"{receiver} got {message} from {sender}"]
                 case _:
                     lines.append(line)
+        if is_timed:
+            lines = [f"10:00:{second:02}.000 {line}" for second, line in enumerate(lines)]
         (tmp_path / "run.log").write_text("\n".join(lines) + "\n", "utf-8")
         rules = tmp_path / "events.dsc"
         rules.write_text("".join(map(declaration, events.split())), "utf-8")
@@ -95,6 +97,13 @@ def test_line_of_a_silent_process_is_awaited_unless_its_log_is_missing(verify, s
 def test_rejection_says_if_the_spec_is_not_fitted_to_programs(verify, spec, log, options, advice):
     reason = verify(spec, log, **options).reason
     assert {text for text in ("one design", "--check real_programs") if text in reason} == advice
+
+
+def test_broadcasts_to_a_late_starter_may_overlap(verify):
+    to_second = "1 > Election > 2; 2 > Answer > 1"
+    to_third = "1 > Election > 3; 3 > Answer > 1"
+    log = f"{to_second}; {to_second}; {ANSWERED}; 3 > Coordinator > 1; 3 > Coordinator > 2; {to_third}; {to_third}"
+    assert verify("bully", log, is_timed=True, finished=True).outcome == "accepted"
 
 
 def test_message_that_a_logged_sender_cannot_send_is_rejected(verify):

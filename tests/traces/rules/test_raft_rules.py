@@ -173,7 +173,7 @@ def test_guide_prints_the_shipped_templates(call):
     ("lines", "expected"),
     [
         ("1 stands in term 2; 2 votes for 1 in term 2; 1 votes for 0 in term 2", {"stands", "voted"}),
-        ("0 stands in term 1; 0 wins term 1", {"started", "won"}),
+        ("0 stands in term 1; 0 wins term 1", {"won"}),
     ],
 )
 def test_rejection_shows_only_the_events_that_decide_it(tmp_path, lines, expected):
