@@ -121,6 +121,13 @@ def test_writers_without_events(writers, options, expected, stated, tmp_path):
     assert stated in finding.reason
 
 
+@pytest.mark.slow
+def test_guessed_writer_does_not_stop_after_its_last_line(tmp_path):
+    spec = WATCH.replace("Leader:", "Leader[2]:").partition("faults:")[0]
+    logs = {"follower1": "0 serves, 9000 suspects", "proxy": "0 ready", "cache": "0 ready"}
+    assert of_files(tmp_path, spec, QUIET, logs).outcome == "rejected"
+
+
 ALARM = 'event arm = "arms" as "node=A action=arm"\noptional event ring = "rings" as "node=A action=t"\n'
 
 
@@ -168,10 +175,12 @@ def test_failover_after_a_quiet_hour_is_timed_from_the_kill(gap, seconds, tmp_pa
     assert any("more rounds" in str(event) for event in finding.diagram.events)
 
 
-def test_undecided_search_is_unknown_with_its_likely_culprit(tmp_path, monkeypatch):
+@pytest.mark.parametrize("gap", [4000, pytest.param(-2000, marks=pytest.mark.slow, id="late report")])
+def test_undecided_search_is_unknown_with_its_likely_culprit(gap, tmp_path, monkeypatch):
     monkeypatch.setattr(strategy, "_MAX_IDLE_WORK", 1_000)
     monkeypatch.setattr(strategy, "_HULL_WORK_FACTOR", 0)
-    finding = conformance(write_logs(tmp_path / "run", failover_logs(HOUR, 4000)), **FAILOVER)
+    monkeypatch.setattr(strategy, "_IDLE_WORK_PER_LINE", 0)
+    finding = conformance(write_logs(tmp_path / "run", failover_logs(HOUR, gap)), **FAILOVER)
     assert (finding.outcome, finding.kind) == ("unknown", "too many")
     assert "Node.election" in finding.reason
 
@@ -188,6 +197,13 @@ def test_unrelated_periodic_timer_is_not_blamed(tmp_path):
     spec = FAILOVER["spec"].read_text("utf-8").replace("on start:", sweep)
     finding = of_files(tmp_path, spec, FAILOVER["rules"].read_text("utf-8"), failover_logs(HOUR, 4000))
     assert verdict(finding) == "Node.election long"
+
+
+def test_wrong_step_among_heartbeats_is_not_blamed_on_time(tmp_path):
+    events = f'{QUIET}event doubt = "doubts" as "observes=true vars.suspects=true"\n'
+    finding = of_files(tmp_path, WATCH, events, {**KILLED, "follower1": "0 serves, 8000 doubts"})
+    assert finding.outcome != "accepted"
+    assert "timeout watch" in finding.reason
 
 
 TICKS = PING.replace("on timeout u:\n        pass", "on timeout u:\n        start u").replace("t = 2s", "t = 60s")
