@@ -199,6 +199,7 @@ def test_unrelated_periodic_timer_is_not_blamed(tmp_path):
     assert verdict(finding) == "Node.election long"
 
 
+@pytest.mark.slow
 def test_wrong_step_among_heartbeats_is_not_blamed_on_time(tmp_path):
     events = f'{QUIET}event doubt = "doubts" as "observes=true vars.suspects=true"\n'
     finding = of_files(tmp_path, WATCH, events, {**KILLED, "follower1": "0 serves, 8000 doubts"})

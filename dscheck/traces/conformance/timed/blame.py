@@ -19,6 +19,7 @@ from dscheck.traces.conformance.timed.timestamps import ORIGIN
 _MAX_SOURCES = 3_000  # states before the refusal in which a bound may be relaxed
 _MAX_SOURCES_PER_LINE = 60
 _MAX_STATES = 1_500  # of one attempt
+_MAX_ADDED_INTERVALS = 16  # besides one message for each link
 _LINES_BEYOND = 30  # The relaxation that explains more of these is the likelier cause.
 
 _Bound = tuple[Kind, str, Side]
@@ -119,10 +120,15 @@ class _Attempt:
         self._search = search
         self._reached = reached
         self._repeated = repeated
+        self._max_intervals = 0
         self.length = min(search.length, reached + _LINES_BEYOND)
 
     def run(self, roots: Iterable[TimedExplanation]) -> TimedExplanation | None:
         """Return the best state beyond the refusal, if there is one."""
+        roots = list(roots)
+        # A heartbeat without its lower bound would fill the channels in no time, and each message enlarges the zone.
+        links = sum(self._search.system.processes.values()) ** 2
+        self._max_intervals = max(len(root.intervals) for root in roots) + links + _MAX_ADDED_INTERVALS
         visited = VisitedZones(self._search.system)
         with suppress(SearchLimitExceeded):
             best_first(self, roots, visited, _MAX_STATES, dives=True)
@@ -139,6 +145,8 @@ class _Attempt:
         return self._search.recorded_successors(source)
 
     def unrecorded_successors(self, source: TimedExplanation) -> Iterator[TimedExplanation]:
+        if len(source.intervals) > self._max_intervals:
+            return
         yield from (one for one in self._search.unrecorded_successors(source) if one.cost == source.cost)
         if self._repeated and source.progress <= self._reached:
             for interval, relaxed in _relaxations(self._search, source):
