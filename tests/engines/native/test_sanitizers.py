@@ -39,7 +39,7 @@ SELECTED = (
     " or (test_real_time and (expectation or unit or zones or stores or without_bound))"
     " or (test_merged_zones and (threads or checkpoint or budget or seeds0))"
     " or ((test_lamport_ranks or test_permuted_times) and (threads or too_many or of_a_lock or like_the_definition))"
-    " or (test_timed_steps and not many and not memory)"
+    " or (test_timed_steps and not many- and not memory)"
     " or (test_local_states and not many)"
     " or (probabilistic and not many and not storm)"
     " or ((bulk_reading or native_linearizability) and not many)"
