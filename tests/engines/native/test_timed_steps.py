@@ -13,7 +13,11 @@ from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.native.bytecode.compiler import compile_system
 from dscheck.engines.strategy import explore_system
 from dscheck.model.analysis.rewriting import map_effects
+from dscheck.model.domains import Bool
 from dscheck.model.effects import Write
+from dscheck.model.expressions import Apply, Read
+from dscheck.model.real_time import ZONE
+from dscheck.model.system import Property
 from dscheck.search.queries import queries_of
 from tests.support.fixtures.manual import ROOT
 from tests.support.generators.protocols import clocks
@@ -47,6 +51,34 @@ STATEMENTS = {
     "failure": "assert n == 0",
     "branch": "if n > 0: n = 0",
 }
+# Storing both sums relates them by the order of `a` and `b`, which only the zone knows.
+SUMS = """protocol Sums
+process P:
+    clock monotonic drift 0.1
+    var a: time? = none
+    var b: time? = none
+    var extended: bool = false
+    action read_a when a == none: a = now
+    action read_b when b == none: b = now
+    action extend when a != none and b != none and not extended:
+        a = a + 10, b = b + 10, extended = true
+reachable a_first: P.extended and P.a < P.b
+reachable b_first: P.extended and P.b < P.a
+final: true
+"""
+# The search ends only if the timestamps are lowered, also in the keys of the zone.
+STAMPS = """protocol Stamps
+message Ball(at: stamp)
+process P[2] ring:
+    clock lamport
+    var seen: stamp? = none
+    on start: send Ball(now) to others
+    on Ball(at) from q:
+        seen = at
+        send Ball(now) to q
+network:
+    delay 2..2
+"""
 GENERATORS = (
     random_timed_spec,
     lambda seed: clocks.spec_of(clocks.faulty_protocol(seed)),
@@ -91,12 +123,27 @@ def test_a_step_counts_only_if_it_is_due(kind, late):
         assert not any(result.branches)
 
 
-@pytest.mark.parametrize("declaration", ["progress soon: P.n > 0 ~> P.n == 0 within 1", "step busy: not quiet"])
-def test_a_zone_that_is_read_after_the_step_is_not_deferred(declaration):
-    (system,) = systems(RACE.format(late=3, statement="n = 0") + declaration + "\n")
-    result = searched(system)
-    assert result.violations
-    assert summary(result) == summary(searched(without_marks(system)))
+def test_a_zone_that_is_read_after_the_commit_is_not_deferred():
+    (system,) = systems(RACE.format(late=3, statement="n = 0") + "progress soon: P.n > 0 ~> P.n == 0 within 1\n")
+    assert not may_defer(system)
+    assert searched(system).violations.keys() == {"soon"}
+
+
+def test_a_zone_that_a_step_property_reads_is_not_deferred():
+    (system,) = systems(RACE.format(late=3, statement="n = 0"))
+    zone = Read(ZONE, (), system.variable(ZONE).domain)
+    unchanged = Property("unchanged", "step", Apply("==", (zone, replace(zone, old=True)), Bool()))
+    assert not may_defer(replace(system, properties=(unchanged,)))
+
+
+def test_a_renumbering_that_tests_the_zone_is_not_cached():
+    (system,) = systems(SUMS)
+    assert searched(system).witnesses.keys() == {"a_first", "b_first"}
+
+
+def test_logical_clocks_are_lowered_while_zones_are_merged():
+    (system,) = systems(STAMPS)
+    assert searched(system).end is SearchEnd.EXHAUSTED
 
 
 @pytest.mark.second_tier
