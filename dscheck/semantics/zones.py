@@ -85,10 +85,15 @@ def reordered(domain: Domain, keys: Sequence[Value], bounds: tuple[_Bound, ...])
     One that is sure to precede more others comes first, and ties are sorted by key. Zones that differ only in who has
     which deadline then tend to share one matrix. Equal keys keep their order, since each precedes the next.
     """
-    sort_key: Callable[[Value], Value] = order_key(element_of(inner_domains(domain)[0])) or (lambda key: key)
+    sort_key = _order_of_keys(domain)
     followers = _followers(bounds, len(keys) + 1)
     order = tuple(sorted(range(len(keys)), key=lambda index: (-followers[index], sort_key(keys[index]))))
     return tuple([keys[index] for index in order]), _permuted(bounds, order)
+
+
+@lru_cache(maxsize=16)
+def _order_of_keys(domain: Domain) -> Callable[[Value], Value]:
+    return order_key(element_of(inner_domains(domain)[0])) or (lambda key: key)
 
 
 @lru_cache(maxsize=4096)
