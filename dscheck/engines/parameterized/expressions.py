@@ -28,6 +28,7 @@ from dscheck.engines.parameterized.vocabulary import Vocabulary
 from dscheck.language import checked, syntax
 from dscheck.model import domains
 from dscheck.model.constants import DecimalValue, EnumValue
+from dscheck.model.system import up_name
 
 _MAX_RECORD_CASES = 100
 _SETS_INSTEAD = "use a set with one `for`, or a quantifier: `exists p, q in Node: …`, `{p.x for p in Node}`"
@@ -115,7 +116,7 @@ class ExpressionTranslator(Integers):
 
     def is_up(self, process: str, who: Value) -> str:
         """Return the formula stating that `who`, a member of `process`, has not crashed."""
-        name = f"up {process}"
+        name = up_name(process)
         own = self.scalar(who, self.processes(process).sort)
         return self.scalar(self.variable(name, own)).text if name in self.vocabulary.variables else "true"
 

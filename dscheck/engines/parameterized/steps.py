@@ -29,6 +29,7 @@ from dscheck.engines.parameterized.values import Maybe, Size, SymbolicMap, Value
 from dscheck.engines.parameterized.vocabulary import Vocabulary
 from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning, ProcessInfo, SharedVariableMeaning
+from dscheck.model.system import up_name
 
 DownLimits = Mapping[
     str, syntax.Expression
@@ -52,8 +53,8 @@ def initialization(vocabulary: Vocabulary, down_limits: DownLimits) -> SymbolicS
         step.initialise(name, variable)
     for info in checked.processes.values():
         with _for_all_members(step, info):
-            if f"up {info.name}" in vocabulary.variables:
-                step.set_flag(f"up {info.name}", on=True)
+            if up_name(info.name) in vocabulary.variables:
+                step.set_flag(up_name(info.name), on=True)
             for name, variable in info.variables.items():
                 step.initialise(f"{info.name}.{name}", variable)
     for info in checked.processes.values():
@@ -216,7 +217,7 @@ def _losses(vocabulary: Vocabulary) -> Iterator[SymbolicStep]:
 
 
 def _go_down(step: SymbolicStep, info: ProcessInfo, path: str = "true") -> None:
-    for name in (f"up {info.name}", *(f"{info.name}.{timer}" for timer in info.timers)):
+    for name in (up_name(info.name), *(f"{info.name}.{timer}" for timer in info.timers)):
         step.set_flag(name, on=False, path=path)
 
 
@@ -233,7 +234,7 @@ def _recovery(vocabulary: Vocabulary, info: ProcessInfo, *, loses_writes: bool =
     for name, variable in info.variables.items():
         if not variable.kind:
             step.initialise(f"{info.name}.{name}", variable)
-    step.set_flag(f"up {info.name}", on=True)
+    step.set_flag(up_name(info.name), on=True)
     before = step.now
     step.run(None, _hook_body(info, "recover"))
     if loses_writes:

@@ -37,6 +37,7 @@ from dscheck.language.checked import ProcessInfo
 from dscheck.model import domains
 from dscheck.model.analysis.intervals import cardinality
 from dscheck.model.lowering.context import Lowering
+from dscheck.model.system import up_name
 
 MAX_VALUES = 16  # values of a range or enum
 MAX_SHAPES = 256  # values of a set member or message, not counting its process IDs and timestamps
@@ -138,7 +139,7 @@ class Vocabulary(OpenConstants):
                 )
             self._declare(f"{info.name}.{timer}", own, f"running({{}}.{timer})", domains.Bool(), span)
         if self.lowering.configuration.may_crash(info.name):
-            self._declare(f"up {info.name}", own, "up({})", domains.Bool(), span)
+            self._declare(up_name(info.name), own, "up({})", domains.Bool(), span)
         if clock := self.lowering.live_clocks.get(info.name):
             self._declare(f"{info.name}.clock", own, "{}.clock", clock, span)
 

@@ -21,7 +21,7 @@ from dscheck.model.expressions import Apply, Bound, Read
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, negation
 from dscheck.model.lowering.faults import TORN_START
 from dscheck.model.plans import Plan
-from dscheck.model.system import Property, Rule, System, Variable
+from dscheck.model.system import Property, Rule, System, Variable, up_name
 from dscheck.results.verdict import Caution, Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.verdicts.running_check import RunningCheck
@@ -232,7 +232,7 @@ def _probe(system: System, fault: str) -> System:
                 case "reset", Write(name, indices, value) if rule and rule.kind == "crash" and roles[name] == "channel":
                     return (If(Apply("!=", (Read(name, indices, value.domain), value), BOOL), (_MARK,), ()), effect)
                 case "reset", Note("dropped", _, _, receiver) if isinstance(receiver.domain, Id):
-                    is_up = Read(f"up {receiver.domain.process}", (receiver,), BOOL)
+                    is_up = Read(up_name(receiver.domain.process), (receiver,), BOOL)
                     return (effect, If(is_up, (), (_MARK,))) if is_up.variable in roles else None
             return None
 
