@@ -7,7 +7,7 @@ orders. A rejection must hold in all of them, so it is confirmed on a history th
 
 from dataclasses import replace
 
-from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.account import Cause, Doubt, TimeRemedy
 from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, program_order
 from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order, known_order
@@ -20,7 +20,7 @@ from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.header_fields import RECORDER, has_mark, header_value, header_with_field, header_with_order
 from dscheck.traces.options import VerifyOptions
 
-_RECORD_TIMES = "Record `ts` for all operations."
+_RECORD_TIMES = TimeRemedy("Record `ts` for all operations.")
 _AFTER_SORTING = "--order {} applies to the events after sorting, which assumes that the clocks agree."
 
 
@@ -177,7 +177,9 @@ def why_order_is_refuted(trace: Trace) -> Doubt | None:
     if not (is_early := (latest < invoked) & kinds_of(trace.events, ("ok",))).any():
         return None
     problem = "The timestamps of other events contradict the order of the operations."
-    return Doubt(Cause.ORDER, problem, f"{_RECORD_TIMES} {DECLARE_SKEW}", trace.events[int(is_early.argmax())].place)
+    return Doubt(
+        Cause.ORDER, problem, TimeRemedy(f"{_RECORD_TIMES} {DECLARE_SKEW}"), trace.events[int(is_early.argmax())].place
+    )
 
 
 def in_program_order(trace: Trace) -> Trace:
@@ -307,7 +309,7 @@ def why_unordered(trace: Trace, *, is_valid: bool) -> Doubt | None:
         return doubt
     if Fact.BY_CAUSES in trace.edges.facts and not _causes_suffice(trace):
         problem = "Sequence numbers, messages or vector clocks contradict the lines, and do not order all operations."
-        return Doubt(Cause.ORDER, problem, f"{_RECORD_TIMES} {DECLARE_SKEW}")
+        return Doubt(Cause.ORDER, problem, TimeRemedy(f"{_RECORD_TIMES} {DECLARE_SKEW}"))
     if _is_spread_over_files(trace) and (not _causes_relate_processes(trace) or order_is_uncertain(trace)):
         return Doubt(Cause.ORDER, "The operations are in several files, and nothing orders them.", _RECORD_TIMES)
     if Fact.BY_CAUSES in trace.edges.facts or not _lines_contradict_timestamps(trace):
@@ -316,7 +318,7 @@ def why_unordered(trace: Trace, *, is_valid: bool) -> Doubt | None:
         problem = "Some events lack timestamps, and the others contradict the order of the lines."
         return Doubt(Cause.ORDER, problem, _RECORD_TIMES)
     if len(trace.header.nodes) > 1 and (is_valid or len(trace.files) > 1):
-        remedy = (
+        remedy = TimeRemedy(
             "Record `ts` from a monotonic clock, or pass --order total if one file has all lines in real-time order."
         )
         return Doubt(Cause.ORDER, "The timestamps of a process decrease, so the operations cannot be sorted.", remedy)

@@ -8,7 +8,7 @@ from typing import Any
 from dscheck.base.wording import counted
 from dscheck.host.interpreter import gc_paused
 from dscheck.host.terminal import shell_command
-from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, TimeRemedy
 from dscheck.traces.causality.history_order import (
     in_program_order,
     order_is_uncertain,
@@ -225,7 +225,9 @@ def _finding(trace: Trace, table: OperationTable, verdicts: Verdicts, level: Iso
         lines = [summary, finding.reason, *([_ASSUMED_ORIGINS] if verdicts.assumes_origins else [])]
         return replace(finding, reason="\n".join(lines), data={**data, **finding.data})
     if level == STRICT and lacks_real_time:
-        doubt = Doubt(Cause.ORDER, "The real-time order is uncertain.", "Record timestamps from one clock in `ts`.")
+        doubt = Doubt(
+            Cause.ORDER, "The real-time order is uncertain.", TimeRemedy("Record timestamps from one clock in `ts`.")
+        )
         kind, doubt = "order", why_files_overlap(trace) or doubt
     else:
         remedy = "Raise --timeout, or append unique values to lists."

@@ -20,6 +20,7 @@ from dscheck.traces.account import (
     DurationDoubt,
     IdentityDoubt,
     Subject,
+    TimeRemedy,
     as_doubt,
 )
 from dscheck.traces.causality.columns import once_per_trace
@@ -137,7 +138,8 @@ def _lone_fields(trace: Trace) -> list[_LoneField]:
             subject = counted_with(int(lacking.sum()), "event", "has", "have")
             place = events[int(lacking.argmax())].place
             text = f"{subject} `{field}` but no {companion}, the first at {place}."
-            omission = Omission(MISSING_FIELD, text, _SUPPLY_FIELD, place=place)
+            remedy = TimeRemedy(_SUPPLY_FIELD) if field == "ts_err" else _SUPPLY_FIELD
+            omission = Omission(MISSING_FIELD, text, remedy, place=place)
             is_tolerated = not for_all and bool((having & complete).any())
             found.append(_LoneField(checks, omission, is_tolerated))
 
@@ -421,7 +423,7 @@ def _misreadings(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
     assumes_line_order = finding.check in _REAL_TIME_CHECKS and trace.header.order != "total"
     if trace.unread_time and assumes_line_order:
         reason = f"The lines may not be in real-time order: {trace.unread_time} looks like a time, and goes backwards."
-        remedy = (
+        remedy = TimeRemedy(
             "Read it with a mapping file that sets `ts`, or pass --order total if the lines are in real-time order."
         )
         yield Omission(MISSING_FIELD, reason, remedy, Cause.ORDER)

@@ -14,7 +14,7 @@ from operator import attrgetter
 from typing import NamedTuple
 
 from dscheck.base.wording import counted
-from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject, TimeRemedy
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import CLOCKS_AGREE, DECLARE_SKEW, IF_CLOCKS_AGREE, is_declared_total
 from dscheck.traces.causality.time_intervals import has_declared_error
@@ -206,7 +206,10 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
         assumptions.append(Assumption(AssumptionKind.SCOPE, problem))
         if result.outcome is TraceOutcome.REJECTED:
             result = undecided(
-                result.kind, f"{result.reason}.", Doubt(Cause.INCOMPLETE, problem, "Record `ts`."), result.core
+                result.kind,
+                f"{result.reason}.",
+                Doubt(Cause.INCOMPLETE, problem, TimeRemedy("Record `ts`.")),
+                result.core,
             )
     counts = {
         "locks": len(uses),

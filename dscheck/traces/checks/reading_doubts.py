@@ -6,7 +6,7 @@ from dataclasses import replace
 from dscheck.traces.checks import single_leader
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import marks_of, nodes_in
-from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted
+from dscheck.traces.finding import NEEDED_FIELD, TraceFinding, TraceOutcome, doubted
 from dscheck.traces.unordered_lines import UnorderedLines, tied_events
 
 
@@ -49,7 +49,7 @@ def with_layout_remedy(trace: Trace, finding: TraceFinding) -> TraceFinding:
     may_hide_nodes = finding.kind == "one node" and trace.edges.node_key != "node"
     if may_hide_nodes and len(nodes_in(trace.events)) == 1:
         remedy = layout_remedy(trace, "node")
-    elif "`ts`" in finding.reason and not timed.all():
+    elif finding.data.get(NEEDED_FIELD) == "ts" and not timed.all():
         remedy = layout_remedy(trace, "ts", trace.events[int(timed.argmin())].place)
     if remedy in finding.reason:
         return finding
