@@ -8,7 +8,7 @@ from dscheck.base.explanation_errors import explanatory
 from dscheck.base.record import mutable
 from dscheck.base.wording import listed
 from dscheck.model.analysis.read_sets import reads_in, writes_in
-from dscheck.model.system import Rule, System
+from dscheck.model.system import Rule, System, up_name
 from dscheck.results.counterexample import Counterexample, MessageEvent, Reason, Step, expires_in
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.replay import Run
@@ -160,7 +160,7 @@ def _all_up(system: System, process: str) -> str:
 def _volatile_variables(recovery: Rule) -> set[str]:
     """Return the variables that a recovery initialises. It does so before it marks the process as up."""
     written = (write.variable for write in writes_in(recovery.body))
-    return set(takewhile(lambda name: name != f"up {recovery.process}", written))
+    return set(takewhile(lambda name: name != up_name(recovery.process), written))
 
 
 def _durable_reads_on_start(system: System, recovery: Rule) -> list[str]:
