@@ -35,6 +35,8 @@ def readme_commands() -> list[Command]:
             commands += map(Command, text.splitlines())
         elif mark == "output of check":
             commands[0] = Command(commands[0].line, text)
+        elif mark == "output":
+            commands[-1] = Command(commands[-1].line, text)
     return commands
 
 
