@@ -1,12 +1,11 @@
 """Checks the names and types of a rule file, and translates its formulas to terms."""
 
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from decimal import Decimal
 from functools import reduce
 from itertools import count, takewhile
-from typing import NamedTuple
 
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.source import SourceFile, Span
@@ -19,8 +18,6 @@ from dscheck.language.rules.event_fields import parse_fields
 from dscheck.language.rules.operators import (
     AVAILABLE,
     RuleError,
-    Type,
-    Typed,
     arithmetic,
     common_type,
     compared,
@@ -38,11 +35,15 @@ from dscheck.language.rules.terms import (
     ZERO,
     Adjacent,
     Claim,
+    Closure,
     Field,
     Operation,
     Quantified,
     RuleFile,
+    Scope,
     Term,
+    Type,
+    Typed,
     Value,
     Variable,
     adjacency,
@@ -53,15 +54,6 @@ from dscheck.language.rules.terms import (
     negation,
 )
 
-
-class Closure(NamedTuple):
-    """The expression that a constant or a parameter stands for. It may be a set, which has no term."""
-
-    node: syntax.Expression
-    scope: "Scope"
-
-
-Scope = Mapping[str, Typed | Closure | tuple[syntax.Function, "Scope"]]
 _DECLARATION = re.compile(r"rule \w+:|def \w+\(|(?:const|(?:optional )?event) \w+ =")
 _BUILT_IN: Scope = {
     "true": Typed(TRUE, Type.BOOLEAN),

@@ -4,8 +4,6 @@ A field has no type of its own. Its use decides whether it is read as a conditio
 """
 
 from dataclasses import replace
-from enum import StrEnum
-from typing import NamedTuple
 
 from dscheck.base.diagnostics import Diagnostic
 from dscheck.base.source import Span
@@ -16,6 +14,8 @@ from dscheck.language.rules.terms import (
     Operation,
     Quantified,
     Term,
+    Type,
+    Typed,
     Value,
     conjunction,
     disjunction,
@@ -28,36 +28,6 @@ AVAILABLE = (
     "`in`, + - * /, -> and ||"
 )
 Spans = tuple[Span, Span]  # of the two operands
-
-
-class Type(StrEnum):
-    """The type of an expression, as diagnostics name it."""
-
-    BOOLEAN = "a condition"
-    NUMBER = "a number"
-    DURATION = "a duration"
-    STRING = "a string"
-    FIELD = "a field"
-    NONE = "`none`"
-    INSTANT = "a timestamp"
-    EVENT = "an event"
-    TUPLE = "a tuple"
-
-
-class Typed(NamedTuple):
-    """A term and its type.
-
-    Attributes:
-        offset: of an instant, the duration to add to the term.
-        divisor: of a ratio, what to divide the term by. Comparisons multiply it out, so that nothing is rounded.
-        items: of a tuple, which has no term of its own.
-    """
-
-    term: Term
-    type: Type
-    offset: Term = ZERO
-    divisor: Term = ONE
-    items: tuple["Typed", ...] = ()
 
 
 class RuleError(Exception):

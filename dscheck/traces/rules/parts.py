@@ -6,9 +6,8 @@ from typing import NamedTuple
 from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.formatting.expressions import format_expression
-from dscheck.language.rules.lowering import Closure, FormulaLowering, Scope
-from dscheck.language.rules.operators import Typed
-from dscheck.language.rules.terms import Field, Quantified, Term, Variable, subterms
+from dscheck.language.rules.lowering import FormulaLowering
+from dscheck.language.rules.terms import Closure, Field, Quantified, Scope, Term, Typed, Variable, subterms
 from dscheck.language.syntax.traversal import substituted, walk
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.rules.bounds import Truth
