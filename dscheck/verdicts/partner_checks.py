@@ -52,12 +52,13 @@ def with_contrasts(check: ViolatedCheck, result: CheckResult, violations: Sequen
 
 def _contrast(check: ViolatedCheck, violation: Violation) -> Contrast | None:
     """Compare a violation with the first partner under whose constants some step differs."""
+    system = violation.drift_free or check.system
     for partner in islice(_partners(check, violation), _MAX_PARTNERS):
-        variant = _variant(check, partner)
+        variant = _variant(check, partner, is_drift_free=violation.drift_free is not None)
         if variant is None:
             continue
-        run = violating_run(check.system, violation)
-        comparison = compare(check.system, run, violation.property, variant)
+        run = violating_run(system, violation)
+        comparison = compare(system, run, violation.property, variant)
         if comparison.differences and _is_relevant(check.plan, partner, comparison):
             constants = {name: variant.settings[name] for name in _adopted_constants(check.plan, partner)}
             return Contrast(partner.name, constants, comparison.differences[:_MAX_DIFFERENCES])
@@ -158,7 +159,7 @@ def _adopted_constants(plan: Plan, partner: Plan) -> list[str]:
     return [name for name in names if _is_switch(plan, name)] or names
 
 
-def _variant(check: ViolatedCheck, partner: Plan) -> System | None:
+def _variant(check: ViolatedCheck, partner: Plan, *, is_drift_free: bool) -> System | None:
     """Lower the check with a partner's constants, but its own network, faults and scenario. None if that fails."""
     plan = check.plan
     names = _adopted_constants(plan, partner)
@@ -168,8 +169,9 @@ def _variant(check: ViolatedCheck, partner: Plan) -> System | None:
     if mixed is None or any(mixed.constants[name] != partner.configuration.constants[name] for name in names):
         return None
     configuration = replace(plan.configuration, constants=mixed.constants, durations=mixed.durations)
+    plan = replace(plan, configuration=configuration)
     try:
-        variant = check.lower(check.checked, replace(plan, configuration=configuration))
+        variant = check.lower(check.checked, plan.without_drift() if is_drift_free else plan)
     except SpecError:
         return None
     return variant if variant.processes == check.system.processes else None

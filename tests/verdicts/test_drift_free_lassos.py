@@ -70,6 +70,15 @@ def test_only_the_lasso_comes_from_drift_0():
     assert not any("possible only if" in reason.text for reason in run.why)
 
 
+def test_lasso_is_compared_with_its_repair_at_drift_0():
+    race = RACE.replace("is_done = true\n        start t", "is_done = STICKS\n        start t")
+    checks = "check broken: expect violates live\ncheck repaired: STICKS = false expect holds\n"
+    broken, repaired = check_text(f"{race}const STICKS = true\n{STUCK}{checks}", CheckOptions()).checks
+    assert broken.met
+    assert repaired.met
+    assert broken.counterexamples[0].contrast.differences
+
+
 def test_violation_that_needs_drift_is_found():
     assert checked(f"progress live: {OVERTAKES} ~> false\n").outcome is Outcome.VIOLATED
 
