@@ -26,6 +26,8 @@ TAKEN = {
     "yaml": "here: the action and the hooks have these inputs",
     "toml": "test_integration_docs.py: read",
     "ini": "test_pytest_settings.py: every setting exists",
+    "go": "test_raft_rules.py: the rules read what these lines print",
+    "py": "likewise",
     "text": "not executable",
 }
 
