@@ -7,6 +7,7 @@ spends a `WorkBudget`. Sizes are in bytes and times in seconds.
 
 import _thread
 import signal
+import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -162,8 +163,8 @@ def guarded(limits: Limits, clock: Callable[[], float] = time.monotonic) -> Iter
             with lock:
                 if not active:
                     return
-                _interrupt(thread, reason)
-            over.wait(_RETRY_SECONDS)
+                is_sent = _interrupt(thread, reason)
+            over.wait(_RETRY_SECONDS if is_sent else _MIN_POLL_SECONDS)
 
     try:
         _thread.start_new_thread(watch, ())  # `Thread.start` waits for the thread, which takes milliseconds under load.
@@ -196,10 +197,28 @@ def _wait_for_limit(
             return OutOfMemory
 
 
-def _interrupt(thread: int, reason: type[OutOfTime | OutOfMemory]) -> None:
+def _interrupt(thread: int, reason: type[OutOfTime | OutOfMemory]) -> bool:
+    """Raise `reason` in a thread, unless that is unsafe at this moment. Return whether it was sent."""
     import ctypes  # Rarely needed, and slow to import.
 
-    ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(reason))
+    send = ctypes.pythonapi.PyThreadState_SetAsyncExc
+    if _is_in_fragile_call(sys._current_frames().get(thread)):
+        return False
+    send(ctypes.c_ulong(thread), ctypes.py_object(reason))
+    return True
+
+
+def _is_in_fragile_call(frame: FrameType | None) -> bool:
+    """Return whether a stack is in a part of z3 that must not be interrupted.
+
+    Its constructors and finalizers count references, so a term could be freed twice. ctypes calls `from_param`, and
+    would turn the interrupt into an `ArgumentError`.
+    """
+    while frame is not None:
+        if frame.f_globals.get("__package__") == "z3" and frame.f_code.co_name in {"__init__", "__del__", "from_param"}:
+            return True
+        frame = frame.f_back
+    return False
 
 
 @contextmanager

@@ -5,9 +5,10 @@ import threading
 import time
 
 import pytest
+import z3
 
 from dscheck import pipeline
-from dscheck.base import limits
+from dscheck.base import limits, smt
 from dscheck.base.options import CheckOptions, Limits
 from dscheck.pipeline import files
 from dscheck.results.verdict import EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_UNKNOWN, check_exit_code
@@ -160,3 +161,28 @@ def test_a_requested_memory_limit_gets_no_headroom(monkeypatch):
     readings = iter([99 << 20, 100 << 20, 101 << 20])
     monkeypatch.setattr(limits, "resident_bytes", lambda: next(readings))
     assert limits._wait_for_limit(threading.Event(), lambda: 1000.0, 100 << 20) is limits.OutOfMemory
+
+
+@pytest.mark.usefixtures("at_once")
+@pytest.mark.parametrize("counting", ["Z3_inc_ref", "Z3_dec_ref"])
+def test_limit_waits_until_the_solver_has_counted_a_reference(counting, monkeypatch):
+    context = smt.new_context()
+    count = getattr(z3.z3, counting)
+    is_inside = threading.Event()
+    counted = []
+
+    def count_slowly(*arguments):
+        monkeypatch.setattr(z3.z3, counting, count)
+        is_inside.set()
+        time.sleep(0.1)
+        counted.append(count(*arguments))
+
+    def work():
+        z3.BoolVal(True, context)
+        for _ in range(3000):
+            time.sleep(0.01)
+
+    monkeypatch.setattr(z3.z3, counting, count_slowly)
+    with pytest.raises(limits.OutOfTime), limits.guarded(Limits(timeout=1), clock=is_inside.is_set):
+        work()
+    assert counted
