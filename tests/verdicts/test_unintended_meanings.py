@@ -20,11 +20,14 @@ def result_of(text):
         "timer t = PERCENT / 100 * 50 + 1; on start: start t",
         "timer t = LEASE; on start: start t",
         "timer t; def arm(): start t for LEASE; on start: arm()",
+        "timer t; on start: start t for WAITS[0]",
+        "timer t; def lease() = LEASE; on start: start t for lease()",
+        "timer t; clock physical; on start: start t until now + WAITS[0]",
         "timer t; clock physical; on start: start t until now + LEASE",
     ],
 )
 def test_a_rounded_duration_without_units_is_an_assumption(members, percent):
-    constants = f"const PERCENT = {percent}\nconst LEASE = PERCENT / 100 * 50 + 1\n"
+    constants = f"const PERCENT = {percent}\nconst LEASE = PERCENT / 100 * 50 + 1\nconst WAITS = [LEASE]\n"
     process = f"process A:; {members}; on timeout t: assert 3 / 2 == 1".replace("; ", "\n    ")
     result = result_of(f"{constants}{process}\ncheck c: expect holds")
     rounded = [text for text in result.assumptions if "rounded" in text]

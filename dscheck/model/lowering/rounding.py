@@ -5,7 +5,7 @@ from contextlib import suppress
 
 from dscheck.base.time_units import time_text
 from dscheck.language import syntax
-from dscheck.language.checked import walk_with_callees
+from dscheck.language.checked import Expansion, Tables, walk_with_callees
 from dscheck.language.decimals import names_in
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.syntax.traversal import children, walk
@@ -47,10 +47,18 @@ def _durations_by_position(lowering: Lowering) -> Iterator[object]:
         for node, tables in walk_with_callees(root, checked.tables):
             match node:
                 case syntax.StartTimer():
-                    yield node.duration
+                    yield from _with_callees(node.duration, tables)
                 case syntax.Binary() | syntax.Comparison():
                     if any(isinstance(tables.type_of.get(id(part)), Time | Difference) for part in children(node)):
-                        yield node
+                        yield from _with_callees(node, tables)
+
+
+def _with_callees(duration: object, tables: Tables) -> Iterator[object]:
+    """Yield a duration, and the bodies of the functions and compound constants that it uses."""
+    yield duration
+    for node, inner in walk_with_callees(duration, tables):
+        if isinstance(callee := inner.call.get(id(node)), Expansion):
+            yield callee.declaration.body
 
 
 def _rounded_constants(lowering: Lowering, factor: syntax.Expression) -> Iterator[str]:
