@@ -217,6 +217,8 @@ class _Explanation:
         body = replace(inlined, span=replace(span, calls=span.calls[1:]))
         text = self.system.source.slice(span.calls[0])
         value = self._show(self._value(inlined, scope), inlined.domain)
+        if text.isidentifier():  # A compound constant, whose definition says no more than its value.
+            return Reason(text, value)
         return _named(text, value, tuple(self._operand(body, scope)))
 
     def _within(self, name: str, value: Expression, scope: EvaluationScope) -> "_Explanation":

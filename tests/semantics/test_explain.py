@@ -131,3 +131,9 @@ def test_an_argument_may_bind_the_name_of_its_parameter() -> None:
     text = "\n".join(lines(explained("forall p in Node: both(forall x in {0, 1}: x > p.level)")))
     assert "for x = 0 = false" in text
     assert "Node[0].level = 2" in text
+
+
+@pytest.mark.parametrize("table", ["{idle: 1}", "{m: 1 for m in {idle}}"])
+def test_a_constant_table_is_shown_once_under_its_name(table):
+    reasons = explained(f"Node[0].mode not in COST\nconst COST = {table}")
+    assert lines(reasons)[1:] == ["  Node[0].mode = idle", "  COST = {idle: 1}"]
