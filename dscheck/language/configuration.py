@@ -12,6 +12,7 @@ from dscheck.language.block_options import FAULT_OPTIONS, NETWORK_OPTIONS, Optio
 from dscheck.language.checked import ProcessInfo
 from dscheck.language.declarations import SETTING_GROUPS
 from dscheck.language.findings import quoted_names
+from dscheck.language.omitted_features import variant_hint
 from dscheck.language.scopes import CONSTANT, PROPERTY, Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.declared_types import check_range
@@ -288,14 +289,6 @@ def sets_time(key: Sequence[str]) -> bool:
             return rest != ["early"]
         case _:
             return False
-
-
-def variant_hint(constant: str) -> str:
-    """Say how checks can vary a compound constant."""
-    return (
-        "a collection, record or process ID follows the constants that it uses: "
-        f"write `const {constant} = … if FIXED else …`, and set `FIXED`"
-    )
 
 
 def setting_hint(key: Sequence[str], processes: Mapping[str, ProcessInfo]) -> str:

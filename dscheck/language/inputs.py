@@ -14,6 +14,7 @@ from dscheck.host.terminal import dscheck_command
 from dscheck.language import syntax
 from dscheck.language.block_options import POLICY_SETTINGS
 from dscheck.language.grammar.layout import is_rule_file
+from dscheck.language.omitted_features import variant_hint
 from dscheck.language.parser import is_another_tools, is_spec
 
 STDIN = "-"
@@ -192,4 +193,6 @@ def _parse_value(key: str, text: str) -> syntax.Expression:
         names = tuple(map(_parse_name, items))
         return names[0] if len(names) == 1 and not text.startswith("{") else syntax.SetOf(names)
     message = f"--set {key}={text}: the value must be a number, true, false, a name, a range, or a set such as {{a, b}}"
-    raise SpecError(SourceFile("--set", ""), (Diagnostic("DS0502", message),))
+    is_compound = key.isidentifier() and key != "only" and re.match(r"[{\[]|[A-Z]\w*[(\[]", text)
+    advice = variant_hint(key) if is_compound else ""
+    raise SpecError(SourceFile("--set", ""), (Diagnostic("DS0502", message, help=advice),))

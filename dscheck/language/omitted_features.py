@@ -61,3 +61,11 @@ AS_DECLARATIONS = {
 def located(feature: Diagnostic, span: Span) -> Diagnostic:
     """Return the error for an omitted feature that is used at `span`."""
     return replace(feature, span=span)
+
+
+def variant_hint(constant: str) -> str:
+    """Say how checks can vary a compound constant."""
+    return (
+        "a collection, record or process ID cannot be set, but follows the constants that it uses: "
+        f"write `const {constant} = … if FIXED else …`, and set `FIXED`"
+    )

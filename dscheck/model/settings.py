@@ -16,9 +16,10 @@ from dscheck.base.wording import hint
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name, selected_assumptions
 from dscheck.language.checked import CheckedSpec
-from dscheck.language.configuration import sets_time, setting_hint, variant_hint
+from dscheck.language.configuration import sets_time, setting_hint
 from dscheck.language.findings import nearest
 from dscheck.language.formatting.expressions import format_expression
+from dscheck.language.omitted_features import variant_hint
 from dscheck.language.types import Decimal, Enumeration
 from dscheck.language.units import resolution_of
 from dscheck.model.constants import Constant, NotConstantError, evaluate_constant, evaluate_enum, evaluate_exact

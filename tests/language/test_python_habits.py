@@ -12,6 +12,7 @@ FRAME = """protocol P
 const N = 2
 enum Level = low | high
 record R(a: 0..3)
+record Pair(a: 0..3, z: 0..3) ordered
 message Vote(yes: bool), Put(n: 0..3), Raise(level: Level), Ping
 process Node[2] ordered:
     timer t
@@ -83,6 +84,19 @@ STATEMENTS = [
     ("while n in s: n += 1", "`for i in 1..N:`", "for i in 1..N:\n    if n in s: n += 1"),
     ("for i in s:\n    break", "default = none", "let first = min(i for i in s if i > n, default = none)"),
     ("if b:\n    let y = 1\nn = y", "let y = a if c else b", "let y = 1 if b else 0\nn = y"),
+    ("choose y in s: pass\nn = y", "indent the statements", "choose y in s:\n    n = y"),
+    ("e = Level.high", "write `high`", "e = high"),
+    ("b = Pair(0, 1) == (n, n)", "`Pair(…)`", "b = Pair(0, 1) == Pair(n, n)"),
+    ("b = (n, n) < Pair(0, 1)", "`Pair(…)`", "b = Pair(n, n) < Pair(0, 1)"),
+    ("forall p in Node:\n    send Ping to p", "`for x in s:`", "for p in Node:\n    send Ping to p"),
+    ("n = 1 if b else\n    2", "parentheses", "n = (1 if b else\n    2)"),
+    ("b = b and\nn = 1", "remove the `and`", "b = b\nn = 1"),
+    ("n = n +  # more\nm[n] += 1", "remove the `+`", "n = n\nm[n] += 1"),
+    ("n = n -\nsend Ping to o", "remove the `-`", "n = n\nsend Ping to o"),
+    ("if exists x in s:\n    n = 1", "`len(s) > 0`", "if len(s) > 0:\n    n = 1"),
+    ("if b and\n        n = 1:\n    pass", "`==`", "if b and\n        n == 1:\n    pass"),
+    ("if b:\n    send to o", "needs a message", "if b:\n    send Ping to o"),
+    ("if b:\n    m[] = 1", "found `]`", "if b:\n    m[0] = 1"),
     ("start t = 5", "for 100", "start t for 5"),
     ("start t(5)", "for 100", "start t for 5"),
     ("send Ping to all Node", "`send M to Node`", "send Ping to Node"),
@@ -95,6 +109,7 @@ MEMBERS = [
     ("var v: List[Node] = []", "list[T, max]", "var v: list[Node, 2] = []"),
     ("var v: Optional[Node] = none", "T?", "var v: Node? = none"),
     ("var v: str = low", "enum", "var v: low | high = low"),
+    ("var v: Pair? = (0, 1)", "`Pair(…)`", "var v: Pair? = Pair(0, 1)"),
     ("var v = 0", "var n: 0..3 = 0", "var v: 0..3 = 0"),
     ("var v: bool", "var n: 0..3 = 0", "var v: bool = false"),
     ("def f(v) -> bool:\n    return v", "def ready(t) = …", "def f(v) = v"),
@@ -110,6 +125,7 @@ MEMBERS = [
 ]
 RANK = "def rank(v) = {low: 0, high: 1}[v]"
 DECLARATIONS = [
+    ("const K = len(Node) / 2 + 1", "use `N` here", "const K = N / 2 + 1"),
     ("const K: int = 3", "const N = 3", "const K = 3"),
     ("check c: expect violates final", "expect deadlock", "check c: expect deadlock"),
     ("enum E: x | y", "= red | green", "enum E = x | y"),

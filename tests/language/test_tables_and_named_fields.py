@@ -69,8 +69,9 @@ def test_misuse_gets_one_error(rest, expected):
     assert expected in error_of(rest)
 
 
-def test_an_override_of_a_table_is_told_to_set_a_scalar():
-    assert "set `FIXED`" in error_of("", constants={"SIZES": "2"})
+@pytest.mark.parametrize("value", ["2", "{1}", "[1, 2]", "{a: 1}", "Node[0]", "Point(0, 0)"])
+def test_an_override_of_a_table_is_told_to_set_a_scalar(value):
+    assert "set `FIXED`" in error_of("", constants={"SIZES": value})
 
 
 @pytest.mark.parametrize(

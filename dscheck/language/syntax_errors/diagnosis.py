@@ -8,7 +8,7 @@ from lark import Lark, UnexpectedToken
 from dscheck.base.diagnostics import Diagnostic, Fix, Label
 from dscheck.base.source import Span
 from dscheck.language.block_options import OPTIONS, unknown_option
-from dscheck.language.grammar.indentation import DEDENT, INDENT, NEWLINE
+from dscheck.language.grammar.indentation import DEDENT, INDENT, NEWLINE, QUANTIFIERS
 from dscheck.language.grammar.lark_grammar import lark as lark_parser
 from dscheck.language.grammar.lark_grammar import parse_with_lark
 from dscheck.language.grammar.layout import CLOSER, WORD, Chunk, column, skip_blank
@@ -23,6 +23,8 @@ from dscheck.language.syntax_errors.text_errors import shortened, suggest_keywor
 END = "$END"
 LAST_WORD = re.compile(r"\b(?P<word>[A-Za-z_]\w*)[ \t]*$")
 _CONTINUATION = re.compile(r"(?:and|or|implies|iff|when)\b|[=!<>]=|[-+*/%&<>]")
+_UNFINISHED = re.compile(r"(?:\b(?:and|or|implies|iff|in)|[=!<>]=|\.\.|[-+*/%&<>:])$")
+_STATEMENT_HEAD = re.compile(r"\s+(?:(?:send|start|stop|let|choose) +|[\w.\[\]]+ *(?=(?P<sign>[-+]?=)(?!=)))")
 _OPTION = re.compile(r"(?:\w+ *:|[ \t])[ \t]*((?:clock )?[A-Za-z_]\w*)")
 _BINARY_TEMPORAL = re.compile(r"~>|\buntil\b")
 _HOW_TO_CONTINUE = "to continue a line, end it with an operator such as `and` and indent the next one, or use brackets"
@@ -118,6 +120,7 @@ def explain(lark: Lark, error: UnexpectedToken | ParseError, text: str, chunk: C
     return (
         _diagnose_bracket(lark, text, chunk, at, accepted, error.token.type)
         or _diagnose_layout(text, chunk, at, accepted, error.token.type)
+        or _diagnose_joined_statement(text, chunk, at, accepted)
         or _validate_fix(lark, text, chunk, diagnose_foreign_form(text, at))
         or _diagnose_keyword(lark, text, chunk, at, accepted, error)
         or _unexpected(lark, text, chunk, at, accepted, error)
@@ -281,6 +284,31 @@ def _diagnose_layout(text: str, chunk: Chunk, at: int, accepted: set[str], found
     return None
 
 
+def _diagnose_joined_statement(text: str, chunk: Chunk, at: int, accepted: set[str]) -> Diagnostic | None:
+    """Diagnose a statement that was read as the rest of an unfinished line above it."""
+    start = text.rfind("\n", 0, at) + 1
+    statement = _STATEMENT_HEAD.match(text, start)
+    if chunk.word != "process" or statement is None:
+        return None
+    expects_operand = at == skip_blank(text, start) and "LBRACE" in accepted
+    expects_operator = at == statement.end() and "PLUS" in accepted
+    if not (expects_operand or expects_operator):
+        return None
+    end = _code_end(text, chunk, start)
+    unfinished = _UNFINISHED.search(text, text.rfind("\n", 0, end) + 1, end)
+    if unfinished is None:
+        return None
+    advice = f"complete the expression, or remove the `{unfinished[0]}`"
+    if unfinished[0] == ":":
+        advice = "a quantifier needs a condition, as in `exists x in s: x > 0`; `len(s) > 0` tests for any element"
+    if statement["sign"] == "=":
+        advice += "; if the next line does continue this one, compare with `==` there"
+    return Diagnostic(
+        "DS0101", f"expected an expression after `{unfinished[0]}`, found a statement", Span(*unfinished.span()),
+        "the line continues after this", help=advice,
+    )  # fmt: skip
+
+
 def _validate_fix(lark: Lark, text: str, chunk: Chunk, diagnostic: Diagnostic | None) -> Diagnostic | None:
     """Keep the diagnostic's fix if it parses, and otherwise keep its help text."""
     if diagnostic is None or diagnostic.fix is None:
@@ -322,7 +350,12 @@ def _diagnose_keyword(
             help="as in `send Reply to q` or `send Request to others`",
             fix=if_parses(lark, text, chunk, fix) if fix else None,
         )  # fmt: skip
-    if token.type in {"FORALL", "EXISTS"}:
+    if token.type in QUANTIFIERS and "SEND" in accepted:
+        return Diagnostic(
+            "DS0127", f"`{found}` is a condition, not a statement", span, "expected a statement",
+            help="write `for x in s:` to act on every element, or `choose x in s:` to act on one",
+        )  # fmt: skip
+    if token.type in QUANTIFIERS:
         end = _quantifier_end(text, at)
         wrapped = Fix(Span(at, end), f"({text[at:end]})", "put it in parentheses")
         return Diagnostic(

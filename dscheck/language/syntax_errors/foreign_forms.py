@@ -254,6 +254,10 @@ _FORMS = (
         "argument name", "pass the values in declaration order: `put(1, 2)`",
     ),
     _form(
+        r".*\S (?P<it>else) *$", r"[\n#]", "a line does not continue after `else`", "its value is missing",
+        "put the whole of `a if c else b` in parentheses, or on one line", member=None,
+    ),
+    _form(
         r".*[^=!<>]= .*\S (?P<it>if) .*\S\s*$", r"\n", "a conditional value needs `else`", "no matching `else`",
         "write `1 if c else 2`, or put the assignment in an `if c:` block",
     ),

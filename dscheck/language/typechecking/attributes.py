@@ -68,13 +68,17 @@ def field_type(ctx: Context, node: syntax.Attribute, base: Type) -> Type:
         case Unknown():
             pass
         case _:
-            members = "quantify over its members: `forall p in …: p.…`"
+            advice = "only records and process IDs have attributes"
+            if isinstance(node.base, syntax.Name) and node.base.name in ctx.declarations.enums:
+                advice = f"write `{name}`: an enum value is not qualified with its type"
+            elif isinstance(base, Set):
+                advice = "quantify over its members: `forall p in …: p.…`"
             ctx.findings.error(
                 "DS0312",
                 f"`{ctx.text(node.base)}` has no field `{name}`",
                 node.name.span,
                 f"the left side is {phrase(base)}",
-                advice=members if isinstance(base, Set) else "only records and process IDs have attributes",
+                advice=advice,
             )
     return Unknown()
 

@@ -26,7 +26,7 @@ from dscheck.language.checked import (
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.type_rules import plain, process_within
-from dscheck.language.types import Int, List, Map, Set, Type, Unknown
+from dscheck.language.types import Id, Int, List, Map, Set, Type, Unknown
 
 _EFFECTS = syntax.Assign | syntax.Send | syntax.StartTimer | syntax.StopTimer | syntax.EmitEvent
 _MAX_INLINED_CALLS = 1_000  # The lowering rejects a body with fewer calls than this as too long.
@@ -121,8 +121,9 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
         declared = ctx.declarations.processes[process].declaration.name.span
         related.append(Label(declared, f"`{process}` is not declared `ordered`"))
         whose = f"`{process}` IDs"
+        sending = f", and send only to `{name}`" if isinstance(plain(element), Id) else ""
         advice = (
-            f"only write entries indexed by `{name}`, add to sets and counters, and send to `{name}`; "
+            f"only write entries indexed by `{name}` or add to sets and counters{sending}; "
             f"otherwise use `choose`, or declare `process {process}[…] ordered`"
         )
         note = "unordered process IDs must be interchangeable, which symmetry reduction relies on"

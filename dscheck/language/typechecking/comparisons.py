@@ -41,6 +41,8 @@ from dscheck.language.types import (
     Vector,
 )
 
+_UNSET_STAMP = "for a timestamp that is not set yet, use the type `stamp?` and the value `none`"
+
 
 def infer_comparison(ctx: Context, node: syntax.Comparison) -> Type:
     """The type of `a < b <= c`, which is bool."""
@@ -91,6 +93,11 @@ def _operand(ctx: Context, node: syntax.Expression) -> Type:
     return actual
 
 
+def record_for_tuple(record: Record) -> str:
+    """Return the advice for a tuple that stands for a value of `record`."""
+    return f"put the name of the record before the tuple: `{record.name}(…)`"
+
+
 def _check_equality(ctx: Context, node: syntax.Comparison, position: int, left: Type, right: Type) -> None:
     if comparable(left, right, ctx.declarations.ordered):
         return
@@ -110,10 +117,12 @@ def _check_equality(ctx: Context, node: syntax.Comparison, position: int, left: 
         case (Stamp(), Int()) | (Int(), Stamp()):
             code = "DS0306"
             note = "timestamps can only be stored, sent and compared with each other"
-            advice = "for a timestamp that is not set yet, use the type `stamp?` and the value `none`"
+            advice = _UNSET_STAMP
         case (Nothing(), _) | (_, Nothing()):
             value = other if isinstance(left, Nothing) else one
             advice = f"`{ctx.text(value)}` is never `none`; declare it with `?` if it may be"
+        case (Record() as record, Tuple()) | (Tuple(), Record() as record):
+            advice = record_for_tuple(record)
         case Enumeration(), Enumeration():
             advice = "the two enums have no value in common"
         case (Set() | Map() | List(), Int()):
@@ -146,12 +155,17 @@ def _check_order(ctx: Context, node: syntax.Comparison, position: int, left: Typ
     other = plain(right)
     if not comparable(one, other, ordered):
         mixes = {type(one), type(other)} == {Stamp, Int} or {type(one), type(other)} == {Vector, Int}
+        match one, other:
+            case (Record() as record, Tuple()) | (Tuple(), Record() as record):
+                advice = record_for_tuple(record)
+            case _:
+                advice = _UNSET_STAMP if mixes else ""
         ctx.findings.error(
             "DS0306" if mixes else "DS0303",
             f"`{ctx.text(operands[0])}` and `{ctx.text(operands[1])}` cannot be compared",
             operands[0].span.to(operands[1].span),
             f"{phrase(one)} `{operator}` {phrase(other)}",
-            advice="for a timestamp that is not set yet, use the type `stamp?` and the value `none`" if mixes else "",
+            advice=advice,
             note="timestamps can only be stored, sent and compared with each other" if mixes else "",
         )
         return

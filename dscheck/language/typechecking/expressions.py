@@ -16,7 +16,7 @@ from dscheck.language.typechecking.collections import (
     infer_map,
     infer_slice,
 )
-from dscheck.language.typechecking.comparisons import infer_comparison
+from dscheck.language.typechecking.comparisons import infer_comparison, record_for_tuple
 from dscheck.language.typechecking.derived_forms import (
     infer_with_default,
     refuse_counting_values,
@@ -27,7 +27,8 @@ from dscheck.language.typechecking.expectations import bind_all
 from dscheck.language.typechecking.names import infer_name
 from dscheck.language.typechecking.operators import infer_binary, infer_if_else, infer_unary
 from dscheck.language.typechecking.temporal import refuse_action_call, refuse_temporal
-from dscheck.language.types import Bool, Int, Optional, Time, Type, Unknown
+from dscheck.language.typechecking.type_rules import plain
+from dscheck.language.types import Bool, Int, Optional, Record, Time, Type, Unknown
 
 
 def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | None) -> Type:
@@ -50,7 +51,7 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
         case syntax.Call():
             return infer_call(ctx, node, expected)
         case syntax.TupleOf():
-            return _tuple(ctx, node)
+            return _tuple(ctx, node, expected)
         case syntax.SetOf() | syntax.ListOf():
             return infer_items(ctx, node, expected)
         case syntax.Interval():
@@ -135,15 +136,18 @@ def _text(ctx: Context, node: syntax.Text) -> Type:
     return Unknown()
 
 
-def _tuple(ctx: Context, node: syntax.TupleOf) -> Type:
+def _tuple(ctx: Context, node: syntax.TupleOf, expected: Type | None) -> Type:
     for item in node.items:
         ctx.infer(item)
+    advice = "declare a record, `record Pair(first: …, second: …)`, and write `Pair(a, b)`"
+    if expected is not None and isinstance(wanted := plain(expected), Record):
+        advice = record_for_tuple(wanted)
     ctx.findings.error(
         "DS0313",
         "a tuple can only be compared",
         node.span,
         "it cannot be stored, sent or passed as an argument",
-        advice="declare a record: `record Pair(first: …, second: …)`",
+        advice=advice,
         note="tuples are compared lexicographically: `(a, b) < (c, d)`",
     )
     return Unknown()

@@ -209,6 +209,7 @@ def _report_unknown(ctx: Context, node: syntax.Name, expected: Type | None) -> N
             f"`{name}` is not a constant",
             node.span,
             "expected a number, a Boolean, an enum value or a constant",
+            advice=f"for the number of processes, declare `const N = 3` and `process {name}[N]`, and use `N` here",
         )
         return
     process = ctx.process()
@@ -238,7 +239,9 @@ def _report_unknown(ctx: Context, node: syntax.Name, expected: Type | None) -> N
         return
     label, fix = _suggestion(ctx, node, expected)
     advice = f"write `{_FOREIGN_SPELLINGS[name]}`" if name in _FOREIGN_SPELLINGS else ""
-    nearby = walk(process.declaration) if process else ()
+    nearby = list(walk(process.declaration)) if process else []
+    if any(isinstance(block, syntax.Choose) and block.binder.name.name == name for block in nearby):
+        advice = f"a `choose` ends with its block; indent the statements that use `{name}` below it"
     if any(isinstance(local, syntax.LocalValue) and local.name.name == name for local in nearby):
         advice = f"a `let` ends with its block; to use it after an `if`, write `let {name} = a if c else b`"
     if name in {"all", "everyone", "everybody", "everything"}:
