@@ -1,12 +1,21 @@
 """Captures with a unit, such as `{time}ms`. Go and many libraries print a larger value in a larger unit: `1.2s`."""
 
 import re
+from collections.abc import Iterator
+from typing import NamedTuple
 
 from dscheck.language.rules.template_patterns import DISCARD, SKIP, VALUE_HOLE, Translator
 
 # The spellings of each unit, smallest unit first.
 _SCALES = (
-    ("ns", "us|µs|μs", "ms|msec|milliseconds", "s|sec|secs|second|seconds", "m|min|minute|minutes", "h|hour|hours"),
+    (
+        "ns",
+        "us|µs|μs",
+        "ms|msec|milliseconds",
+        "s|sec|secs|second|seconds",
+        "m|min|mins|minute|minutes",
+        "h|hour|hours",
+    ),
     ("B|bytes", "kB|KB|KiB", "MB|MiB", "GB|GiB", "TB|TiB"),
 )
 _SCALE_OF = {name: (scale, rank) for scale in _SCALES for rank, names in enumerate(scale) for name in names.split("|")}
@@ -14,21 +23,35 @@ QUANTITY = re.compile(rf"\{{(?!_\}})\w+\}} ?({'|'.join(_SCALE_OF)})\b")
 _PLACEHOLDER = "\0"
 
 
-def with_larger_units(template: str) -> re.Pattern[str] | None:
-    """Return an expression that matches `took 1.2s` and `took 1m3s` for `took {time}ms`, or None without a unit.
+class LargerUnit(NamedTuple):
+    """Matches `took 1.2s` and `took 1m3s` for `took {time}ms`, but not zero, which Go prints as `0s`.
 
-    It does not match zero, which Go prints as `0s`.
+    Attributes:
+        value: finds a quantity in a larger unit than that of one capture.
+        context: matches the template, with a placeholder for that capture and its unit.
     """
-    alternatives = []
+
+    value: re.Pattern[str]
+    context: re.Pattern[str]
+
+    def matches(self, message: str) -> bool:
+        """Return whether a message has such a quantity in place of the capture."""
+        marked, count = self.value.subn(_PLACEHOLDER, message)
+        return count > 0 and self.context.match(marked) is not None
+
+
+def larger_units(template: str) -> Iterator[LargerUnit]:
+    """Yield a matcher for each capture whose unit is not the largest of its scale."""
     for quantity in QUANTITY.finditer(template):
         scale, rank = _SCALE_OF[quantity[1]]
         if larger := "|".join(scale[rank + 1 :]):
-            value = rf"(?<![\w.])(?=[0.]*+[1-9])[\d.]++ ?(?:{larger})(?: ?[\d.]++ ?(?:{'|'.join(scale)})){{0,3}}\b"
-            marked = template[: quantity.start()] + _PLACEHOLDER + template[quantity.end() :]
+            further_parts = rf"(?:[\d.]++(?:{'|'.join(scale)})){{0,3}}"
+            value = re.compile(rf"(?<![\w.])(?=[0.]*+[1-9])[\d.]++ ?(?:{larger}){further_parts}\b")
+            marked = template[: quantity.start()] + _PLACEHOLDER + SKIP + template[quantity.end() :]  # for `1m 3s`
             # Go switches the unit of each value on its own, as in `read 1.2s, wrote 3.4s`.
             bare = VALUE_HOLE.sub(DISCARD, QUANTITY.sub(SKIP, marked))
-            alternatives.append(Translator().for_match(bare).replace(_PLACEHOLDER, value))
-    return re.compile("|".join(alternatives), re.DOTALL) if alternatives else None
+            context = Translator().for_match(value.sub(_PLACEHOLDER, bare))
+            yield LargerUnit(value, re.compile(context, re.DOTALL))
 
 
 def unit_remedy(template: str) -> str:

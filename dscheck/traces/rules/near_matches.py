@@ -45,4 +45,4 @@ def _longer_wording(template: Template, message: str) -> str | None:
     if problem_of(wording):
         return None
     longer = template_of("other", wording, 0)
-    return wording if {*template.words} < {*longer.words} and longer.exact.search(message) else None
+    return wording if template.is_shorter_than(longer) and longer.exact.search(message) else None
