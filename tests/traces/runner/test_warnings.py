@@ -80,6 +80,8 @@ def test_warning_belongs_to_the_run_with_the_traceback():
     rules = CALM.replace("e.level !=", "e.level == none or e.level !=")
     report = verified(f"=== RUN A\n{INFO}=== RUN B\n{UNCAUGHT}", rules, delimiter="^=== RUN", strict=True)
     assert [trace.outcome for trace in report.traces] == ["accepted", "unknown"]
+    report = verified(f"{UNCAUGHT}=== RUN A\n{INFO}", rules, delimiter="^=== RUN", strict=True)
+    assert [trace.outcome for trace in report.traces] == ["unknown", "accepted"]
 
 
 def test_skip_unmatched_removes_the_warning():
