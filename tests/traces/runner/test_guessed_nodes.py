@@ -23,6 +23,7 @@ optional event leaves = "leaves" as "lock=L hold=false"
 CRAWLERS = "a.log: @1 serves 5 host=x, @5 serves 1 host=y | b.log: @2 serves 6 host=x, @6 serves 1 host=y"
 MIRRORS = "a.log: @1 serves 1 host=x, @5 serves 1 host=y | b.log: @3 serves 2 host=x, @4 serves 2 host=y"
 CONCATENATED = "all.log: @1 serves 1, @9 serves 2, @2 serves 3, @8 serves 1"
+KILLED_EARLY = "all.log: @0 serves 1, @3 serves 2, @0 serves 3, @2 serves 1, @20 serves 4"
 WORKERS = "b.log: @0 yields | a.log: @1 wins pid=7, @3 wins pid=8"
 
 CASES = {
@@ -42,6 +43,15 @@ CASES = {
     ),
     "leaders in files": (ROLES, CRAWLERS.replace("serves 1", "leads 1").replace("serves", "yields"), {}, "unknown"),
     "pieces": (OWNER, CONCATENATED, {}, "unknown"),
+    "short first piece": (OWNER, KILLED_EARLY, {}, "unknown"),
+    "slow requests": (OWNER, f"{KILLED_EARLY}, @17 serves 5", {}, "accepted"),
+    "threads at the start": (OWNER, KILLED_EARLY.replace("@3", "@1"), {}, "accepted"),
+    "pieces leave the rule undecided": (
+        OWNER.replace("b.node", "b.node or a.epoch < b.epoch"),
+        CONCATENATED.replace("serves 2", "serves 2 epoch=1"),
+        {},
+        "unknown",
+    ),
     "pieces that agree": (OWNER, CONCATENATED.replace("@8 serves 1", "@8 serves 3"), {}, "accepted"),
     "pieces of a stated node": (OWNER, CONCATENATED, {"mapping": "node = @file"}, "accepted"),
     "pieces in a stated order": (OWNER, CONCATENATED, {"order": "total"}, "accepted"),
