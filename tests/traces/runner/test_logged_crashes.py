@@ -74,6 +74,8 @@ def outcomes(folder, steps: list[str], *, is_shared: bool = True, **options) -> 
         ("a wins, a dies, b wins, a returns, a works", "accepted"),
         ("a Starting server, a wins, a dies, a drains, b wins, a flushes, a Starting server", "unknown"),
         ("a loads, a Starting server, a wins, a dies, a drains, b wins, a loads, a Starting server", "accepted"),
+        ("a Starting server, a wins, a dies, b wins, a flushes, a Starting server", "unknown"),
+        ("a loads, a Starting server, a wins, a dies, b wins, a loads, a replays, a Starting server", "accepted"),
         ("a enters, a dies, b enters", "accepted"),
         ("a enters, a dies, a leaves, b enters, b dies, c enters", "accepted"),
         ("a enters, a dies, b enters, a leaves", "rejected"),
@@ -118,11 +120,28 @@ def test_postponed_crash_is_an_assumption(tmp_path):
         {"pattern": r"(?<ts>\S+) node=(?<node>\w) (?:role=(?<role>\w+)|action=(?<action>\w+))", "skip_unmatched": True},
         {"mapping": "keep = @text\n  *=* -> true\n  * -> false"},
         {"mapping": "node = @text\n  node=a* -> a\n  node=b* -> b"},
+        {"mapping": "carry = node"},
     ],
-    ids=["pattern", "keep", "translated node"],
+    ids=["pattern", "keep", "translated node", "carry"],
 )
 def test_crash_excuses_nothing_if_later_lines_are_hidden(tmp_path, options):
     assert verified_files(tmp_path, f"{TAKEOVER}, @7 a works", **options).outcome == "rejected"
+
+
+@pytest.mark.parametrize(
+    ("line", "outcome"),
+    [
+        ("a commits", "unknown"),
+        ("[a] commits", "unknown"),
+        ("Node a commits", "unknown"),
+        ("b commits", "accepted"),
+        ("a is down node=b", "accepted"),
+        ("a is down node=c", "accepted"),
+        ("waiting for node a", "accepted"),
+    ],
+)
+def test_later_line_may_name_its_node_without_the_field(tmp_path, line, outcome):
+    assert verified_files(tmp_path, f"{TAKEOVER}, @7 INFO {line}").outcome == outcome
 
 
 @pytest.mark.parametrize("writer", ["host={}", "client={}", "[raft.{}]"])
