@@ -27,7 +27,7 @@ _CI_PREFIX = lazy_pattern(
     r"|[\d-]{10}T[\d:.]++Z \d\d[OE][ +]"  # GitLab
     r"|#\d++ \d++\.\d++ "  # `docker build`
 )
-_DIGITS = lazy_pattern(r"\d+")
+_DIGITS = lazy_pattern(r"\b(?=[a-f]*+\d)(?:0x)?[\da-f]++\b|\d+")  # also those of a pointer or a hexadecimal id
 
 
 @mutable
@@ -120,18 +120,18 @@ class _Delimiter:
 
     Attributes:
         required_text: is in every line that matches, even within JSON. It may be empty.
-        harness: the first container that prints the delimiter. Others may echo it.
+        harness: the first container that prints the delimiter; empty if that line has no prefix. Others may echo it.
     """
 
     def __init__(self, pattern: re.Pattern[str], *, is_kept: bool) -> None:
         self.is_kept = is_kept
         self.required_text = required_text(pattern)
-        self.harness = ""
+        self.harness: str | None = None
         self._pattern = pattern
         self._titles: set[str] = set()
 
     def is_of_harness(self, container: str) -> bool:
-        return self.harness in ("", container)
+        return self.harness in (None, container)
 
     def search(self, line: str, container: str, text: str) -> re.Match[str] | None:
         match = self._pattern.search(text) if text and self.is_of_harness(container) else None
@@ -183,7 +183,8 @@ class _Output:
                 yield from self._resume()
             self._follow(status, test)
             if match and not (status == "RUN" and self._has_rival(test)):
-                self._delimiter.harness = self._delimiter.harness or container
+                if self._delimiter.harness is None:
+                    self._delimiter.harness = container
                 yield from self._begin(self._delimiter.new_title(match, first_line + at), test)
                 if not self._delimiter.is_kept:
                     start += 1

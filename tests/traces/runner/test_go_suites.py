@@ -37,6 +37,7 @@ def summary(report) -> str:
 
 CASES = {
     "signs in a title": (ONCE, "RUN A/n=3,k=2, ships 1", "A/n=3,k=2 accepted"),
+    "openings with ids": (ELECTED, "RUN A, cluster 8e9a, n1 wins, RUN B, cluster f03c", "A accepted, B unknown"),
     "resumed in turn": (ONCE, f"{PAUSED}, CONT A, ships 1, PASS A, CONT B, ships 1", "A accepted, B accepted"),
     "late result line": (ONCE, f"{PAUSED}, CONT A, ships 1, CONT B, PASS A, ships 1", "A accepted, B accepted"),
     "parallel": (ONCE, f"{PAUSED}, CONT A, ships 1, CONT B, ships 1", "A rejected"),
@@ -109,8 +110,10 @@ def test_delimiter_matches_behind_a_prefix(tmp_path, layout):
     assert summary(report) == "A accepted, B rejected"
 
 
-def test_echo_of_another_container_does_not_split(tmp_path):
-    assert summary(checked(tmp_path, ONCE, "t-1 | RUN A, a-1 | ships 1, b-1 | RUN A, a-1 | ships 1")) == "A rejected"
+@pytest.mark.parametrize("harness", ["t-1 | ", ""])
+def test_echo_of_another_container_does_not_split(tmp_path, harness):
+    log = f"{harness}RUN A, a-1 | ships 1, b-1 | RUN A, a-1 | ships 1"
+    assert summary(checked(tmp_path, ONCE, log)) == "A rejected"
 
 
 @pytest.mark.parametrize("gap", [1, 200])
