@@ -42,6 +42,12 @@ def test_keyword_that_names_a_constant_sets_it():
         dscheck.assert_conforms("ticks.log", "counter.dsc", pattern=pattern)
 
 
+def test_keyword_that_names_a_timing_parameter_sets_it():
+    timing = "timing t:\n    param order = 1\n    at now\n    query q = possible T(now) > order\n"
+    Path("counter.dsc").write_text(COUNTER + timing, "utf-8")
+    assert dscheck.assert_conforms([{"node": "Node", "action": "tick"}], "counter.dsc", order=2, strict=True)
+
+
 @pytest.mark.parametrize("mapping", ["who.map", "plain", "node = who"])
 def test_mapping_is_a_path_or_text(mapping):
     for name in ("who.map", "plain"):
