@@ -15,6 +15,8 @@ DISCARD = "{_}"
 VALUE_HOLE = re.compile(r"(\{[A-Za-z_]\w*\})", re.ASCII)
 
 _QUOTED_WORD = r""""[^"\s]*+"|'[^'\s]*+'"""
+# A string with an escaped quote, as Go's `%q` and Python's `repr` print it.
+_ESCAPED_STRING = "|".join(rf"{q}(?:[^{q}\\]++|\\[^{q}])*+\\{q}(?:[^{q}\\]++|\\.)*+{q}" for q in "\"'")
 _NUMBERS = r"-?\d[\d.]*+(?:,? ++-?\d[\d.]*+)++"
 # A dict, a set or a struct with spaces, or a map of Go. Within a template, its first word alone is tried first.
 _OBJECT = r"\{[^{}\s]*+\s[^{}]*+\}|map\[[^\[\]\s]*+\s[^\[\]]*+\]"
@@ -51,7 +53,8 @@ class Translator:
 
     def __init__(self, *, whole_words: bool = True) -> None:
         self._whole_words = whole_words
-        self._quoted_words = "|".join(self._enclosed_words(quote, quote) for quote in "\"'")
+        plain = "|".join(self._enclosed_words(quote, quote) for quote in "\"'")
+        self._quoted_words = f"{plain}|{_ESCAPED_STRING}"
 
     def for_search(self, text: str) -> str:
         """Return the expression that `search` finds a template with."""
