@@ -16,14 +16,15 @@ HEALTHY = (LOGS / "healthy.log").read_text("utf-8")
 WITHOUT_TERM = RULES.replace("wins term {term}", "wins")
 WIN = "0 stands in term 2; 1 votes for 0 in term 2; 0 wins term 2"
 WIN_WITH_OLD_ENTRY = "0 stands in term 2; 1 votes for 0 in term 2, last entry 1 of term 1; 0 wins term 2"
+SPARE_VOTE = "2 votes for 2 in term 2; 2 votes for 0 in term 2"
 COMMIT = "0 commits up to 1 in term 2"
 
 
-def failures(folder: Path, log: str, rules: str = RULES) -> set[str]:
+def failures(folder: Path, log: str, rules: str = RULES, order: str | None = "total") -> set[str]:
     """Return the rules that reject some test, and the unknown ones with a question mark."""
     (folder / "test.log").write_text(log, "utf-8")
     (folder / "rules.dsc").write_text(rules, "utf-8")
-    report = dscheck.verify(folder / "test.log", rules=folder / "rules.dsc", delimiter="=== RUN", order="total")
+    report = dscheck.verify(folder / "test.log", rules=folder / "rules.dsc", delimiter="=== RUN", order=order)
     assert not report.errors, str(report)
     failed = [one for result in report.traces for one in result.answered if one.outcome != "accepted"]
     assert report.ok == (not failed)
@@ -35,6 +36,20 @@ def with_last_test(lines: str) -> str:
     text = "".join(f"server {line}\n" for line in f"0 starts; 1 starts; 2 starts; {lines}".split("; "))
     text = re.sub(r"votes for [^,\n]*(?=\n)", r"\g<0>, last entry 0 of term 0", text)
     return f"{HEALTHY[HEALTHY.rindex('=== RUN') :]}=== RUN   TestLast\n{text}"
+
+
+def only_test(lines: str) -> str:
+    return with_last_test(lines).partition("TestLast\n")[2]
+
+
+def rules_without(event: str) -> str:
+    """Delete an event, and the rules that its comment names."""
+    ((advice, declaration),) = re.findall(rf"Without it, (.*)\n(?:#.*\n)?((?:optional )?event {event} .*)", RULES)
+    names = set(re.findall(r"`(\w+)`", advice))
+    if "all rules but" in advice:
+        names = set(re.findall(r"^rule (\w+)", RULES, re.MULTILINE)) - names
+    rules = re.sub(rf"^rule (?:{'|'.join(names)}):.*\n(?: .*\n)*", "", RULES, flags=re.MULTILINE)
+    return rules.replace(declaration, "")
 
 
 @pytest.mark.parametrize("rules", [RULES, WITHOUT_TERM], ids=["as shipped", "wins without a term"])
@@ -101,6 +116,8 @@ def test_planted_bug_is_rejected(tmp_path, bug, rule):
         (f"{WIN_WITH_OLD_ENTRY}; 1 stores up to 2 in term 2; {COMMIT}", set()),
         (f"{WIN_WITH_OLD_ENTRY}; 1 stores up to 1 in term 2; 2 stores up to 1 in term 2; {COMMIT}", set()),
         ('0 applies "set x 1" at index 1; 1 applies "set x 2" at index 1', {"same_command"}),
+        (r'0 applies "{\"x\": 1}" at index 1; 1 applies "{\"x\": 2}" at index 1', {"same_command"}),
+        (r"""0 applies 'it\'s "x"' at index 1; 1 applies "C:\my files\" at index 2""", set()),
     ],
 )
 def test_short_run_after_healthy_tests(tmp_path, lines, expected):
@@ -122,10 +139,26 @@ def test_second_vote_is_accepted_only_after_its_candidate_has_won(tmp_path, rule
     assert failures(tmp_path, with_last_test(lines), rules) == expected
 
 
-@pytest.mark.parametrize(("wording", "expected"), [("wins", "one_vote"), ("leads", "one_vote?")])
-def test_double_vote_is_rejected_without_replication_unless_wins_are_unread(tmp_path, wording, expected):
-    log = with_last_test(f"{WIN}; 1 votes for 2 in term 2").partition("TestLast\n")[2]
-    assert expected in failures(tmp_path, log.replace("wins", wording))
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("lines", "order", "expected"),
+    [
+        ("1 votes for 0 in term 2; 1 votes for 2 in term 2", "total", "one_vote"),
+        (f"1 stands in term 2; 2 votes for 1 in term 2; 0 votes for 0 in term 2; {WIN}", None, "own_vote"),
+        (f"2 votes for 0 in term 1; 2 votes for 2 in term 2; 1 votes for 2 in term 2; {WIN}", None, "one_vote"),
+        (f"1 votes for 2 in term 2; {SPARE_VOTE}; {WIN}", None, "one_vote"),
+        (f"{SPARE_VOTE}; {WIN}", "total", "one_vote"),
+        (f"{SPARE_VOTE}; {WIN}", None, "one_vote?"),
+        (f"{WIN.replace('wins', 'leads')}; {SPARE_VOTE}", "total", "one_vote?"),
+    ],
+)
+def test_double_vote_in_a_lone_election_is_rejected_unless_a_win_may_precede_it(tmp_path, lines, order, expected):
+    assert expected in failures(tmp_path, only_test(lines), order=order)
+
+
+@pytest.mark.second_tier
+def test_double_vote_in_a_lone_election_is_rejected_if_wins_are_deleted(tmp_path):
+    assert "one_vote" in failures(tmp_path, only_test(SPARE_VOTE), rules_without("won"))
 
 
 @pytest.mark.second_tier
@@ -146,12 +179,7 @@ def test_json_output_of_go_test(tmp_path, name, expected):
 @pytest.mark.second_tier
 @pytest.mark.parametrize("event", ["stands", "voted", "counted", "won", "stored", "committed", "applied"])
 def test_event_can_be_deleted_with_the_rules_that_its_comment_names(tmp_path, event):
-    ((advice, declaration),) = re.findall(rf"Without it, (.*)\n(?:#.*\n)?((?:optional )?event {event} .*)", RULES)
-    names = set(re.findall(r"`(\w+)`", advice))
-    if "all rules but" in advice:
-        names = set(re.findall(r"^rule (\w+)", RULES, re.MULTILINE)) - names
-    rules = re.sub(rf"^rule (?:{'|'.join(names)}):.*\n(?: .*\n)*", "", RULES, flags=re.MULTILINE)
-    assert failures(tmp_path, HEALTHY, rules.replace(declaration, "")) == set()
+    assert failures(tmp_path, HEALTHY, rules_without(event)) == set()
 
 
 @pytest.mark.parametrize(("log", "expected"), [(HEALTHY, {"cluster_size"}), (HEALTHY.split("=== RUN")[-1], set())])
