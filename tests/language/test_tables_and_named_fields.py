@@ -49,6 +49,7 @@ def error_of(rest, **options):
         ("const K = {p for p in Node if up(p)}\ninvariant i: K != {}", "DS0212"),
         ("const K = Node[0]\nscenario s:\n    expect up(K)", "DS0305"),
         ("const K = Node.first", "DS0305"),
+        ("const K = {1} in 0..2", "remove the range"),
         ("const K = {L}\nconst L = [K]", "DS0214"),
         ("invariant i: SIZES() != []", "without parentheses"),
         ("invariant i: forall SIZES in E: true", "DS0203"),
