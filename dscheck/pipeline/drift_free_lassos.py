@@ -13,12 +13,13 @@ from dscheck.base.limits import LimitReached, SearchEnd
 from dscheck.engines.merging import FINISHED, not_searched
 from dscheck.model.system import System
 from dscheck.results.verdict import Outcome
+from dscheck.search.cycle_schedule import FIRST_CYCLE_CHECK
 from dscheck.search.exploration import Exploration, Violation
 from dscheck.verdicts.expectations import expected_steps
 from dscheck.verdicts.running_check import RunningCheck
 
 SMALL = 1_000  # states with drift before any attempt, and of the first attempt
-LARGE = 20_000  # states of the attempt before a larger search, and of the search for the other properties
+LARGE = 20_000  # states of the attempt before a larger search
 MAX_SHORT_LASSO = 30  # steps
 
 Search = Callable[[RunningCheck], Exploration]
@@ -66,7 +67,8 @@ class DriftFreeLassos:
         try:
             return strategy(attempt_and_search)
         except _Refuted:
-            others = replace(check, system=check.system.without_checking(self.found)).limited_to(LARGE)
+            # The other properties get the states that a search with drift stores before a lasso can end it.
+            others = replace(check, system=check.system.without_checking(self.found)).limited_to(FIRST_CYCLE_CHECK)
         try:
             return others, search(others)
         except LimitReached as limit:

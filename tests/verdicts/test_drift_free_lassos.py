@@ -79,6 +79,21 @@ def test_lasso_is_compared_with_its_repair_at_drift_0():
     assert broken.counterexamples[0].contrast.differences
 
 
+@pytest.mark.second_tier
+def test_lasso_does_not_hide_a_deep_violation_of_an_invariant():
+    counters = """
+process Counter:
+    var n: 0..90 = 0
+    var m: 0..90 = 0
+    action raise_n when n < 90: n += 1
+    action raise_m when m < 90: m += 1
+invariant deep: Counter.n + Counter.m < 150
+"""
+    result = checked(counters + STUCK)
+    assert result.statistics.states > drift_free_lassos.LARGE
+    assert {run.property for run in result.counterexamples} == {"live", "deep"}
+
+
 def test_violation_that_needs_drift_is_found():
     assert checked(f"progress live: {OVERTAKES} ~> false\n").outcome is Outcome.VIOLATED
 
