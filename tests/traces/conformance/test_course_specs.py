@@ -47,6 +47,11 @@ def verify(tmp_path):
 
 
 CROSSING = "1 sends Request to 2; 2 > Request > 1; 2 got Request from 1; 1 sends Ack to 2; 2 sends Ack to 1"
+ASKS_AGAIN = (
+    f"{CROSSING}; 1 does enter; 1 sends Release to 2; 1 sends Request to 2; 2 got Ack from 1; 2 got Release from 1; "
+    "2 does enter; 1 got Ack from 2; 2 > Release > 1"
+)
+ASKS_ALL = "1 > Election > 2; 1 > Election > 3; 2 > Answer > 1; 3 > Answer > 1"
 ANSWERED = "2 > Election > 3; 3 > Answer > 2"
 PREPARED = (
     "Coordinator > Prepare > rm1; Coordinator > Prepare > rm2; rm1 > Vote > Coordinator; rm2 > Vote > Coordinator"
@@ -62,6 +67,14 @@ RUNS = {
     "forgotten queue": ("centralized_lock", QUEUED, True, "rejected"),
     "later request": ("lamport_mutex", f"{CROSSING}; 1 does enter", False, "accepted"),
     "earlier request": ("lamport_mutex", f"{CROSSING}; 2 does enter", False, "rejected"),
+    "stale Ack": ("lamport_mutex", f"{ASKS_AGAIN}; 1 does enter", False, "rejected"),
+    "second Ack": (
+        "lamport_mutex",
+        f"{ASKS_AGAIN}; 2 got Request from 1; 2 > Ack > 1; 1 does enter",
+        False,
+        "accepted",
+    ),
+    "heir of a live node": ("bully", f"{ASKS_ALL}; 2 > Coordinator > 1; 2 > Coordinator > 3", False, "rejected"),
     "heir asks nobody": ("bully", "3 does crash; 2 > Coordinator > 1", True, "accepted"),
     "answered heir": ("bully", f"{ANSWERED}; 2 > Coordinator > 1", False, "rejected"),
     "late challenge": ("bully", f"3 > Coordinator > 1; 3 > Coordinator > 2; {ANSWERED}", True, "accepted"),
@@ -107,7 +120,7 @@ def test_broadcasts_to_a_late_starter_may_overlap(verify):
 
 
 def test_message_that_a_logged_sender_cannot_send_is_rejected(verify):
-    log = f"2 does notice; {ANSWERED}; 2 > Coordinator > 1"
+    log = f"1 does notice; {ASKS_ALL}; 1 > Coordinator > 2"
     assert verify("bully", log, "does_notice out_Answer got", finished=True).outcome == "rejected"
 
 

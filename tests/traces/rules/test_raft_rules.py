@@ -17,6 +17,7 @@ WITHOUT_TERM = RULES.replace("wins term {term}", "wins")
 WIN = "0 stands in term 2; 1 votes for 0 in term 2; 0 wins term 2"
 WIN_WITH_OLD_ENTRY = "0 stands in term 2; 1 votes for 0 in term 2, last entry 1 of term 1; 0 wins term 2"
 SPARE_VOTE = "2 votes for 2 in term 2; 2 votes for 0 in term 2"
+VOTE_WITH_LENGTH = "1 votes for 2 in term 1, last entry 1 of term 0"
 COMMIT = "0 commits up to 1 in term 2"
 
 
@@ -115,6 +116,7 @@ def test_planted_bug_is_rejected(tmp_path, bug, rule):
         (f"{WIN_WITH_OLD_ENTRY}; 1 stores up to 1 in term 2; {COMMIT}; 1 stores up to 2 in term 2", {"own_term"}),
         (f"{WIN_WITH_OLD_ENTRY}; 1 stores up to 2 in term 2; {COMMIT}", set()),
         (f"{WIN_WITH_OLD_ENTRY}; 1 stores up to 1 in term 2; 2 stores up to 1 in term 2; {COMMIT}", set()),
+        (f"{VOTE_WITH_LENGTH}; {WIN_WITH_OLD_ENTRY}; 1 stores up to 1 in term 2; {COMMIT}", set()),
         ('0 applies "set x 1" at index 1; 1 applies "set x 2" at index 1', {"same_command"}),
         (r'0 applies "{\"x\": 1}" at index 1; 1 applies "{\"x\": 2}" at index 1', {"same_command"}),
         (r"""0 applies 'it\'s "x"' at index 1; 1 applies "C:\my files\" at index 2""", set()),
@@ -132,6 +134,7 @@ def test_short_run_after_healthy_tests(tmp_path, lines, expected):
         (f"2 stands in term 2; 2 votes for 2 in term 2; {WIN}; 2 votes for 0 in term 2", set()),
         (f"2 votes for 1 in term 2; 2 votes for 0 in term 2; {WIN}", {"one_vote"}),
         (f"{WIN}; 2 votes for 0 in term 2; 2 votes for 1 in term 2", {"one_vote"}),
+        (f"{WIN}; 0 stands in term 3; 1 votes for 0 in term 3; {SPARE_VOTE.replace('term 2', 'term 3')}", {"one_vote"}),
         (f"{WIN}; 0 stands in term 3; 2 stands in term 3; 2 votes for 0 in term 3", {"own_vote"}),
     ],
 )
