@@ -255,7 +255,8 @@ def _check_file(source: SourceFile, run: _FileRun) -> FileResult:
         remarks += (Diagnostic("", unchecked, severity=Severity.WARNING),)
     blocks = tuple(evaluate_blocks(checked, selected, constants, options, run.observer, stopped=run.is_interrupted))
     run.is_interrupted |= any(block.interrupted for block in blocks)
-    if len(ready) + len(blocks) == 1:  # The only result of a report is printed in full.
+    # The only result of a report is printed in full. A caller that names one check has allowed for that.
+    if len(ready) + len(blocks) == 1 and len(options.checks) != 1:
         run.options = replace(options, is_brief=False)
     results = tuple(_check_all(checked, ready, {block.name: block for block in blocks}, run))
     if options.strict:

@@ -84,6 +84,7 @@ def check_options(config: pytest.Config, name: str) -> CheckOptions:
     try:
         return CheckOptions(
             checks=(name,),
+            is_brief=True,
             strict=is_strict(config),
             engine=config.getoption("dscheck_engine") or str(config.getini("dscheck_engine")),
             search=SearchMode(

@@ -323,3 +323,12 @@ def test_passing_assertions_show_their_warnings_in_the_summary(pytester):
     result.assert_outcomes(passed=3)
     result.stdout.fnmatch_lines(["dscheck: test_it.py::test_body and 1 more: warning: * (line 6)"])
     result.stdout.fnmatch_lines(["dscheck: test_it.py::test_history: *real-time order*"])
+
+
+def test_only_a_failing_check_is_compared_with_a_partner(pytester, run, monkeypatch):
+    compared = []
+    monkeypatch.setattr("dscheck.verdicts.partner_checks._contrast", lambda check, _: compared.append(check.plan.name))
+    spec = "protocol A\nprocess P:\n    var ok: bool = false\ninvariant fine: P.ok\n"
+    path = pytester.makefile(".dsc", spec + "check met: expect violates fine\ncheck failing: expect holds\n")
+    run(path).assert_outcomes(passed=1, failed=1)
+    assert compared == ["failing"]
