@@ -43,7 +43,7 @@ def explaining() -> Iterator[None]:
         if not notes:
             notes.append(
                 f"the verdict stands, but an internal error cut its explanation short ({error_summary(error)}); "
-                f"please report this bug with the spec and {save_traceback(error) or 'this message'}"
+                f"please report this bug with the input and {save_traceback(error) or 'this message'}"
             )
 
 

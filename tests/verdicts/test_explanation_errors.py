@@ -8,6 +8,7 @@ from dscheck.base import explanation_errors
 from dscheck.base.internal_errors import NotConfirmed
 from dscheck.base.options import CheckOptions
 from dscheck.pipeline import check_text
+from tests.support.rule_logs import verified
 
 COUNTER = """protocol Counter
 process P:
@@ -85,3 +86,11 @@ def test_a_failed_confirmation_is_still_an_internal_error(break_function):
 def test_a_blocked_step_that_compares_times_is_explained(wanted):
     (run,) = result_of(RENEWAL.format(wanted=wanted)).counterexamples
     assert any("renew needs allowed" in reason.text for reason in run.why)
+
+
+@pytest.mark.parametrize("broken", ["traces.rules.explanation._headed", "traces.runner.quotations.entries_at"])
+def test_rejection_of_a_log_survives(break_function, tmp_path, broken):
+    break_function(broken, KeyError("planted"))
+    report = verified(tmp_path, 'event done = "job {id} done"\nrule r: forall d in done: d.id < 7', "job 7 done")
+    assert report.outcome == "rejected"
+    assert "planted" in report.traces[0].notes[-1]
