@@ -52,7 +52,7 @@ def test_time_is_quoted_and_assumed_only_where_the_rule_uses_it(tmp_path):
 
 
 def test_long_message_keeps_its_captured_value(tmp_path):
-    (quote,) = quotes(verified(tmp_path, RULES, f"{'word ' * 500}job 7 done{' word' * 500}"))
+    (quote,) = quotes(verified(tmp_path, RULES, f"try 7 {'word ' * 500}job 7 done{' word' * 500}"))
     assert "job 7 done" in quote
     assert len(quote) < 160
 

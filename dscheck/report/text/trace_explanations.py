@@ -9,6 +9,8 @@ from dscheck.traces.event_descriptions import timeline_of
 from dscheck.traces.finding import TraceFinding, Witness, is_of_rule
 from dscheck.traces.verdict import TraceResult
 
+_ENDS_OF_DURATION = {"starts it": -1, "before its start": -1, "after its start": -1, "ends it": 1}  # as sort keys
+
 
 def core_of(finding: TraceFinding) -> tuple[Witness, ...]:
     """Return the events that explain a finding, each once and with its role."""
@@ -17,6 +19,7 @@ def core_of(finding: TraceFinding) -> tuple[Witness, ...]:
     if is_quoted(finding) and not is_of_rule(finding):  # Those of a rule are in order already.
         rank = {place: at for at, place in enumerate(timeline_of(finding))}
         events.sort(key=lambda event: (rank.get(event.place, len(rank)), event.place.file, event.place.line))
+        events.sort(key=lambda event: _ENDS_OF_DURATION.get(event.role, 0))
     return tuple(dict.fromkeys(replace(event, role=event.role or roles.get(event.place, "")) for event in events))
 
 
@@ -50,7 +53,9 @@ def with_short_places(text: str, trace: TraceResult) -> str:
         return re.sub(re.escape(trace.file) + r"(?=:\d)", "", text)
     folder = re.sub(r"[^/\\]*\Z", "", os.path.commonprefix(trace.files))  # noqa: RUF071 - of any system
     for file in trace.files:
-        text = text.replace(f"{file}:", f"{file.removeprefix(folder)}:")
+        name = file.removeprefix(folder)
+        if not name.isdigit():  # `/dev/fd/63:5` would read as a line and a column.
+            text = text.replace(f"{file}:", f"{name}:")
     return text
 
 

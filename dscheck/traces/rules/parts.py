@@ -95,12 +95,16 @@ class Part:
 
 def _with_arguments(node: syntax.Expression, scope: Scope) -> syntax.Expression:
     shadowed = {one.name.name for one in walk(node) if isinstance(one, syntax.Binder)}
+    local = shadowed | {name for name, value in scope.items() if isinstance(value, Typed)}
 
     def argument(name: object) -> syntax.Expression | None:
         if isinstance(name, syntax.Name) and name.name not in shadowed:
             given = scope.get(name.name)
             if isinstance(given, Closure) and isinstance(given.node, syntax.Name | syntax.Attribute):
-                return _with_arguments(*given)
+                renamed = _with_arguments(*given)
+                # If the function has an `s` of its own, `s.id == e.id` must not become `s.id == s.id`.
+                is_captured = any(isinstance(one, syntax.Name) and one.name in local for one in walk(renamed))
+                return None if is_captured else renamed
         return None
 
     return substituted(node, argument)

@@ -76,7 +76,7 @@ def diagram_of_finding(trace: Trace, finding: TraceFinding) -> Diagram | None:
         notes = {at: f"{places[at]}: {roles[places[at]]}" for at in core} if trace.files else notes
     title = "the run is stuck" if finding.kind == STUCK else f"{finding.check} is rejected"
     if len(chosen) < len(trace.events):
-        title += f": {len(chosen)} of {len(trace.events):,} events"
+        title += f"; showing {len(chosen)} of {len(trace.events):,} events"
         drawn_nodes = len({event.node for event in chosen.values()})
         nodes = len(nodes_in(trace.events))
         title += f", {drawn_nodes} of {nodes:,} nodes" if drawn_nodes < nodes else ""

@@ -4,6 +4,7 @@ import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import islice
 from pathlib import PurePath
 from typing import Any
 
@@ -26,6 +27,7 @@ _MAX_LENGTH = 160  # A longer message is shortened to its start and its values.
 _MAX_WHOLE_RECORD = 60  # A longer record is quoted only with the fields that matter.
 _START = 60  # characters
 _AROUND = 16  # characters on each side of a value
+_MAX_OCCURRENCES = 4  # of one value, since the first need not be the captured one
 _WORD = re.compile(r"\w(?:[\w./:-]*\w)?")
 _VALUE = re.compile(r"=([^\s…]+)")
 _DATE = re.compile(r".*?[ T](?=\d\d:\d\d)|")  # what precedes the time of day, if anything
@@ -187,8 +189,8 @@ def _shortened(text: str, values: Sequence[str]) -> str:
     """Cut a long text down to its start and the surroundings of some values."""
     if len(text) <= _MAX_LENGTH:
         return text
-    found = (re.search(rf"(?<!\w){re.escape(value)}(?!\w)", text) for value in values)
-    spans = sorted(match.span() for match in found if match)
+    found = (re.finditer(rf"(?<!\w){re.escape(value)}(?!\w)", text) for value in values)
+    spans = sorted(match.span() for matches in found for match in islice(matches, _MAX_OCCURRENCES))
     end = _START if spans and spans[-1][1] > _MAX_LENGTH else _MAX_LENGTH
     kept = text[:end]
     for first, last in spans:

@@ -31,6 +31,16 @@ CASES = {
         [3],
         ["small(g)  is false", "  g.n < 2  is false", "    g.n = 2"],
     ),
+    "argument with the name of a local": (
+        "def top(x) = forall p in put: p.n <= x.n\nrule r: forall p in put: top(p)",
+        [1, 2],
+        ["top(p)  is false", "  p.n <= x.n  is false", "    p.n = 2, x.n = 1"],
+    ),
+    "uniqueness": (
+        "rule r: len({e.n for e in events}) == len(events)",
+        [2, 3],
+        ["len({e.n for e in events}) == len(events)  is false", "  {e.n for e in events} = {1, 2}, len(events) = 3"],
+    ),
     "nearest": (
         "rule r: forall g in got: exists p in put: p.n == g.n and g.ts <= p.ts + 5s",
         [2, 3],
@@ -98,3 +108,8 @@ def test_near_match_is_quoted_with_a_declaration_that_resolves_it(tmp_path):
     finding = verified(tmp_path, rules, log).traces[0].findings[0]
     assert "job 2 not done" in finding.reason
     assert verified(tmp_path, rules + finding.remedy.splitlines()[-1].strip(), log).ok
+
+
+def test_dividend_of_a_mean_is_a_duration(tmp_path):
+    finding = finding_of(tmp_path, "rule r: sum(p.n for p in put) / len(put) < 1s", "a puts 500ms ; a puts 3s")
+    assert "sum(p.n for p in put) = 3.5s" in " ".join(finding.why)
