@@ -159,8 +159,10 @@ def _all_up(system: System, process: str) -> str:
 
 def _volatile_variables(recovery: Rule) -> set[str]:
     """Return the variables that a recovery initialises. It does so before it marks the process as up."""
+    assert recovery.process is not None
+    up = up_name(recovery.process)
     written = (write.variable for write in writes_in(recovery.body))
-    return set(takewhile(lambda name: name != up_name(recovery.process), written))
+    return set(takewhile(lambda name: name != up, written))
 
 
 def _durable_reads_on_start(system: System, recovery: Rule) -> list[str]:

@@ -4,6 +4,7 @@ import pytest
 
 import dscheck
 from dscheck.base.diagnostics import UserError
+from dscheck.report.text.trace_explanations import core_of
 from dscheck.traces.conformance.timed import strategy
 from tests.support.fixtures.native import ROOT
 from tests.support.generators.heartbeat_logs import failover_logs, write_logs
@@ -97,6 +98,18 @@ def test_readings(events, logs, options, expected, stated, tmp_path):
     finding = of_files(tmp_path, WATCH, events, logs, **options)
     assert verdict(finding) == expected, finding.reason
     assert stated in finding.reason
+
+
+@pytest.mark.slow
+def test_start_after_hidden_heartbeats_is_dated_by_a_near_line(tmp_path):
+    logs = {
+        "node1": "0 ready, 1500 stands for election, 1503 leads term 1, 9900 idles",
+        "node2": "0 ready, 13900 stands for election",
+        "node3": "0 ready",
+        "harness": "9900 killed node1",
+    }
+    finding = conformance(write_logs(tmp_path / "run", logs), **FAILOVER)
+    assert [one.role for one in core_of(finding)] == ["after its start", "ends it"]
 
 
 def test_needless_stop_is_not_stated(tmp_path):
