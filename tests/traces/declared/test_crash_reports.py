@@ -82,6 +82,10 @@ FOLDERS = {
     "subject by its folder": (IN_FOLDERS.format(""), "accepted"),
     "folder of two nodes": (IN_FOLDERS.format("") + " | n1/ab.log: @1 yields | n2/ab.log: @1 yields", "unknown"),
     "later line in its folder": (IN_FOLDERS.format(", @3 a, @3 b, @8 commits"), "unknown"),
+    "later line in its folder, after a shutdown": (
+        IN_FOLDERS.format(", @8 commits").replace("@4 n1", "@3 n1") + ", @4 drains",
+        "unknown",
+    ),
     "later line in a numbered folder": (IN_FOLDERS.format(", @8 commits").replace("n1 is", "1 is"), "unknown"),
     "second log of one folder": (TAKEOVER.replace(".log", "/el.log") + " | n1/db.log: @2 a, @8 commits", "unknown"),
     "folder after a restart": (IN_FOLDERS.format(", @19 opens, @22 commits") + ", @20 Starting server", "accepted"),

@@ -47,9 +47,9 @@ CASES = {
     "slow requests": (OWNER, f"{KILLED_EARLY}, @17 serves 5", {}, "accepted"),
     "threads at the start": (OWNER, KILLED_EARLY.replace("@3", "@1"), {}, "accepted"),
     "pieces leave the rule undecided": (
-        OWNER.replace("b.node", "b.node or a.epoch < b.epoch"),
-        CONCATENATED.replace("serves 2", "serves 2 epoch=1"),
-        {},
+        PAID,
+        "all.log: @1 orders 1, @9 orders 2, @2 orders 3, @8 pays 1",
+        {"gaps": True},
         "unknown",
     ),
     "pieces that agree": (OWNER, CONCATENATED.replace("@8 serves 1", "@8 serves 3"), {}, "accepted"),

@@ -76,6 +76,7 @@ def outcomes(folder, steps: list[str], *, is_shared: bool = True, **options) -> 
         ("a loads, a Starting server, a wins, a dies, a drains, b wins, a loads, a Starting server", "accepted"),
         ("a Starting server, a wins, a dies, b wins, a flushes, a Starting server", "unknown"),
         ("a loads, a Starting server, a wins, a dies, b wins, a loads, a replays, a Starting server", "accepted"),
+        ("a wins, a dies, a drains, b wins, a flushes, a Starting server", "unknown"),
         ("a enters, a dies, b enters", "accepted"),
         ("a enters, a dies, a leaves, b enters, b dies, c enters", "accepted"),
         ("a enters, a dies, b enters, a leaves", "rejected"),
@@ -142,6 +143,11 @@ def test_crash_excuses_nothing_if_later_lines_are_hidden(tmp_path, options):
 )
 def test_later_line_may_name_its_node_without_the_field(tmp_path, line, outcome):
     assert verified_files(tmp_path, f"{TAKEOVER}, @7 INFO {line}").outcome == outcome
+
+
+def test_crash_excuses_nothing_if_nodes_share_a_source(tmp_path):
+    shared = "all.log: @1 INFO n1: role=leader, @2 INFO n1: action=crash, @3 INFO n2: role=leader, @4 INFO n1: works"
+    assert verified_files(tmp_path, f"{shared} | n3.log: @1 INFO n3: role=follower", merge=True).outcome == "rejected"
 
 
 @pytest.mark.parametrize("writer", ["host={}", "client={}", "[raft.{}]"])
