@@ -94,7 +94,8 @@ def is_event_within(inner: LogRecord, outer: Mapping[str, Any], *, has_spec: boo
     is_of_election = "term" in native or (names_node and is_role(native.get("role")))  # unlike `login role=admin`
     if not is_of_election:
         fields -= {"role"}
-    has_inner_event = bool(fields or "call" in native)
+    is_fault = names_node and native.get("action") in ("crash", "recover")
+    has_inner_event = bool(fields or "call" in native or is_fault)
     return has_inner_event and EVENT_FIELDS.intersection(native_record(outer)) <= {"lock"}
 
 

@@ -1,5 +1,6 @@
 """A crash ends roles and locks at the last line of its process, by fields, by a mapping and by `as`."""
 
+import re
 from contextlib import nullcontext
 from random import Random
 
@@ -148,6 +149,12 @@ def test_later_line_may_name_its_node_without_the_field(tmp_path, line, outcome)
 def test_crash_excuses_nothing_if_nodes_share_a_source(tmp_path):
     shared = "all.log: @1 INFO n1: role=leader, @2 INFO n1: action=crash, @3 INFO n2: role=leader, @4 INFO n1: works"
     assert verified_files(tmp_path, f"{shared} | n3.log: @1 INFO n3: role=follower", merge=True).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("last", "outcome"), [("a", "unknown"), ("b", "accepted")])
+def test_crash_may_be_in_the_message_of_a_record(tmp_path, last, outcome):
+    log = re.sub(r"(@\d) ([^,]+)", r'{"time":"\1","msg":"\2"}', f"{TAKEOVER}, @7 works node={last}")
+    assert verified_files(tmp_path, log).outcome == outcome
 
 
 @pytest.mark.parametrize("writer", ["host={}", "client={}", "[raft.{}]"])
