@@ -51,7 +51,9 @@ def culprits(search: TimedSearch, states: Mapping[int, Sequence[TimedExplanation
             if end := _Attempt(search, reached, group).run(root for bound in group for root in roots[bound]):
                 ends = [end]
                 break
-    return [_culprit(Execution(search, end), reached) for end in sorted(ends, key=_rank)]
+    found = (_culprit(Execution(search, end), reached) for end in ends)
+    # A missing suspicion is also explained if the very first heartbeat is never sent, but that is less likely.
+    return sorted(found, key=lambda one: (_rank(one.execution.path[-1]), one.span.interval.is_of_on_start))
 
 
 def _bound_of(interval: Interval) -> _Bound:
