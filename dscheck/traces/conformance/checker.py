@@ -57,6 +57,7 @@ from dscheck.traces.conformance.name_matching import (
     require_distinct,
     require_known_peers,
     rules_named,
+    with_silent_nodes,
 )
 from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.quorum_deliveries import readings, unmarked_tallies, unrecorded_counting
@@ -375,6 +376,8 @@ def _translator(problem: _Problem, flat_names: Sequence[str], *, observes: bool 
     nodes = dict.fromkeys((*problem.trace.header.nodes, *(event.node for event in events)))
     require_distinct(system, names, nodes, problem.nodes)
     require_known_peers(system, names, [peer for peer in peers if peer not in given], nodes)
+    if problem.time:
+        names = with_silent_nodes(system, names, problem.time.log_spans, nodes)
     matcher = StepMatcher(system, names, events, multicasts(system) if is_declared else NO_MULTICASTS)
     return EventTranslator(matcher, problem.words, flat_names, observes=observes)
 

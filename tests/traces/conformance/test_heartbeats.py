@@ -5,7 +5,7 @@ import pytest
 import dscheck
 from dscheck.base.diagnostics import UserError
 from dscheck.report.text.trace_explanations import core_of
-from dscheck.traces.conformance.timed import strategy
+from dscheck.traces.conformance.timed import readings, strategy
 from tests.support.fixtures.native import ROOT
 from tests.support.generators.heartbeat_logs import failover_logs, write_logs
 from tests.traces.conformance.test_durations import PING, conformance, verdict
@@ -218,6 +218,70 @@ def test_wrong_step_among_heartbeats_is_not_blamed_on_time(tmp_path):
     finding = of_files(tmp_path, WATCH, events, {**KILLED, "follower1": "0 serves, 8000 doubts"})
     assert finding.outcome != "accepted"
     assert "timeout watch" in finding.reason
+
+
+@pytest.mark.parametrize(
+    ("events", "logs", "expected"),
+    [
+        (QUIET, {**KILLED, "follower1": "0 ready, 30000 idles"}, "unknown"),
+        (QUIET, {**KILLED, "follower1": "0 ready, 30000 suspects"}, "unknown"),
+        (LOUD, {"leader": "0 ready, 9000 beats, 10000 beats", "follower1": "9010 hears"}, "accepted"),
+    ],
+)
+def test_undecided_probe_supports_a_slow_boot_only_if_the_timer_runs(events, logs, expected, tmp_path, monkeypatch):
+    monkeypatch.setattr(readings, "is_measured", lambda *_: None)
+    assert verdict(of_files(tmp_path, WATCH, events, logs)) == expected
+
+
+DETECTOR = """
+protocol Detector
+const N = 1
+message Beat
+process Worker[N]:
+    timer beat = 1s
+    on start:
+        start beat
+    on timeout beat:
+        send Beat to Monitor
+        start beat
+process Monitor:
+    timer watch[Worker] = 5s
+    on start:
+        for w in Worker:
+            start watch[w]
+    action serve:
+        pass
+    on Beat from w:
+        start watch[w]
+    on timeout watch[w]:
+        pass
+network:
+    delay 0..20ms
+faults:
+    crash up to 1 of Worker
+"""
+SUSPICIONS = """
+event serve = "serves" as "action=serve"
+event suspect = "suspects {w}" as "action=watch args.w={w}"
+optional event kill = "killed {node}" as "action=crash"
+"""
+
+
+@pytest.mark.parametrize(
+    ("workers", "others", "expected"),
+    [
+        (4, {"harness": "60000 killed worker1"}, "accepted"),
+        (1, {}, "accepted"),
+        pytest.param(4, {}, "accepted", marks=pytest.mark.slow),
+        pytest.param(2, {"harness": "50000 killed worker1"}, "Monitor.watch long", marks=pytest.mark.slow),
+        pytest.param(2, {"worker1": "0 ready, 90000 idles"}, "Monitor.watch short", marks=pytest.mark.slow),
+    ],
+)
+def test_monitor_of_workers_without_events(workers, others, expected, tmp_path):
+    logs = {f"worker{number}": f"{200 * number} ready" for number in range(1, workers + 1)}
+    logs["monitor"] = "0 serves, 64500 suspects worker1, 90000 idles"
+    finding = of_files(tmp_path, DETECTOR, SUSPICIONS, logs | others, constants={"N": workers})
+    assert verdict(finding) == expected, finding.reason
 
 
 TICKS = PING.replace("on timeout u:\n        pass", "on timeout u:\n        start u").replace("t = 2s", "t = 60s")

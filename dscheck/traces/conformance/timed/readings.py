@@ -19,7 +19,7 @@ from dscheck.traces.conformance.timed.blame import Culprit, culprits
 from dscheck.traces.conformance.timed.execution import Execution
 from dscheck.traces.conformance.timed.intervals import NOW, Interval, Subject
 from dscheck.traces.conformance.timed.measured import is_measured
-from dscheck.traces.conformance.timed.search import Excuses, TimedSearch
+from dscheck.traces.conformance.timed.search import Excuses, TimedExplanation, TimedSearch
 from dscheck.traces.conformance.timed.strategy import Outcome, prompt_search, run_searches
 
 _MAX_LISTED = 6
@@ -150,7 +150,7 @@ class Readings:
         reading, doubt = self._with_supported_stops(reading)
         if not reading.fits:
             return Decision(reading, doubt)
-        reading = self._changed(reading, slow_timers=frozenset(_timers_shown_to_run(reading.search)))
+        reading = self._changed(reading, slow_timers=frozenset(_timers_shown_to_run(reading)))
         return Decision(reading, None if reading.fits else _SLOW_BOOT)
 
     def _with_supported_stops(self, fitting: Reading) -> Decision:
@@ -176,8 +176,13 @@ def _unreached_reports(failed: Outcome) -> set[int]:
     return set(failed.search.timestamps.crash_reports).intersection(*map(order.heads, cuts))
 
 
-def _timers_shown_to_run(slow: TimedSearch) -> Iterator[Subject]:
-    """Yield the slow timers that are measured by the next logged crash, so that their boot hides no late failover."""
+def _timers_shown_to_run(fitting: Reading) -> Iterator[Subject]:
+    """Yield the slow timers that are measured by the next logged crash, so that their boot hides no late failover.
+
+    If the probe is undecided, a timer must at least run in the execution that was found.
+    """
+    slow = fitting.search
+    path = Execution(slow, fitting.outcome.frontier[0]).path
     timestamps = slow.timestamps
     windows = (*timestamps.windows.values(), *(line.window for line in timestamps.last_lines))
     times = sorted(window.logged for window in windows)
@@ -185,8 +190,21 @@ def _timers_shown_to_run(slow: TimedSearch) -> Iterator[Subject]:
     for timer in sorted(slow.excuses.slow_timers, key=lambda one: one.number):
         first = timestamps.first_lines.get(timer.owner)
         crash = min((time for time in crashes if first is None or time > first.logged), default=inf)
-        if is_measured(slow, partial(_has_subject, timer), bisect_right(times, crash)) is not False:
+        lines = bisect_right(times, crash)
+        is_shown = is_measured(slow, partial(_has_subject, timer), lines)
+        if is_shown is None:
+            is_shown = any(_has_begun(timer, state) for state in path if state.progress <= lines)
+        if is_shown:
             yield timer
+
+
+def _has_begun(timer: Subject, state: TimedExplanation) -> bool:
+    """Return whether a timer runs since a restart, or beyond the line that dates its first run."""
+    return any(
+        not interval.is_of_on_start or state.zone[start][NOW] < 0
+        for interval, start in state.running
+        if interval.subject is timer
+    )
 
 
 def _has_subject(subject: Subject, interval: Interval) -> bool:
