@@ -224,7 +224,7 @@ def test_wrong_step_among_heartbeats_is_not_blamed_on_time(tmp_path):
     ("events", "logs", "expected"),
     [
         (QUIET, {**KILLED, "follower1": "0 ready, 30000 idles"}, "unknown"),
-        (QUIET, {**KILLED, "follower1": "0 ready, 30000 suspects"}, "unknown"),
+        (LOUD, {"follower1": "0 ready, 9000 suspects"}, "unknown"),
         (LOUD, {"leader": "0 ready, 9000 beats, 10000 beats", "follower1": "9010 hears"}, "accepted"),
     ],
 )
