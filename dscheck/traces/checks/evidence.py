@@ -423,7 +423,7 @@ def _misreadings(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
     assumes_line_order = finding.check in _REAL_TIME_CHECKS and trace.header.order != "total"
     if trace.unread_time and assumes_line_order:
         reason = f"The lines may not be in real-time order: {trace.unread_time} looks like a time, and goes backwards."
-        remedy = TimeRemedy(
+        remedy: str = TimeRemedy(
             "Read it with a mapping file that sets `ts`, or pass --order total if the lines are in real-time order."
         )
         yield Omission(MISSING_FIELD, reason, remedy, Cause.ORDER)
