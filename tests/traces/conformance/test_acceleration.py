@@ -28,7 +28,7 @@ def test_verdict_equals_that_of_the_plain_search(seed, tmp_path_factory, monkeyp
     monkeypatch.setattr(search.VisitedZones, "add", counting)
     fast = of_files(tmp_path_factory.mktemp("fast"), spec, WATCH_EVENTS, logs, **options)
     record_property("is_accelerated", any(cycles))
-    record_property("verdict", fast.outcome)
+    record_property("verdict", str(fast.outcome))
     monkeypatch.setattr(search, "repeated", lambda *_: None)
     monkeypatch.setattr(search.TimedSearch, "has_hidden_traffic", False)
     monkeypatch.setattr(strategy, "_STALL_STATES", 10**6)
