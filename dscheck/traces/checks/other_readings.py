@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, unconfirmed, warned
 
 
 class OtherReading(NamedTuple):
@@ -18,12 +18,14 @@ class OtherReading(NamedTuple):
         check: repeats the check on it.
         may_acquit: a rejection stands only if this reading is rejected too.
         must_decide: an acceptance does not stand if this reading is unknown, unless nothing could have failed in it.
+        only_warns: healthy logs often give the same evidence, so an acceptance stands with a warning.
     """
 
     doubt: Doubt
     check: Callable[[], TraceFinding]
     may_acquit: bool = False
     must_decide: bool = False
+    only_warns: bool = False
 
 
 def unless_readings_differ(finding: TraceFinding, kind: str, readings: Iterable[OtherReading]) -> TraceFinding:
@@ -33,7 +35,11 @@ def unless_readings_differ(finding: TraceFinding, kind: str, readings: Iterable[
             other = reading.check()
             is_undecided = other.outcome is TraceOutcome.UNKNOWN and other.cause is not Cause.VACUOUS
             if other.outcome is TraceOutcome.REJECTED or (is_undecided and reading.must_decide):
-                return unconfirmed(other, kind, reading.doubt)
+                doubt = reading.doubt
+                if not reading.only_warns:
+                    return unconfirmed(other, kind, doubt)
+                reason = f"{doubt.problem} The result depends on that."
+                finding = warned(finding, Omission("other reading", reason, doubt.remedy, place=doubt.place))
     elif finding.outcome is TraceOutcome.REJECTED:
         for reading in readings:
             if reading.may_acquit and reading.check().outcome is not TraceOutcome.REJECTED:

@@ -35,12 +35,12 @@ def unless_nodes_hide_rivals(
         captures_pid: the process ids come from templates, so that a mapping cannot read them.
     """
 
-    def reading(other: Trace, doubt: Doubt) -> OtherReading:
-        return OtherReading(doubt, partial(check, with_crash_effects(other)))
+    def reading(other: Trace, doubt: Doubt, *, only_warns: bool = False) -> OtherReading:
+        return OtherReading(doubt, partial(check, with_crash_effects(other)), only_warns=only_warns)
 
     def readings() -> Iterator[OtherReading]:
         for choice in choices:
-            yield reading(_with_nodes(trace, choice.names), choice.doubt)
+            yield reading(_with_nodes(trace, choice.names), choice.doubt, only_warns=choice.only_warns)
         if by_processes := _by_processes(trace, output, captures_pid=captures_pid):
             yield reading(*by_processes)
 

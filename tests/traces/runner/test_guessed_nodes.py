@@ -25,6 +25,7 @@ MIRRORS = "a.log: @1 serves 1 host=x, @5 serves 1 host=y | b.log: @3 serves 2 ho
 CONCATENATED = "all.log: @1 serves 1, @9 serves 2, @2 serves 3, @8 serves 1"
 KILLED_EARLY = "all.log: @0 serves 1, @3 serves 2, @0 serves 3, @2 serves 1, @20 serves 4"
 WORKERS = "b.log: @0 yields | a.log: @1 wins pid=7, @3 wins pid=8"
+STRICT = {"strict": True}
 
 CASES = {
     "files": (OWNER, CRAWLERS, {}, "unknown"),
@@ -43,9 +44,13 @@ CASES = {
     ),
     "leaders in files": (ROLES, CRAWLERS.replace("serves 1", "leads 1").replace("serves", "yields"), {}, "unknown"),
     "pieces": (OWNER, CONCATENATED, {}, "unknown"),
-    "short first piece": (OWNER, KILLED_EARLY, {}, "unknown"),
-    "slow requests": (OWNER, f"{KILLED_EARLY}, @17 serves 5", {}, "accepted"),
-    "threads at the start": (OWNER, KILLED_EARLY.replace("@3", "@1"), {}, "accepted"),
+    "early step of the clock": (OWNER, KILLED_EARLY, {}, "accepted"),
+    "short first piece": (OWNER, KILLED_EARLY, STRICT, "unknown"),
+    "short piece of a stated node": (OWNER, KILLED_EARLY, {**STRICT, "mapping": "node = @file"}, "accepted"),
+    "short piece that agrees": (OWNER, KILLED_EARLY.replace("@2 serves 1", "@2 serves 5"), STRICT, "accepted"),
+    "short and long pieces": (OWNER, f"{KILLED_EARLY}, @1 serves 6, @19 serves 4", {}, "unknown"),
+    "slow requests": (OWNER, f"{KILLED_EARLY}, @17 serves 5", STRICT, "accepted"),
+    "threads at the start": (OWNER, KILLED_EARLY.replace("@3", "@1"), STRICT, "accepted"),
     "pieces leave the rule undecided": (
         PAID,
         "all.log: @1 orders 1, @9 orders 2, @2 orders 3, @8 pays 1",

@@ -75,7 +75,6 @@ def outcomes(folder, steps: list[str], *, is_shared: bool = True, **options) -> 
         ("a wins, a dies, b wins, a returns, a works", "accepted"),
         ("a Starting server, a wins, a dies, a drains, b wins, a flushes, a Starting server", "unknown"),
         ("a loads, a Starting server, a wins, a dies, a drains, b wins, a loads, a Starting server", "accepted"),
-        ("a Starting server, a wins, a dies, b wins, a flushes, a Starting server", "unknown"),
         ("a loads, a Starting server, a wins, a dies, b wins, a loads, a replays, a Starting server", "accepted"),
         ("a wins, a dies, a drains, b wins, a flushes, a Starting server", "unknown"),
         ("a enters, a dies, b enters", "accepted"),
@@ -109,6 +108,21 @@ def test_random_crash_log_has_one_verdict_by_fields_mapping_and_declarations(tmp
         found = outcomes(tmp_path, steps, is_shared=random.random() < 0.5)
     assert len(set(found)) == 1, ", ".join(steps)
     assert (found[0] == "accepted") == is_healthy, steps
+
+
+@pytest.mark.parametrize(
+    ("steps", "strict_outcome"),
+    [
+        ("b wins, a replays", "unknown"),
+        ("a replays, b wins", "accepted"),
+        ("b wins, a loads, a replays", "accepted"),
+        ("b wins, a returns, a replays", "accepted"),
+    ],
+)
+def test_unfamiliar_line_before_a_restart_warns_if_it_matters(tmp_path, steps, strict_outcome):
+    run = f"a loads, a Starting server, a wins, a dies, {steps}, a Starting server".split(", ")
+    assert outcomes(tmp_path, run) == ["accepted"] * 3
+    assert outcomes(tmp_path, run, strict=True) == [strict_outcome] * 3
 
 
 def test_postponed_crash_is_an_assumption(tmp_path):
