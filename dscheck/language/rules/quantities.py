@@ -29,29 +29,34 @@ class LargerUnit(NamedTuple):
     Attributes:
         value: finds a quantity in a larger unit than that of one capture.
         context: matches the template, with a placeholder for that capture and its unit.
+        constants: such quantities in the text of the template, which also become placeholders.
     """
 
     value: re.Pattern[str]
     context: re.Pattern[str]
+    constants: tuple[str, ...]
 
     def matches(self, message: str) -> bool:
         """Return whether a message has such a quantity in place of the capture."""
+        if any(constant not in message for constant in self.constants):
+            return False
         marked, count = self.value.subn(_PLACEHOLDER, message)
         return count > 0 and self.context.match(marked) is not None
 
 
 def larger_units(template: str) -> Iterator[LargerUnit]:
-    """Yield a matcher for each capture whose unit is not the largest of its scale."""
+    """Yield the matchers for each capture whose unit is not the largest of its scale."""
     for quantity in QUANTITY.finditer(template):
         scale, rank = _SCALE_OF[quantity[1]]
         if larger := "|".join(scale[rank + 1 :]):
-            further_parts = rf"(?:[\d.]++(?:{'|'.join(scale)})){{0,3}}"
-            value = re.compile(rf"(?<![\w.])(?=[0.]*+[1-9])[\d.]++ ?(?:{larger}){further_parts}\b")
-            marked = template[: quantity.start()] + _PLACEHOLDER + SKIP + template[quantity.end() :]  # for `1m 3s`
+            marked = template[: quantity.start()] + _PLACEHOLDER + template[quantity.end() :]
             # Go switches the unit of each value on its own, as in `read 1.2s, wrote 3.4s`.
             bare = VALUE_HOLE.sub(DISCARD, QUANTITY.sub(SKIP, marked))
-            context = Translator().for_match(value.sub(_PLACEHOLDER, bare))
-            yield LargerUnit(value, re.compile(context, re.DOTALL))
+            for gap in ("", " ?"):  # `1m 3s` may be two quantities or one.
+                further_parts = rf"(?:{gap}[\d.]++{gap}(?:{'|'.join(scale)})){{0,3}}"
+                value = re.compile(rf"(?<![\w.])(?=[0.]*+[1-9])[\d.]++ ?(?:{larger}){further_parts}\b")
+                context = Translator().for_match(value.sub(_PLACEHOLDER, bare))
+                yield LargerUnit(value, re.compile(context, re.DOTALL), tuple(value.findall(bare)))
 
 
 def unit_remedy(template: str) -> str:
