@@ -24,6 +24,9 @@ CAPTURES = [
     ("POST {v}", "POST /pay?order=31&try=2 HTTP", "/pay?order=31&try=2"),
     ("url={v}", "url=/pay?order=31&try=2", "/pay?order=31&try=2"),
     ("/pay?{v}", "/pay?order=31&try=2", "order=31&try=2"),
+    ("dir={v}", r'dir="C:\tmp\" error=""', "C:\\tmp\\"),
+    ("locks {v}", r"locks 'C:\tmp\' for the users' files", "C:\\tmp\\"),
+    ("ran {v} ok", r'ran "join \", \" 1" ok', r"join \", \" 1"),
     ("firm={v}", "firm=AT&T", "AT&T"),
     ("paid {v}", "2025-04-02 08:00:01|shop|paid 31|2ms", "31"),
     ("paid {v}", "main|7|paid 31|2ms", "31"),
@@ -48,6 +51,7 @@ def test_capture(text: str, message: str, value: str | None) -> None:
         ("a ... id={_};{_} end", "a;id='1';"),
         ("{_} ... {_} ... end", ")"),
         ("{_} end", "INFO:"),
+        ("x\\{_} end", r" x\"a"),
         ("'{_}','{_}','{_}' end", "'a','b c',"),
     ],
 )
