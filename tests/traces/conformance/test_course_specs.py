@@ -1,8 +1,12 @@
 """Designs that the shipped specs must accept, processes without a log, and waits that no declaration shows."""
 
+from types import SimpleNamespace
+
 import pytest
 
 import dscheck
+from dscheck.traces.conformance.checker import _without_log
+from dscheck.traces.conformance.moves import Habits
 from tests.support.fixtures.conformance_inputs import SPECS
 
 pytestmark = pytest.mark.second_tier
@@ -144,3 +148,41 @@ def test_finished_warns_if_no_declaration_shows_a_request(verify, events, option
     options = {"finished": True, "constants": {"N": 2}, **options}
     finding = verify("ricart_agrawala", log, f"does_enter does_leave {events}", **options)
     assert (finding.outcome, bool(finding.warnings)) == ("accepted", warns)
+
+
+ASKED = "Coordinator sends Prepare to rm1; Coordinator sends Prepare to rm2"
+VOTED = f"{ASKED}; Coordinator got Vote from rm1; Coordinator got Vote from rm2"
+
+
+@pytest.mark.parametrize(
+    ("spec", "log", "warns"),
+    [
+        ("two_phase_commit", ASKED, True),
+        ("two_phase_commit", VOTED, True),
+        ("two_phase_commit", f"{VOTED}; {ASKED.replace('Prepare', 'Decide')}", False),
+        ("two_phase_commit", PREPARED, False),
+        ("primary_backup", WRITE, False),
+        ("centralized_lock", f"{GRANTED}; Server got Release from c1", False),
+    ],
+)
+def test_finished_warns_if_a_process_without_a_log_may_await_a_step(verify, spec, log, warns):
+    finding = verify(spec, log, finished=True)
+    assert (finding.outcome, bool(finding.warnings)) == ("accepted", warns)
+
+
+def test_general_line_of_deliveries_is_awaited_only_from_processes_with_a_log(verify):
+    events = "out_Update out_Ack out_Done got"
+    assert verify("primary_backup", WRITE, events, finished=True).outcome == "accepted"
+    log = f"{WRITE}; Client got Done from n1; {WRITE}"
+    assert verify("primary_backup", log, events, finished=True).outcome != "accepted"
+
+
+def test_finished_warns_of_an_undecided_coordinator_by_its_sends_alone(verify):
+    assert verify("two_phase_commit", VOTED, finished=True, sends_only=True).warnings
+
+
+@pytest.mark.parametrize(("omits_steps", "expected"), [(True, {"Client"}), (False, set())])
+def test_process_without_events_is_excused_only_in_a_log_that_omits_steps(omits_steps, expected):
+    problem = SimpleNamespace(habits=Habits(omits_steps=omits_steps), classes=SimpleNamespace(representatives={}))
+    matcher = SimpleNamespace(system=SimpleNamespace(processes={"Client": 1}))
+    assert _without_log(problem, matcher) == expected

@@ -18,7 +18,7 @@ from dscheck.traces.conformance.endings.goal import FinalGoal
 from dscheck.traces.conformance.endings.last_values import fixed_slots
 from dscheck.traces.conformance.endings.local_runs import LocalRuns
 from dscheck.traces.conformance.endings.settling import Settling
-from dscheck.traces.conformance.endings.unseen_waits import unseen_waits
+from dscheck.traces.conformance.endings.unseen_waits import unlogged_waits, unseen_waits
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
 from dscheck.traces.conformance.steps import Process
@@ -146,7 +146,10 @@ class EndCheck:
         """
         if self._is_finished:
             state = self._settling.valid_ends.get(end.configuration, end.state)  # A timed search ends in a valid one.
-            waits = unseen_waits(self._search.moves.steps, self._settling, state, self._waived)
+            steps = self._search.moves.steps
+            logged = {step.actor[0] for step in self._grouped.steps.values() if step.actor}
+            waits = list(unseen_waits(steps, self._settling, state, self._waived))
+            waits += unlogged_waits(steps, self._settling, state, logged)
             return warned(replace(accepted, data={**accepted.data, FINAL: True}), *waits)
         self._presumed = self._processes_named(accepted.data.get(PRESUMED_DOWN, ()))
         try:

@@ -1,10 +1,12 @@
 """Warns if `--finished` could not have seen a node that waits forever.
 
 If only entering and leaving are declared, a node whose request is never granted looks like one that made none.
+If only a coordinator has a log, managers that wait for its decision look like managers that have voted no.
 """
 
 from collections.abc import Collection, Iterator
 
+from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.layout import State
 from dscheck.traces.conformance.candidates import kinds_sent
 from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
@@ -28,6 +30,37 @@ def unseen_waits(steps: Steps, settling: Settling, end: State, waived: Collectio
         if messages := sorted(kinds_sent(steps.system)[at]):
             remedy += f", or the sends or deliveries of `{messages[0]}`"
         yield Omission("unseen wait", reason, f"{remedy}. To leave such waits unchecked, pass --hidden {name}.")
+
+
+def unlogged_waits(steps: Steps, settling: Settling, end: State, logged: Collection[str]) -> Iterator[Omission]:
+    """Yield a warning if `final` concerns none of the `logged` process sets, and one of them has a step left."""
+    processes = _processes_of_final(steps, settling)
+    if processes and processes.isdisjoint(logged) and (due := _due_step(steps, end, logged)):
+        names = " or ".join(sorted(processes))
+        reason = f"The log may end before {due}. No event is of {names}, so --finished cannot see who waits for it."
+        yield Omission("unseen wait", reason, f"Include the logs of {names}, or declare the line of that step.")
+
+
+def _processes_of_final(steps: Steps, settling: Settling) -> set[str]:
+    """Return the process sets whose variables `final` reads."""
+    read = read_by(steps.system, settling.final.condition)
+    variables = (one for one in steps.system.variables if one.name in read and one.role == "variable")
+    return {one.indices[0].process for one in variables if one.indices}
+
+
+def _due_step(steps: Steps, end: State, logged: Collection[str]) -> str | None:
+    """Describe a fair action or a timeout that a process with a log has yet to take. A periodic one does not count."""
+    rules = steps.system.rules
+    forced = frozenset(
+        at for at, one in enumerate(rules) if one.kind == "timeout" or (one.kind == "action" and one.fairness)
+    )
+    for actor in steps.actors:
+        if actor is None or actor[0] not in logged:
+            continue
+        for step in steps.of(actor, end, forced):
+            if step.successor is not None and not any(steps.of(actor, step.successor, frozenset({step.rule}))):
+                return f"`{rules[step.rule].name}` of {steps.system.process_name(*actor)}"
+    return None
 
 
 def _begins_wait(steps: Steps, settling: Settling, end: State, rule: int) -> bool:
