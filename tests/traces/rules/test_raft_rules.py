@@ -160,6 +160,13 @@ def test_double_vote_in_a_lone_election_is_rejected_unless_a_win_may_precede_it(
 
 
 @pytest.mark.second_tier
+def test_candidates_that_do_not_print_their_own_votes_do_not_excuse_each_other(tmp_path):
+    election = f"1 stands in term 2; 2 stands in term 2; {WIN}; 2 votes for 0 in term 2"
+    log = only_test(f"{election}; 0 counts the vote of 1 in term 2; 1 stores up to 1 in term 2; {COMMIT}")
+    assert "own_vote" in failures(tmp_path, log, order=None)
+
+
+@pytest.mark.second_tier
 def test_double_vote_in_a_lone_election_is_rejected_if_wins_are_deleted(tmp_path):
     assert "one_vote" in failures(tmp_path, only_test(SPARE_VOTE), rules_without("won"))
 
