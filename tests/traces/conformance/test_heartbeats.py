@@ -310,3 +310,43 @@ def test_length_of_a_hidden_timer_includes_the_wait_that_it_causes(tmp_path):
 def test_fractional_slack_is_an_error():
     with pytest.raises(UserError, match="not a duration"):
         dscheck.verify(ROOT / "traces/failover/healthy", durations=True, slack=0.25, **FAILOVER)
+
+
+@pytest.mark.parametrize(("gap", "expected"), [(1500, "accepted"), (4000, "Node.election long")])
+def test_failover_an_hour_after_the_last_line_of_a_follower(gap, expected, tmp_path):
+    logs = failover_logs(HOUR, gap) | {"node3": "0 ready"}
+    assert verdict(conformance(write_logs(tmp_path / "run", logs), **FAILOVER)) == expected
+
+
+FRAGILE = """
+protocol Fragile
+message Beat
+process Leader:
+    var beats: 0..3 = 0
+    timer beat = 1s
+    action serve:
+        start beat
+    on timeout beat:
+        send Beat to Follower
+        beats += 1
+        if beats < 3:
+            start beat
+process Follower:
+    var has_heard: bool = false
+    on Beat:
+        has_heard = true
+invariant deaf: not Follower.has_heard
+network:
+    delay 0..20ms
+"""
+
+
+@pytest.mark.parametrize(
+    ("addition", "is_accepted"),
+    [("", True), ("    capacity 1\n", False), ("invariant handled: Leader.beats < 3 or not quiet\n", True)],
+)
+def test_messages_to_a_stopped_process_count_if_the_spec_sees_them(addition, is_accepted, tmp_path):
+    events = 'event serve = "serves" as "action=serve"\nevent count = "sent {n}" as "observes=true vars.beats={n}"\n'
+    logs = {"leader": "500 serves, 9000 sent 3", "follower": "0 ready"}
+    finding = of_files(tmp_path, FRAGILE + addition, events, logs)
+    assert (finding.outcome == "accepted") == is_accepted, finding.reason
