@@ -343,7 +343,7 @@ network:
 
 @pytest.mark.parametrize(
     ("addition", "is_accepted"),
-    [("", True), ("    capacity 1\n", False), ("invariant handled: Leader.beats < 3 or not quiet\n", True)],
+    [("", True), ("    capacity 2\n", False), ("invariant handled: Leader.beats < 3 or not quiet\n", True)],
 )
 def test_messages_to_a_stopped_process_count_if_the_spec_sees_them(addition, is_accepted, tmp_path):
     events = 'event serve = "serves" as "action=serve"\nevent count = "sent {n}" as "observes=true vars.beats={n}"\n'
