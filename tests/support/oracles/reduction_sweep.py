@@ -30,7 +30,7 @@ def sweep(seeds):
             text = stale_protocol(seed)
             try:
                 with (
-                    _once(partial_order, "order_of", lambda system, kept, _: (system, kept)),
+                    _once(partial_order, "order_of", lambda system, kept, *_: (system, kept)),
                     _once(dead_variables, "find_dead_variables", lambda system: system),
                     _once(stepper, "_compiled", lambda *given: given),
                     _once(reduced, "run_search", _search_key),
