@@ -72,6 +72,9 @@ def test_sidecars_pass_in_pytest() -> None:
 def test_new_runs_of_the_program_conform_only_without_the_bug(tmp_path: Path) -> None:
     program = tmp_path / "ledger.exe"
     environment = {**os.environ, "CGO_ENABLED": "0"}
+    releases = subprocess.check_output(["go", "list", "-f", "{{context.ReleaseTags}}", "runtime"], env=environment)
+    if b"go1.22" not in releases:
+        pytest.skip("the program needs Go 1.22")
     subprocess.run(["go", "build", "-o", program, FOLDER / "ledger.go"], env=environment, check=True)
 
     def check_runs(*flags: str) -> None:
