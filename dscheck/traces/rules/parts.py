@@ -1,4 +1,4 @@
-"""The parts of a rule as written, evaluated for single events. Terms have no text, so each is lowered anew."""
+"""The parts of a rule as written, evaluated for single events. Terms have no text, so each is lowered again."""
 
 from dataclasses import replace
 from typing import NamedTuple
