@@ -10,7 +10,6 @@ from dscheck.base.limits import end_of, guarded
 from dscheck.engines.errors import CheckpointError, InterpreterLimit
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.merging import merge, with_notes
-from dscheck.engines.ranking import is_ranked
 from dscheck.engines.request import Request
 from dscheck.model.layout import State
 from dscheck.model.system import System
@@ -112,7 +111,7 @@ def run_search(request: Request) -> Exploration:
     Raises:
         CheckpointError: the search cannot be saved or resumed.
         KeyboardInterrupt: the user or a limit ended it before it began.
-        Refused: the engine cannot check the properties under the requested symmetry, or with ranks.
+        Refused: the engine cannot check the properties under the requested symmetry, or cannot attempt a proof.
     """
     if request.engine not in {"auto", "native"}:
         return _search_in_python(request)
@@ -121,7 +120,7 @@ def run_search(request: Request) -> Exploration:
     try:
         return explore_natively(request)
     except Refused as refusal:
-        if is_ranked(request.system):  # No other engine ranks timestamps.
+        if request.is_abstract:
             raise
         reason = str(refusal)
         partial = refusal.partial if isinstance(refusal, InterpreterLimit) else None

@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 
 MIN_PACED_LEVEL = 1_000  # states; a search need not pause for a `Pacer` before smaller levels
 SHORTEST_STATES = 5_000_000  # how far breadth-first search looks for a shorter counterexample
+TIMED_STATE_COST = 20  # untimed states that take as long as one with a zone
 
 
 class Level(NamedTuple):
@@ -72,7 +73,8 @@ class Guide:
         self.is_exhausted = False
         self.has_found = False
         is_limited = limits.max_depth is not None or limits.max_states is not None
-        self.cutoff = None if mode.needs_shortest or is_limited else SHORTEST_STATES
+        states = SHORTEST_STATES if system.timing is None else SHORTEST_STATES // TIMED_STATE_COST
+        self.cutoff = None if mode.needs_shortest or is_limited else states
         self.notes: list[str] = []
         self._system = system
         self._stop_at = stop_at
@@ -121,6 +123,8 @@ class Request:
         merging: likewise. Other engines merge only equal zones, which is exact.
         confirmation: likewise.
         turn: likewise; None unless the search takes turns with another.
+        is_abstract: whether the search is an attempt at a proof, which only the native engine makes.
+        is_strict: whether a warning of vacuity would make the check unknown.
     """
 
     system: System
@@ -138,6 +142,8 @@ class Request:
     merging: ZoneMerging = ZoneMerging.EQUAL
     confirmation: Confirmation | None = None
     turn: Turn | None = None
+    is_abstract: bool = False
+    is_strict: bool = False
 
     @property
     def has_plain_store(self) -> bool:
@@ -148,7 +154,7 @@ class Request:
     @property
     def only_proves(self) -> bool:
         """Whether the search has states that no run need reach, so that it reports no runs."""
-        return self.merging is ZoneMerging.HULL or is_ranked(self.system)
+        return self.is_abstract or self.merging is ZoneMerging.HULL or is_ranked(self.system)
 
     def saved_states(self) -> int:
         """Return about how many states the checkpoint of this search holds, or 0 if it has none."""

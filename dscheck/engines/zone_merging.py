@@ -16,12 +16,18 @@ class ZoneMerging(IntEnum):
 
 @record
 class Confirmation:
-    """Ends a search after the first level at which it has covered `wanted`, or has its goals and `budget` states."""
+    """Ends a search after the first level at which it has covered `wanted`, or has `budget` states.
+
+    With `awaits_goals`, the budget counts only once the goals are covered.
+    """
 
     wanted: Coverage
     budget: int
+    awaits_goals: bool = False
 
     def is_over(self, covered: Coverage, states: int) -> bool:
         """Return whether a search with this coverage and this many states may end."""
         missing = self.wanted.without(covered)
-        return missing == Coverage() or (not missing.goals and states >= self.budget)
+        if self.awaits_goals and missing.goals:
+            return False
+        return not missing or states >= self.budget

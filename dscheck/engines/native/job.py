@@ -10,7 +10,7 @@ from dscheck.base.record import mutable, record
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.bytecode.compiler import Compiled
 from dscheck.engines.native.ffi import Overflow, ReportStruct, SearchOptions, Store
-from dscheck.engines.native.findings import coverage_of, has_only_goals, results_of, sort_violations
+from dscheck.engines.native.findings import FindingNumbers, coverage_of, has_only_goals, results_of, sort_violations
 from dscheck.engines.native.library import NativeSearch, Runtime
 from dscheck.engines.native.model import ModelStepper, NativeModel
 from dscheck.engines.native.queries import native_queries
@@ -19,6 +19,7 @@ from dscheck.engines.native.supervisor import Checkpoints, Supervisor
 from dscheck.engines.request import MIN_PACED_LEVEL, Request
 from dscheck.engines.turns import Extent, TurnOver
 from dscheck.host.memory import peak_resident_bytes, resident_bytes
+from dscheck.model.layout import State
 from dscheck.results.verdict import Outcome, Statistics
 from dscheck.search.exploration import Exploration, PartialResults
 from dscheck.semantics.evaluate import Failed
@@ -221,7 +222,19 @@ class RunningSearch:
                 self.job.request.turn.suspended = self
                 owner.pop_all()
                 end = SearchEnd.MAX_STATES
-            return self.job.result_of_proof(end, self.search, self.supervisor, self.watch)
+            result = self.job.result_of_proof(end, self.search, self.supervisor, self.watch)
+            return replace(result, false_in_abstraction=self._false_invariants())
+
+    def _false_invariants(self) -> dict[str, State | None]:
+        """See `Exploration.false_in_abstraction`."""
+        queries = self.model.queries
+        findings = self.search.findings()[FindingNumbers(queries).always_false :]
+        before = {}
+        for name, finding in zip(queries.invariants, findings, strict=False):
+            if finding is not None:
+                parent = self.search.parent(finding.position)
+                before[name] = None if parent is None else self.model.unpack(self.search.state(parent))
+        return before
 
     def close(self) -> None:
         """Free a suspended search."""
@@ -251,7 +264,8 @@ class RunningSearch:
             raise LimitReached(SearchEnd.FOUND)
         turn = self.job.request.turn
         if turn is not None and report.states >= self._turn_due:
-            turn.at_level(Extent(report.states, report.queue, report.depth))
+            if not self.supervisor.has_counterexample:  # Otherwise every proof would fail.
+                turn.at_level(Extent(report.states, report.queue, report.depth))
             self._turn_due = report.states + report.states // 8 + 1
             search.pause_at(self._turn_due, "turn")
 

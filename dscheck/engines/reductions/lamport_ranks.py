@@ -14,18 +14,12 @@ follows for each kind of property.
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from functools import partial
-from typing import Self
 
 from dscheck.base.diagnostics import Refused
-from dscheck.base.record import record
 from dscheck.engines.errors import Prevented
 from dscheck.engines.ranking import CARRIED_FIELD, MAX_STORED, POSITIONS, as_stored, retired_variable
-from dscheck.engines.reductions.applicability import require_lamport_clocks
 from dscheck.engines.reductions.clock_reads import ClockReads
 from dscheck.engines.reductions.dead_variables import never_read_again
-from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
-from dscheck.engines.reductions.overapproximation import Overapproximation
-from dscheck.engines.reductions.race import TurnSizes
 from dscheck.model.analysis.read_sets import read_by, written_by
 from dscheck.model.analysis.traversal import children_of, has_requirement, parts_of
 from dscheck.model.domains import List, Message, Record, Set, Stamp, Vector, clocks_in, holds_stamps
@@ -36,37 +30,7 @@ from dscheck.model.lowering.context import BOOL, conjunction
 from dscheck.model.lowering.deliveries import is_kind
 from dscheck.model.lowering.fairness import ARRIVAL, message_identity
 from dscheck.model.system import Obligation, Rule, System, Variable
-from dscheck.search.exploration import Exploration
 from dscheck.semantics.step import initial_states
-
-TURNS = TurnSizes(trial=50_000, first=500_000, growth=16)  # Where processes seldom communicate, exact clocks win.
-CONFIRMATION_BUDGETS = (5_000, 5_000_000)  # states, before and after the random runs
-
-
-@record
-class LamportRanks:
-    """The `Reduction` that replaces Lamport timestamps by their ranks. That adds runs, so it can only prove."""
-
-    name = "ranks"
-    proof: Overapproximation
-
-    @classmethod
-    def analyse(cls, problem: SearchProblem, context: ReductionContext) -> Self:
-        """See `Reduction`."""
-        system = problem.system
-        require_lamport_clocks(system, has_plain_store=context.walks is not None)
-        ranked = context.cache.get((cls.name, system), partial(ranked_system, system), context.limits())
-        abstract = replace(problem, system=ranked)
-        note = "timestamp ranks: one state stands for all whose Lamport timestamps are in the same order"
-        return cls(Overapproximation(cls.name, problem, abstract, context, TURNS, CONFIRMATION_BUDGETS, note))
-
-    def apply(self) -> SearchProblem:
-        """See `Reduction`."""
-        return self.proof.abstract
-
-    def lift(self, result: Exploration, explore: Explore) -> Exploration:
-        """See `Reduction`."""
-        return self.proof.lift(result, explore)
 
 
 def ranked_system(system: System) -> System:

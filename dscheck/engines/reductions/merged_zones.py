@@ -1,6 +1,8 @@
 """Zone inclusion and the convex hull (C. Daws and S. Tripakis, TACAS 1998).
 
-The native runtime merges the zones. `property_kinds.py` says why that is sound for a kind of property.
+The hull replaces the zones of otherwise equal states by the least zone that contains them all. That adds runs, so it is
+one of the attempts in `proof_order.py`. The native runtime merges the zones.
+`property_kinds.py` says why that is sound for a kind of property.
 """
 
 from dataclasses import replace
@@ -10,13 +12,8 @@ from dscheck.base.record import record
 from dscheck.engines.merging import with_notes
 from dscheck.engines.reductions.applicability import require_mergeable_zones
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
-from dscheck.engines.reductions.overapproximation import Overapproximation
-from dscheck.engines.reductions.race import TurnSizes
 from dscheck.engines.zone_merging import ZoneMerging
 from dscheck.search.exploration import Exploration
-
-TURNS = TurnSizes(first=125_000, growth=8)  # Merging shortens runs, so depths are not compared.
-CONFIRMATION_BUDGETS = (5_000, 100_000)  # states, before and after the random runs
 
 
 @record
@@ -45,30 +42,3 @@ class ZoneInclusion:
         if result.only_abstract is not None or result.engine != "native":
             return result
         return with_notes(result, "zone inclusion: one state stands for all whose times it includes")
-
-
-@record
-class ConvexHull:
-    """The `Reduction` that replaces the zones of otherwise equal states by the least zone that contains them all.
-
-    That adds runs, so it can only prove.
-    """
-
-    name = "hull"
-    proof: Overapproximation
-
-    @classmethod
-    def analyse(cls, problem: SearchProblem, context: ReductionContext) -> Self:
-        """See `Reduction`."""
-        require_mergeable_zones(problem.system, cls.name, has_plain_store=context.walks is not None)
-        abstract = replace(problem, merging=ZoneMerging.HULL)
-        note = "convex hull: one state stands for all that differ only in their times"
-        return cls(Overapproximation(cls.name, problem, abstract, context, TURNS, CONFIRMATION_BUDGETS, note))
-
-    def apply(self) -> SearchProblem:
-        """See `Reduction`."""
-        return self.proof.abstract
-
-    def lift(self, result: Exploration, explore: Explore) -> Exploration:
-        """See `Reduction`."""
-        return self.proof.lift(result, explore)

@@ -1,17 +1,18 @@
-"""Runs the searches of an abstraction and of its system in turns, since either may be far larger or infinite.
+"""Runs the attempts at a proof in turns with the exact search, since either may be far larger or infinite.
 
-The exact search runs once. At its pauses the abstract search resumes, until it has the states that are its due. Every
-decision depends on counts, never on time.
+The exact search runs once. At its pauses the current attempt resumes, until it has the states that are its due: that
+is one *turn*. Every decision depends on counts, never on time.
 """
 
+from contextvars import copy_context
 from dataclasses import replace
 from math import inf
 
 from dscheck.base.diagnostics import Refused
-from dscheck.base.limits import LimitReached, SearchEnd
-from dscheck.base.record import record
-from dscheck.engines.merging import merge
-from dscheck.engines.reductions.interface import Explore, SearchProblem
+from dscheck.base.limits import LimitReached, SearchEnd, end_of
+from dscheck.engines.merging import merge, not_searched
+from dscheck.engines.reductions.attempts import Attempt, HeadStart, Order
+from dscheck.engines.reductions.interface import Explore, ProofLog, SearchProblem
 from dscheck.engines.turns import Extent, Turn, TurnOver
 from dscheck.search.exploration import Exploration
 
@@ -19,106 +20,185 @@ LEADING_DEPTH = 4 / 3  # of the exact search over the abstract one, with as many
 LEADING_SHARE = 16  # exact states per abstract state from then on; one with ranks takes two to three times as long
 
 
-@record
-class TurnSizes:
-    """The numbers of states at which the abstract search waits for the exact one to catch up.
-
-    Attributes:
-        growth: the ratio of each later size to the one before.
-        trial: a size before the `first`. If there is one, the depths of the searches are compared at both.
-    """
-
-    first: int
-    growth: int
-    trial: int | None = None
-
-
-def is_proof(result: Exploration) -> bool:
-    """Whether an abstract search has ended without any violation."""
-    return result.end is SearchEnd.EXHAUSTED and result.only_abstract is not None
-
-
 class Race:
-    """The two searches of one problem.
+    """The searches of one problem. `close` frees those that are paused."""
 
-    Attributes:
-        abstract: the problem whose search begins or resumes the abstract search, for one turn.
-    """
+    def __init__(self, order: Order, explore: Explore, log: ProofLog) -> None:
+        self._order = order
+        self._explore = explore
+        self._log = log
+        self._outside = copy_context()  # The analyses of the order must not report to the pacer of the exact search.
+        self._searches: list[_AbstractSearch] = []
+        self._current: _AbstractSearch | HeadStart | None = None
+        self._has_attempts = True
+        self._proof: Attempt | None = None
+        self._exact_turn = Turn(self._at_exact_level)
 
-    def __init__(self, exact: SearchProblem, abstract: SearchProblem, sizes: TurnSizes) -> None:
-        self._abstract_turn = Turn(self._at_abstract_level)
-        self.abstract = replace(abstract, turn=self._abstract_turn)
-        self._exact = exact
-        self._sizes = sizes
-        self._allowed: float = sizes.trial or sizes.first  # abstract states
-        self._reached = Extent(0, 0, 0)  # by the abstract search
-        self._exact_leads = False
+    @property
+    def attempts(self) -> list[Attempt]:
+        """The attempts that have begun."""
+        return [search.attempt for search in self._searches]
 
-    def run(self, abstract: Exploration, explore: Explore) -> tuple[Exploration, Exploration | None]:
-        """Continue after the first abstract turn, until a search decides or both have reached a limit.
+    def run(self, problem: SearchProblem) -> tuple[Attempt | None, Exploration | None]:
+        """Search until an attempt proves, the exact search of `problem` decides, or all have reached a limit.
+
+        A further call continues with the next attempt.
 
         Returns:
-            The last abstract result, and the exact one unless the first turn has ended the abstract search.
+            The attempt that has proved, and the exact result. At least one of them is present.
+
+        Raises:
+            KeyboardInterrupt: the user or a limit ended the check before any search began.
         """
-        if self._abstract_turn.suspended is None:
-            return abstract, None
-
-        def resume_abstract() -> None:
-            nonlocal abstract
-            try:
-                abstract = explore(self.abstract)
-            except Refused:  # A state has too many timestamps to rank.
-                self._abstract_turn.close()
-
-        def at_exact_level(exact: Extent) -> None:
-            if not exact_turn.shares_memory or not self._extend_allowance(exact):
-                return
-            resume_abstract()
-            if is_proof(abstract):
-                raise LimitReached(SearchEnd.FOUND)
-            if abstract.end in {SearchEnd.INTERRUPTED, SearchEnd.TIMEOUT}:
-                raise LimitReached(abstract.end)
-            if abstract.end is SearchEnd.MAX_MEMORY and not self._exact_leads:  # It may fit alone.
-                raise LimitReached(abstract.end)
-            exact_turn.shares_memory = self._abstract_turn.suspended is not None
-
-        exact_turn = Turn(at_exact_level, shares_memory=True)
+        self._proof = None
+        exact = None
         try:
-            exact = explore(replace(self._exact, turn=exact_turn))
-            lacked_memory = exact_turn.shares_memory and exact.end is SearchEnd.MAX_MEMORY
-            is_undecided = exact.end in {SearchEnd.MAX_STATES, SearchEnd.MAX_MEMORY} and not exact.violations
-            if exact_turn.shares_memory and is_undecided and not is_proof(abstract):
-                self._allowed = inf
-                resume_abstract()
-        finally:
-            self._abstract_turn.close()
-        if lacked_memory and not is_proof(abstract):
-            exact = merge(exact, explore(self._exact))
-        elif abstract.end in {SearchEnd.INTERRUPTED, SearchEnd.TIMEOUT} and is_undecided:
-            exact = replace(exact, end=abstract.end)
-        return abstract, exact
+            self._take_turn(0)
+            if self._proof is not None:
+                return self._proof, None
+            if not self._has_attempts:
+                return None, self._explore(problem)
+            self._exact_turn.shares_memory = True
+            exact = self._explore(replace(problem, turn=self._exact_turn))
+            lacked_memory = self._exact_turn.shares_memory and exact.end is SearchEnd.MAX_MEMORY
+            self._exact_turn.shares_memory = False
+            if exact.end in {SearchEnd.MAX_STATES, SearchEnd.MAX_MEMORY} and not exact.violations:
+                self._take_turn(inf)
+            if lacked_memory and self._proof is None:
+                self.close()
+                exact = merge(exact, self._explore(problem))
+        except KeyboardInterrupt as interrupt:
+            if exact is not None:
+                return None, replace(exact, end=end_of(interrupt))
+            results = [attempt.result for attempt in self.attempts if attempt.result is not None]
+            if not results:
+                raise
+            return None, not_searched(problem.system, results[-1], end_of(interrupt))
+        return self._proof, exact
 
-    def _at_abstract_level(self, extent: Extent) -> None:
+    def close(self) -> None:
+        """Free the paused searches."""
+        for search in self._searches:
+            search.turn.close()
+
+    def _at_exact_level(self, exact: Extent) -> None:
+        if isinstance(self._current, _AbstractSearch) and not self._current.extend_allowance(exact):
+            return
+        self._take_turn(exact.states)
+        if self._proof is not None:
+            raise LimitReached(SearchEnd.FOUND)
+        self._exact_turn.shares_memory = self._has_attempts
+
+    def _take_turn(self, exact_states: float) -> None:
+        """Run the attempts until one proves or waits for the exact search, which has `inf` states once it is over.
+
+        Raises:
+            KeyboardInterrupt: the exact search must end.
+        """
+        while self._proof is None:
+            current = self._current = self._current or self._next()
+            if current is None:
+                self._has_attempts = False
+                self.close()
+                return
+            if isinstance(current, HeadStart):
+                if exact_states < current.states:
+                    return
+            else:
+                if exact_states == inf:
+                    current.allowed = inf
+                self._resume(current)
+                if current.attempt.is_paused and not current.gives_way:
+                    return
+            self._current = None
+
+    def _next(self) -> "_AbstractSearch | HeadStart | None":
+        item = self._outside.run(lambda: next(self._order, None))
+        if not isinstance(item, Attempt):
+            return item
+        for search in self._searches:
+            if search.attempt is item:
+                return search
+        self._searches.append(_AbstractSearch(item, len(self._searches) + 1))
+        return self._searches[-1]
+
+    def _resume(self, search: "_AbstractSearch") -> None:
+        attempt = search.attempt
+        title = f"the proof with {', '.join(attempt.reductions)}"
+        try:
+            result = self._explore(search.problem)
+        except Refused as reason:  # For example, a state has too many timestamps to rank.
+            search.turn.close()
+            attempt.result = None
+            attempt.is_paused = False
+            self._log.decisions.append(f"{title} cannot be searched: {reason}")
+            if attempt.is_basic:
+                self._log.refusals.update(dict.fromkeys(attempt.reductions, str(reason)))
+            return
+        attempt.result = result
+        attempt.is_paused = search.turn.suspended is not None
+        self._log.decisions.append(f"{title} {_progress_of(attempt)} after {result.statistics.states:,} states")
+        if attempt.has_proved:
+            self._proof = attempt
+        if result.end in {SearchEnd.INTERRUPTED, SearchEnd.TIMEOUT}:
+            raise LimitReached(result.end)
+        may_fit_alone = result.end is SearchEnd.MAX_MEMORY and self._exact_turn.shares_memory
+        if may_fit_alone and not search.exact_leads:
+            raise LimitReached(result.end)
+
+
+def _progress_of(attempt: Attempt) -> str:
+    if attempt.has_proved:
+        return "succeeded"
+    if attempt.has_violation:
+        return "failed"
+    return "paused" if attempt.is_paused else "was stopped"
+
+
+class _AbstractSearch:
+    """The turns of one attempt.
+
+    Attributes:
+        problem: its search begins or resumes the attempt, for one turn.
+        allowed: the states at which that turn ends.
+        exact_leads: whether the exact search seems to be the smaller one.
+    """
+
+    def __init__(self, attempt: Attempt, number: int) -> None:
+        self.attempt = attempt
+        self.turn = Turn(self._at_level)
+        folder = None if attempt.is_basic else f"proof-{number}"
+        self.problem = replace(attempt.problem, stop_at=lambda _: True, turn=self.turn, is_abstract=True, folder=folder)
+        self.allowed: float = attempt.turns.trial or attempt.turns.first
+        self.exact_leads = False
+        self._reached = Extent(0, 0, 0)
+
+    @property
+    def gives_way(self) -> bool:
+        """Whether the search has outgrown `Attempt.pause_after`."""
+        return self.attempt.pause_after is not None and self._reached.states > self.attempt.pause_after
+
+    def _at_level(self, extent: Extent) -> None:
         self._reached = extent
-        if extent.expected_states > self._allowed:
+        if self.gives_way or extent.expected_states > self.allowed:
             raise TurnOver
 
-    def _extend_allowance(self, exact: Extent) -> bool:
-        """Allow the abstract search more states if its turn has come. Return whether it has."""
-        sizes = self._sizes
-        if exact.expected_states <= self._allowed:
+    def extend_allowance(self, exact: Extent) -> bool:
+        """Allow the search more states if its turn has come. Return whether it has."""
+        sizes = self.attempt.turns
+        if exact.expected_states <= self.allowed:
             return False
-        if sizes.trial is not None and self._allowed <= sizes.first:
-            self._exact_leads |= exact.depth >= LEADING_DEPTH * self._reached.depth
-        if self._exact_leads:
+        if sizes.trial is not None and self.allowed <= sizes.first:
+            self.exact_leads |= exact.depth >= LEADING_DEPTH * self._reached.depth
+        if self.exact_leads:
             share = exact.states / LEADING_SHARE
-            if share < max(2 * self._allowed, self._reached.expected_states):
+            if share < max(2 * self.allowed, self._reached.expected_states):
                 return False
-            self._allowed = share
+            self.allowed = share
         elif exact == self._reached:  # Nothing has been merged, so both searches do the same work.
-            self._allowed *= sizes.growth**3
-        elif self._allowed < sizes.first:
-            self._allowed = sizes.first
+            self.allowed *= sizes.growth**3
+        elif self.allowed < sizes.first:
+            self.allowed = sizes.first
         else:
-            self._allowed *= sizes.growth
+            self.allowed *= sizes.growth
         return True

@@ -3,10 +3,10 @@
 from collections.abc import Iterator
 
 from dscheck.engines.reductions import symmetry
-from dscheck.engines.reductions.interface import Reduction, ReductionContext
+from dscheck.engines.reductions.interface import Prover, Reduction, ReductionContext
 
 
-def reductions_for(context: ReductionContext) -> Iterator[type[Reduction]]:
+def reductions_for(context: ReductionContext) -> Iterator[type[Reduction] | Prover]:
     """Yield the reductions to try, in order."""
     if "values" in context.wanted:  # First, because it makes more deliveries ineffective.
         from dscheck.engines.reductions.dead_variables import DeadVariableReduction
@@ -25,13 +25,13 @@ def reductions_for(context: ReductionContext) -> Iterator[type[Reduction]]:
 
         yield DeadMessageElimination
     if "ranks" in context.wanted:  # After dead variables, whose timestamps would otherwise keep their ranks.
-        from dscheck.engines.reductions.lamport_ranks import LamportRanks
+        from dscheck.engines.reductions.proof_order import ranked_order
 
-        yield LamportRanks
+        yield Prover("ranks", ranked_order)
     if "hull" in context.wanted:  # Before inclusion, which its exact searches use.
-        from dscheck.engines.reductions.merged_zones import ConvexHull
+        from dscheck.engines.reductions.proof_order import timed_order
 
-        yield ConvexHull
+        yield Prover("hull", timed_order)
     if "inclusion" in context.wanted:
         from dscheck.engines.reductions.merged_zones import ZoneInclusion
 

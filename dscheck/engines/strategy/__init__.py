@@ -39,6 +39,7 @@ def explore_system(
     explain: bool = False,
     search: SearchMode | None = None,
     recorder: GraphRecorder | None = None,
+    is_strict: bool = False,
 ) -> Exploration:
     """Explore `system` and check all of its properties.
 
@@ -53,6 +54,7 @@ def explore_system(
         explain: whether the decisions of `--reduce auto` are added to the notes.
         search: the use of guided search; None for breadth-first search only.
         recorder: receives the state graph if the first search can record it, which saves a second search.
+        is_strict: whether a warning of vacuity would make the check unknown.
 
     Raises:
         UnknownEngine: no engine is called `engine`.
@@ -63,7 +65,15 @@ def explore_system(
     limits = limits or Limits()
     guide = None if search is None or search.kind == "bfs" else Guide(search, system, limits, stop_at)
     request = Request(
-        system, engine, limits, stop_at, observer, native or NativeOptions(), time.monotonic(), guide=guide
+        system,
+        engine,
+        limits,
+        stop_at,
+        observer,
+        native or NativeOptions(),
+        time.monotonic(),
+        guide=guide,
+        is_strict=is_strict,
     )
     auto = AutoReductions(request)
     if guide is None:

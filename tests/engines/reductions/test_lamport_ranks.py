@@ -10,7 +10,7 @@ from dscheck.base.limits import SearchEnd
 from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.base.property_kinds import Claim
 from dscheck.engines.ranking import as_stored
-from dscheck.engines.reductions import lamport_ranks
+from dscheck.engines.reductions import proof_order
 from dscheck.engines.reductions.lamport_ranks import ranked_system
 from dscheck.engines.strategy import explore_system
 from dscheck.pipeline import check_paths, check_text, resume
@@ -110,7 +110,7 @@ def counts(result):
 @pytest.fixture
 def unconfirmed(monkeypatch):
     """Keep the exact search that follows a proof from deciding a small check again."""
-    monkeypatch.setattr(lamport_ranks, "CONFIRMATION_BUDGETS", (1,))
+    monkeypatch.setattr(proof_order, "RANK_BUDGETS", (1,))
 
 
 @pytest.mark.parametrize(

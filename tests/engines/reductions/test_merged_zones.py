@@ -7,7 +7,7 @@ import pytest
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.engines.native.job import SearchJob
-from dscheck.engines.reductions import merged_zones
+from dscheck.engines.reductions import proof_order
 from dscheck.engines.strategy import explore_system
 from dscheck.pipeline import check_paths, check_text, resume
 from dscheck.results.verdict import Outcome
@@ -79,18 +79,18 @@ def test_a_run_of_the_hull_alone_decides_nothing(declaration, outcome):
 
 @pytest.mark.parametrize(("strict", "met"), [(False, True), (True, None)])
 def test_a_branch_that_only_the_hull_takes_is_unconfirmed_beyond_the_budget(strict, met, monkeypatch):
-    monkeypatch.setattr(merged_zones, "CONFIRMATION_BUDGETS", (1,))
+    monkeypatch.setattr(proof_order, "TIMED_BUDGETS", (1,))
     check = checked(GAP.format("invariant low: P.phase <= 3"), strict=strict)
     assert (check.met, kinds_of_warnings(check)) == (met, ["unconfirmed"])
 
 
 def test_a_witness_is_found_beyond_the_budget(monkeypatch):
-    monkeypatch.setattr(merged_zones, "CONFIRMATION_BUDGETS", (1,))
+    monkeypatch.setattr(proof_order, "TIMED_BUDGETS", (1,))
     assert checked(GAP.format("reachable over: P.phase == 3")).met
 
 
 def test_exact_zones_get_their_turn_if_the_hull_grows(monkeypatch):
-    monkeypatch.setattr(merged_zones, "TURNS", merged_zones.TurnSizes(first=100, growth=8))
+    monkeypatch.setattr(proof_order, "TIMED_TURNS", proof_order.TurnSizes(first=100, growth=8))
     check = checked(RUNAWAY.format("invariant low: P.phase <= 3"))
     assert check.met
     assert check.statistics.states < 100

@@ -6,8 +6,8 @@ import pytest
 
 from dscheck.base.limits import LimitReached, SearchEnd
 from dscheck.engines.native.job import RunningSearch
-from dscheck.engines.reductions import lamport_ranks
-from dscheck.engines.reductions.race import TurnSizes
+from dscheck.engines.reductions import proof_order
+from dscheck.engines.reductions.attempts import TurnSizes
 from tests.engines.reductions.test_lamport_ranks import (
     ENDLESS_LOCK,
     HOARDING,
@@ -27,7 +27,7 @@ SHORT_TURNS = TurnSizes(first=4, growth=2)
 @pytest.fixture
 def states(monkeypatch):
     """Shorten the turns, and record the states of each search that takes turns, by `ranks` and `exact`."""
-    monkeypatch.setattr(lamport_ranks, "TURNS", SHORT_TURNS)
+    monkeypatch.setattr(proof_order, "RANK_TURNS", SHORT_TURNS)
     recorded = {"ranks": [], "exact": []}
     at_pause = RunningSearch._at_pause
 
@@ -55,7 +55,7 @@ def test_proof_in_many_turns_has_the_counts_of_one_turn(workers, request, tmp_pa
 
 
 def test_deeper_exact_search_leaves_ranks_a_small_share(states, monkeypatch):
-    monkeypatch.setattr(lamport_ranks, "TURNS", TurnSizes(trial=3_000, first=100_000, growth=16))
+    monkeypatch.setattr(proof_order, "RANK_TURNS", TurnSizes(trial=3_000, first=100_000, growth=16))
     result = searched(system_of(COLLECTOR), "ranks")
     assert (result.end, result.statistics.states) == (SearchEnd.EXHAUSTED, 27_000)
     assert max(states["ranks"]) < 5_000

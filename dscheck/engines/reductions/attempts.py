@@ -1,0 +1,78 @@
+"""An *attempt* is the search of an abstraction that can follow every run of a system, and so can only prove.
+
+`proof_order.py` lists the attempts, `race.py` runs them in turns with the exact search, and `proofs.py` completes a
+proof with exact runs.
+"""
+
+from collections.abc import Callable, Iterator, Sequence
+
+from dscheck.base.limits import SearchEnd
+from dscheck.base.record import mutable, record
+from dscheck.engines.reductions.interface import SearchProblem
+from dscheck.search.exploration import Exploration
+
+
+@record
+class TurnSizes:
+    """The numbers of states at which an attempt waits for the exact search to catch up.
+
+    Attributes:
+        growth: the ratio of each later size to the one before.
+        trial: a size before the `first`. If there is one, the depths of the searches are compared at both.
+    """
+
+    first: int
+    growth: int
+    trial: int | None = None
+
+
+@mutable
+class Attempt:
+    """One abstraction, and how far its search has got.
+
+    Attributes:
+        reductions: the names of what it applies, for `--verbose`.
+        problem: the abstraction. Any violation ends its search.
+        note: says what one of its states stands for.
+        budgets: the exact states that may be spent on witnesses and vacuity, before and after the random runs.
+        is_basic: whether it is the hull or the ranks of the unchanged system. No attempt is more precise about what
+            can run, so none follows its proof.
+        restore: turns its proof into a result of the exact system, whose `only_abstract` has all that an exact run
+            may exercise. None if both have the same rules, properties and coverage.
+        pause_after: the states after which the order continues. If that lists the attempt again, its search resumes.
+        result: that of its last turn; None before the first, and if the engine has refused it.
+        is_paused: whether its search can resume.
+    """
+
+    reductions: Sequence[str]
+    problem: SearchProblem
+    note: str
+    turns: TurnSizes
+    budgets: Sequence[int]
+    is_basic: bool = False
+    restore: Callable[[Exploration], Exploration] | None = None
+    pause_after: int | None = None
+    result: Exploration | None = None
+    is_paused: bool = False
+
+    @property
+    def has_proved(self) -> bool:
+        """Whether its search has ended without any violation."""
+        result = self.result
+        return result is not None and result.end is SearchEnd.EXHAUSTED and result.only_abstract is not None
+
+    @property
+    def has_violation(self) -> bool:
+        """Whether its search has found a violation, which no exact run need have."""
+        return self.result is not None and self.result.end is SearchEnd.FOUND
+
+
+@record
+class HeadStart:
+    """Delays the next attempts until the exact search has this many states, or has reached a limit."""
+
+    states: int
+
+
+# The next item is requested when the previous attempt has ended or paused, so it may depend on its result.
+Order = Iterator[Attempt | HeadStart]
