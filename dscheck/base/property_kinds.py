@@ -107,6 +107,7 @@ _NO_ADDED_RUNS = _ALL.difference(PROVING_REDUCTIONS)
 _WHOLE_GRAPH = _ALL.difference(ZONE_REDUCTIONS)
 # Resetting dead variables is a bisimulation that keeps every fairness obligation. Omitting deliveries or interleavings
 # does not keep them, so `dead` and `order` apply only after `progress_proofs.py` has replaced the property.
+# Removing the persistent messages that stay refused omits nothing, so `dead` does that wherever `values` is listed.
 _VALUES = frozenset({"values"})
 # The engine follows obligations and instances through the permutations, but not the state of an automaton.
 _VALUES_AND_SYMMETRY = _VALUES | {"symmetry"}

@@ -158,6 +158,9 @@ def lower(
         receipts=tuple(tally_only_deliveries(lowering)),
         has_exact_guards=not lowering.inexact_guards,
         timing=timing,
+        mailboxes=tuple(mail.summary() for mail in all_mailboxes(lowering)),
+        effect_tests=tuple(lowering.effect_tests),
+        signatures=frozenset(variable.name for variable in signature_variables(lowering)),
     )
     if deadlines and configuration.durations.offsets:
         from dscheck.model.lowering.physical_clocks import with_physical_clocks

@@ -34,7 +34,7 @@ MUTANTS = [
     (deliveries._honest_deliveries, '"repeat"', '""', DUPLICATION),
     (deliveries._honest_deliveries, "due.take(ends, message)", "()", DUPLICATION),
     (deliveries._honest_deliveries, "message), *counted)", "message),)", TALLIES),
-    (deliveries.if_effective, "if mark else", "if False else", "owed_once"),
+    (deliveries.redelivery, "if not mark:", "if True:", "owed_once"),
     (persistent_messages.keep, "effects = mail.kept.put", "effects = mail.tally.put", "in_order"),
     (persistent_messages.keep, "if mail.held.stored", "if False", "heard"),
     (persistent_messages._mark_due, "*status.due.put(ends, message),", "", DUPLICATION),

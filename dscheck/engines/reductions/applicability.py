@@ -46,14 +46,22 @@ def require_local_analysis(system: System, reduction: str) -> None:
         raise Prevented("a constraint makes the steps of all processes depend on each other", system.constraint.span)
     if system.starts_midway:
         raise Refused("the check starts from a scenario")
-    if any(rule.fault_variant or rule.forges or rule.handles_persistent for rule in system.rules):
-        raise Refused("the spec has persistent or Byzantine messages")
+    if reduction != "dead":
+        require_ordinary_messages(system)
+    elif any(mailbox.is_queued for mailbox in system.mailboxes):
+        raise Refused("the spec has persistent messages in a FIFO network")
     for variable in system.variables:
         if holds_stamps(variable.domain):
             raise Prevented(f"{variable.description} depends on the number and order of deliveries", variable.span)
         if variable.role == "knowledge":
             raise Refused("messages carry happens-before information")
     require_preserved(system, reduction)
+
+
+def require_ordinary_messages(system: System) -> None:
+    """Raise `Refused` unless every delivery takes a message from a channel."""
+    if any(rule.fault_variant or rule.forges or rule.handles_persistent for rule in system.rules):
+        raise Refused("the spec has persistent or Byzantine messages")
 
 
 def is_fifo(system: System) -> bool:

@@ -18,7 +18,7 @@ from dscheck.engines.reductions.interface import Explore, ReductionContext, Sear
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.intervals import cardinality
 from dscheck.model.analysis.read_sets import is_own, read_by, reads_in, writes_in, written_by
-from dscheck.model.analysis.rewriting import map_effects
+from dscheck.model.analysis.rewriting import map_effects, rewritten_in
 from dscheck.model.analysis.traversal import children_of, effects_in, free_names, parts_of
 from dscheck.model.domains import Bool, Enum, Id, Int, Optional, Value, holds_stamps, members
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Require, Write
@@ -102,12 +102,25 @@ def _unread_variables(system: System) -> set[str]:
     for variable in map(system.variable, written):
         first, *later = (write.value for write in initial if write.variable == variable.name)
         has_one_start = not (later or free_names(first) or reads_in(first))
-        if variable.role in {"variable", "shared"} and has_one_start and not holds_stamps(variable.domain):
+        # A record of signatures would otherwise remember every vote that `dead` removes.
+        is_plain = variable.role in {"variable", "shared"} or variable.name in system.signatures
+        if is_plain and has_one_start and not holds_stamps(variable.domain):
             unread.add(variable.name)
-    unread -= read_by(system, (system.properties, tuple(one.condition for one in system.obligations)))
+    properties = system.properties
+    if unread & system.signatures:
+        properties = rewritten_in(properties, _taken_branch)
+    unread -= read_by(system, (properties, tuple(one.condition for one in system.obligations)))
     while unread and (read := unread & read_by(system, _without_variables(system, unread).rules)):
         unread -= read
     return unread
+
+
+def _taken_branch(part: Expression) -> Expression | None:
+    """Drop the branch that a constant disables, as in `signed(Commit, p) if COMMITS else signed(Vote, p)`."""
+    match part:
+        case Conditional(Literal(truth), then, otherwise):
+            return rewritten_in(then if truth else otherwise, _taken_branch)
+    return None
 
 
 def without_writes(effects: Effects, variables: Collection[str]) -> Effects:

@@ -18,7 +18,7 @@ from dscheck.model.analysis.intervals import cardinality
 from dscheck.model.analysis.read_sets import is_own, read_by, reads_in, writes_in
 from dscheck.model.analysis.rewriting import rewritten, rewritten_in
 from dscheck.model.analysis.traversal import free_names
-from dscheck.model.domains import Id, Int, List, Message, element_of
+from dscheck.model.domains import Id, Int, List, Message, element_of, holds_stamps
 from dscheck.model.effects import Assert, Count, Effect, Effects, ForEach, If, LetIn, Note, Require, Write
 from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Expression, Let, Literal, Narrow, Read
 from dscheck.model.lowering.byzantine import payload
@@ -41,12 +41,27 @@ class Inbox:
     """The messages of one kind between two process sets.
 
     Attributes:
+        channel: holds them. For persistent messages it is the first of `sets`.
         may_wait: whether nothing can notice a message that no handler ever accepts.
+        sets: those of a mailbox from which a dead message is removed.
+        must_refuse: whether a message is dead only if no handler accepts it, so that no step is omitted.
     """
 
     channel: Variable
     kind: str
     may_wait: bool
+    sets: tuple[Variable, ...] = ()
+    must_refuse: bool = False
+
+    @property
+    def is_persistent(self) -> bool:
+        """Whether a delivery leaves the message where it is."""
+        return self.channel.role != "channel"
+
+    @property
+    def stores(self) -> tuple[Variable, ...]:
+        """All variables from which a dead message is removed."""
+        return self.sets if self.is_persistent else (self.channel, *self.sets)
 
     @property
     def receiver(self) -> Bound:
@@ -62,8 +77,8 @@ class Inbox:
 class IdleDeliveries:
     """The cubes of one inbox.
 
-    They assume that the receiver is up. One that is down discards every message, or has none. A torn delivery that
-    is otherwise idle is a plain crash.
+    They assume that the receiver is up and honest. Any other runs no handler, and either discards the messages of its
+    channels or has none. A torn delivery has the same guard, and is a plain crash if it is otherwise idle.
 
     Attributes:
         literals: formulas over `self` and the names of the operands.
@@ -84,30 +99,43 @@ class IdleDeliveries:
         self._resets: dict[str, Expression] = {}
         writes = (write for rule in system.rules for write in writes_in(rule.body))
         self._written_by_others = {write.variable for write in writes if not is_own(write.indices)}
+        # Any step may renumber timestamps.
+        self._written_by_others |= {one.name for one in system.variables if holds_stamps(one.domain)}
         self.cubes = self._of_all_handlers()
 
     def _handlers(self) -> Iterator[tuple[int, Rule]]:
         for number, rule in enumerate(self._system.rules):
-            is_handler = rule.kind == "arrival" and rule.about == self.inbox.kind and not rule.torn
-            if is_handler and self.inbox.channel.name in read_by(self._system, rule.parameters):
+            if self._is_handler(rule):
                 guard, body = rewritten_in((rule.guard, rule.body), self._specialised)
                 yield number, replace(rule, guard=guard, body=body)
+
+    def _is_handler(self, rule: Rule) -> bool:
+        """Return whether a rule is a variant of a handler that can use a message of this inbox."""
+        if rule.kind not in {"arrival", "quorum"} or rule.about != self.inbox.kind or rule.torn:
+            return False
+        # A handler may read a set that is not swept, so its variables are recognised by their two process sets.
+        source = rule.guard if rule.kind == "quorum" else rule.parameters
+        variables = (self._system.variable(read.variable) for read in reads_in(source))
+        return any(one.role != "cut" and one.indices == self.inbox.channel.indices for one in variables)
 
     def _of_all_handlers(self) -> tuple[Cube, ...]:
         harmless = ALWAYS
         accepted = ALWAYS if self.inbox.may_wait else ()
         for number, rule in self._handlers():
-            guard = self._simplifier.simplify(rule.guard, {})
-            accepted += self.implying(guard, True)
+            known = {name: self._field(position) for name, position in rule.common_fields}
+            guard = self._simplifier.simplify(rule.guard, known)
+            accepts = self.implying(guard, True)
+            if not rule.is_fault:  # A message that needs a forged signature may wait forever.
+                accepted += accepts
             is_covered = self._covered is None or number in self._covered.rules
-            idle = self._of_handler(rule) if is_covered else ()
+            idle = self._of_handler(rule, known) if is_covered and not self.inbox.must_refuse else ()
             harmless = _both(harmless, self._of_cases(guard, idle, ALWAYS))
         return _both(harmless, accepted)
 
-    def _of_handler(self, rule: Rule) -> tuple[Cube, ...]:
+    def _of_handler(self, rule: Rule, known: Known) -> tuple[Cube, ...]:
         body, resets = reset_conditions(rule.body)
         match body:
-            case (Write(self.inbox.channel.name), *rest):  # It takes the message.
+            case (Write(self.inbox.channel.name), *rest) if not self.inbox.is_persistent:  # It takes the message.
                 body = tuple(rest)
         # A reset undoes `votes += {q}` at a leader, unless the handler has used the new value.
         self._resets = {
@@ -115,20 +143,26 @@ class IdleDeliveries:
             for name, condition in resets.items()
             if name not in read_by(self._system, without_writes(body, {name}))
         }
-        return self._of_block(body, {})
+        return self._of_block(body, known)
 
     def _specialised(self, part: Expression) -> Expression | None:
         """Name the fields of the message, and fix its kind and the status of the receiver."""
         match part:
-            case Apply("payload", (Bound("message", Message() as messages), Literal(position))):
-                field, domain = messages.kind(self.inbox.kind).fields[position]
-                self._parts[f"message.{field}"] = payload(self.inbox.message, position, domain)
-                return Bound(f"message.{field}", domain)
+            case Apply("payload", (Bound("message", Message()), Literal(position))):
+                return self._field(position)
             case Apply("kind", (Bound("message"),)):
                 return Literal(self.inbox.kind, part.domain)
-            case Read(name, indices) if is_own(indices) and self._system.variable(name).role == "up":
+            case Read(name, indices) if is_own(indices) and self._system.variable(name).role in {"up", "honest"}:
                 return TRUE
         return None
+
+    def _field(self, position: int) -> Bound:
+        """Return the name by which literals refer to a field of the message."""
+        message = self.inbox.message
+        assert isinstance(message.domain, Message)
+        field, domain = message.domain.kind(self.inbox.kind).fields[position]
+        self._parts[f"message.{field}"] = payload(message, position, domain)
+        return Bound(f"message.{field}", domain)
 
     def _of_block(self, block: Effects, known: Known) -> tuple[Cube, ...]:
         """Each effect sees the state before the step, because those before it have changed nothing."""

@@ -21,7 +21,11 @@ from dscheck.base.limits import SearchEnd
 from dscheck.base.property_kinds import Claim, Method
 from dscheck.base.record import record
 from dscheck.engines.merging import FINISHED, merge, with_notes, without_properties
-from dscheck.engines.reductions.applicability import require_local_analysis, require_unlimited_depth
+from dscheck.engines.reductions.applicability import (
+    require_local_analysis,
+    require_ordinary_messages,
+    require_unlimited_depth,
+)
 from dscheck.engines.reductions.dead_messages import DeadMessageElimination
 from dscheck.engines.reductions.idle_deliveries import STEPS
 from dscheck.engines.reductions.interface import Explore, ProofAttempt, ReductionContext, SearchProblem
@@ -129,6 +133,7 @@ def new_attempt(system: System) -> ProofAttempt:
     others = tuple(prop for prop in system.properties if prop.claim is not Claim.LIVENESS)
     safety = replace(system, properties=others)
     require_local_analysis(safety, DeadMessageElimination.name)
+    require_ordinary_messages(safety)
     if not liveness:
         raise Refused("there is no liveness property")
     if not system.has_exact_guards:

@@ -18,12 +18,25 @@ from dscheck.engines.reductions.applicability import is_fifo, require_lamport_cl
 from dscheck.engines.reductions.interface import AnalysisCache
 from dscheck.engines.request import MIN_PACED_LEVEL, Level, Request
 from dscheck.engines.strategy.reduced import context_of, refusals_of, showing_progress
+from dscheck.model.system import System
 
 ANALYSES = ("dead", "order")  # the reductions that need an analysis
 SETUP_TRIES = 5_000  # the cost of beginning an analysis
 BRIEF_TRIES = 1_000  # that `order` may spend before `dead` in a FIFO network
 TRANSITIONS_PER_TRY = 200  # that take about as long as one try
 SYMMETRIC_TRANSITIONS_PER_TRY = 80
+_MANY_VOTERS = 7  # symmetric processes that send each other persistent messages
+_SLOWDOWN_BY_MANY_VOTERS = 10
+
+
+def slowdown_by_votes(system: System) -> int:
+    """Return how many times longer than usual it takes to find the canonical representative of a state."""
+    for variable in system.variables:
+        if variable.role == "kept":
+            senders, receivers = variable.indices
+            if senders == receivers and senders.process in system.symmetric and senders.size >= _MANY_VOTERS:
+                return _SLOWDOWN_BY_MANY_VOTERS
+    return 1
 
 
 class AutoReductions:
@@ -82,7 +95,10 @@ class AutoReductions:
 
     def between_levels(self, levels: Iterator[Level], poll: Callable[[], None], *, is_symmetric: bool) -> bool:
         """See `Pacer`. Run the pending analyses as the search pays for them, until one succeeds."""
-        credit = _Credit(levels, poll, SYMMETRIC_TRANSITIONS_PER_TRY if is_symmetric else TRANSITIONS_PER_TRY)
+        transitions_per_try = TRANSITIONS_PER_TRY
+        if is_symmetric:
+            transitions_per_try = SYMMETRIC_TRANSITIONS_PER_TRY // slowdown_by_votes(self._request.system)
+        credit = _Credit(levels, poll, transitions_per_try)
         try:
             while self._pending:
                 credit.spend(SETUP_TRIES, 0)

@@ -34,7 +34,7 @@ from dscheck.model.lowering.paths import always_runs, avoiding
 from dscheck.model.lowering.persistent_messages import all_mailboxes
 from dscheck.model.lowering.preconditions import GuardTooLarge, precondition
 from dscheck.model.lowering.sending import channel_name, queued_by
-from dscheck.model.system import Rule
+from dscheck.model.system import EffectTest, Rule
 from dscheck.model.timer_entries import is_start
 
 _MAX_RELAYS = 3  # From this many replies on, a reply of a kind that the chain already has counts as an effect.
@@ -88,6 +88,14 @@ def _is_new(lowering: Lowering, write: Write) -> Expression:
     return Apply("!=", (write.value, Read(write.variable, write.indices, variable.domain)), BOOL)
 
 
+def addition_tested_by(formula: Expression) -> tuple[Read, Expression] | None:
+    """Return the set and the element, if this part of an `EffectTest` asks whether adding an element changes a set."""
+    match formula:
+        case Apply("!=", (Apply("union", (_, Apply("set", (element,)))), Read() as entry)):
+            return entry, element
+    return None
+
+
 def may_retransmit(lowering: Lowering, action: syntax.Action) -> bool:
     """Return whether an action can send a persistent message. Only such an action can be a futile retry."""
     nodes = walk_with_callees(action.body, lowering.checked.tables)
@@ -102,6 +110,7 @@ def with_retries(lowering: Lowering, rules: Sequence[Rule]) -> Iterator[Rule]:
         action = lowering.checked.processes[rule.process].actions[rule.name] if is_action and rule.process else None
         if analysis and action and analysis.may_be_futile(action, rule):
             useful = true_or_failing(analysis.is_useful(rule), lowering.unordered)
+            lowering.effect_tests.append(EffectTest(rule.parameters, rule.guard, useful))
             yield replace(rule, guard=conjunction(rule.guard, useful))
             yield replace(rule, guard=conjunction(rule.guard, negation(useful)), fault_variant="retry")
         else:

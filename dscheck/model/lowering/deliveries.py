@@ -36,7 +36,7 @@ from dscheck.model.lowering.rules import (
 )
 from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sending import channel
-from dscheck.model.system import TALLY, Parameter, Rule
+from dscheck.model.system import TALLY, EffectTest, Parameter, Rule
 
 
 def delivery_steps(lowering: Lowering, info: ProcessInfo, handler: syntax.Handler) -> Iterator[ProcessStep]:
@@ -171,15 +171,23 @@ def _repeated_deliveries(
     for again in _delivery(lowering, info, handler, role, pending.messages, pending.counted):
         if not again.rule.forges:
             lowering.listeners.setdefault(due.variable.name, []).append(again.rule)
-        yield again.varied(conjunction(*allowed), if_effective(lowering, again, mark), "repeat")
+        yield redelivery(lowering, again, conjunction(*allowed), (), mark)
 
 
-def if_effective(lowering: Lowering, step: ProcessStep, mark: Effects) -> Effects:
-    """Run `mark` only if the step changes the state. Other steps may repeat forever, because no property sees that.
+def redelivery(
+    lowering: Lowering, step: ProcessStep, condition: Expression, first: Effects, mark: Effects
+) -> ProcessStep:
+    """Return the `repeat` variant of a step, which runs `mark` after `first` if the step changes the state.
 
-    Ghost variables count here, because a property can see them. This restricts no other behaviour.
+    Other steps may repeat forever, because no property sees that. Ghost variables count here, because a property can
+    see them. This restricts no other behaviour.
     """
-    return (If(true_or_failing(changes(lowering, step.rule.body), lowering.unordered), mark, ()),) if mark else ()
+    if not mark:
+        return step.varied(condition, first, "repeat")
+    has_effect = true_or_failing(changes(lowering, step.rule.body), lowering.unordered)
+    again = step.varied(condition, (*first, If(has_effect, mark, ())), "repeat")
+    lowering.effect_tests.append(EffectTest(again.rule.parameters, again.rule.guard, has_effect))
+    return again
 
 
 def handler_scope(lowering: Lowering, info: ProcessInfo) -> LoweringScope:

@@ -25,7 +25,7 @@ from dscheck.model.expressions import Apply, Bound, Expression, Failure, Literal
 from dscheck.model.lowering.calls import cut_variable, is_linked, may_cut
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, negation
 from dscheck.model.physical_time import holds_times
-from dscheck.model.system import Parameter, Rule, Variable
+from dscheck.model.system import Parameter, Rule, StoredMessages, Variable
 
 Ends = tuple[Expression, Expression]  # The sender and the receiver.
 
@@ -110,6 +110,20 @@ class Mailbox:
         """The message sets that are part of the state."""
         status_sets = (box for status in self.receipts for box in (status.due, status.repeated, status.spent))
         return tuple(box for box in (self.tally, self.counted, self.held, self.waiting, *status_sets) if box.stored)
+
+    def summary(self) -> StoredMessages:
+        """Describe the mailbox for the reductions. The marks of redeliveries are not removable: they enable `fade`."""
+        removable = [self.tally, self.counted, self.held, self.single.due]
+        has_marked_votes = any(status.repeated.stored for status in self.quorums.values())
+        # A heal clears those marks for the waiting votes, and makes these votes due.
+        if not (self.waiting.stored and has_marked_votes):
+            removable += [self.waiting, *(status.due for status in self.quorums.values())]
+        return StoredMessages(
+            self.kind,
+            tuple(box.variable for box in removable if box.stored),
+            has_due_marks=any(status.due.stored for status in self.receipts),
+            is_queued=not self.kept.stored,
+        )
 
 
 def mailbox_of(lowering: Lowering, kind: str, pair: tuple[str, str]) -> Mailbox:

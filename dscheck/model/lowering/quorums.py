@@ -26,7 +26,7 @@ from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expr
 from dscheck.model.lowering.byzantine import every_message, message_of, payload, record_byzantine_message
 from dscheck.model.lowering.calls import cut_variable, is_linked
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, disjunction, implication, negation
-from dscheck.model.lowering.deliveries import handler_scope, has_ordinary_handler, if_effective
+from dscheck.model.lowering.deliveries import handler_scope, has_ordinary_handler, redelivery
 from dscheck.model.lowering.expressions import lower_condition, lower_expression
 from dscheck.model.lowering.failure_conditions import compare, failure_condition
 from dscheck.model.lowering.persistent_messages import Ends, mailbox_of, may_repeat
@@ -103,11 +103,11 @@ class _Quorum:
             if role != self.role and self.handler.sender_process is None and min(budget, lowering.sizes[role]) >= least:
                 lowering.approximate(f"Byzantine members of {role} form no quorum of `{self.kind}`")
 
-    def _parameter(self, name: str, over: Expression, *, shown: bool = True) -> Expression:
+    def _parameter(self, name: str, over: Expression, *, shown: bool = True) -> Bound:
         assert isinstance(over.domain, Set)
         self.scope, bound = self.scope.bind_statement(name, over.domain.element)
         self.parameters.append(Parameter(bound, over, over.domain.element, shown))
-        return self.scope.local[name]
+        return Bound(bound, over.domain.element)
 
     def _values(self, at: int) -> Expression:
         """Return the values of a field for which a quorum may exist, or the threshold may fail."""
@@ -285,8 +285,7 @@ class _Quorum:
         is_fair = disjunction(self.fails, is_fair)
         yield step.varied(is_fair, hearing, "")
         repeated = self._for_voters(self._comes_again(), self.receipts.repeated.put(self.ends, self.vote))
-        mark = if_effective(self.lowering, step, repeated)
-        yield step.varied(conjunction(self._can_repeat(), negation(is_fair)), (*hearing, *mark), "repeat")
+        yield redelivery(self.lowering, step, conjunction(self._can_repeat(), negation(is_fair)), hearing, repeated)
 
     def _listeners(self, rule: Rule) -> Iterator[Rule]:
         """Yield what can happen when `message` from `sender` becomes due: the handler runs, or the tally grows."""
@@ -380,6 +379,7 @@ class _Quorum:
             threshold=self.threshold if self.named is None else None,
             sender_name=handler.sender.name if handler.sender else "",
             field_names=tuple(parameter.name for parameter in handler.parameters),
+            common_fields=tuple((value.name, at) for at, value in self.shared.items()),
         )
         for step in handler_steps(lowering, head, when, body, self.scope.notes.sends):
             yield step if self.fails == FALSE else self._reporting_threshold(step, body[0])
