@@ -34,6 +34,8 @@ from dscheck.model.expressions import Apply, Expression, Literal, Read, fields_o
 from dscheck.model.real_time import NATURAL
 
 INTEGER = Int(-NATURAL.high, NATURAL.high)
+# The number of a variable of the zone, outside a time or a key. Its bounds tell it apart from other integers.
+ZONE_VARIABLE = Int(1 - NATURAL.high, NATURAL.high)
 TIME = Record("time·", (("variable", INTEGER), ("shift", INTEGER)))
 DIFFERENCE = Record("difference·", (("end", TIME), ("start", TIME)))  # No variable of a spec holds one.
 TIME_KEY = Record("time", (("variable", INTEGER),))

@@ -43,6 +43,7 @@ CHANGES = "zone changes·"
 WAITING = "waiting·"
 OVERDUE = "overdue·"
 NOW = ("now",)
+EPILOGUE = "epilogue·"  # Names an empty block. What follows it in a step concerns only time and properties.
 
 # The bounds are nominal. No range check uses them, and only the native engine limits the size of a number.
 NATURAL = Int(0, 2**62)

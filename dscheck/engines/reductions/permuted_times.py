@@ -21,7 +21,7 @@ from dscheck.model.effects import Effect, Effects, ForEach, If, Write
 from dscheck.model.expressions import Apply, Read
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.context import FALSE, TRUE
-from dscheck.model.physical_time import TEMPORARY, TIME, TIME_KEY
+from dscheck.model.physical_time import TEMPORARY, TIME, TIME_KEY, ZONE_VARIABLE
 from dscheck.model.real_time import Timing, is_zone
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration
@@ -45,7 +45,7 @@ def with_marked_times(domain: Domain) -> Domain | None:
     def mark(part: Domain) -> Domain:
         if isinstance(part, Record) and part in (TIME, TIME_KEY):
             return replace(part, fields=tuple((dict(part.fields) | {"variable": VARIABLE}).items()))
-        return part
+        return VARIABLE if part == ZONE_VARIABLE else part
 
     result = marked(domain, mark)
     return result if holds_ids(result, {VARIABLE.process}) else None

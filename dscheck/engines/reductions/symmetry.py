@@ -13,6 +13,7 @@ from dscheck.engines.reductions.applicability import require_preserved, require_
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
 from dscheck.engines.reductions.permuted_times import has_physical_clocks, with_real_zones, with_strict_comparisons
 from dscheck.engines.relabelling import renamed
+from dscheck.engines.zone_merging import ZoneMerging
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.intervals import max_elements
 from dscheck.model.analysis.read_sets import read_by
@@ -27,7 +28,7 @@ from dscheck.model.system import BYZANTINE_CHOICE, Property, System
 from dscheck.search.exploration import Exploration
 
 
-def symmetric_sets(system: System, least: int) -> tuple[str, ...]:
+def symmetric_sets(system: System, least: int, *, only_proves: bool = False) -> tuple[str, ...]:
     """Return the process sets to permute, or in the case of rings to rotate.
 
     Raises:
@@ -43,7 +44,8 @@ def symmetric_sets(system: System, least: int) -> tuple[str, ...]:
     if prod(orders.values()) < least:
         raise Refused("there are too few symmetric processes")
     _refuse_timestamps(system)
-    _refuse_monotonic_clocks(system)
+    if not only_proves:
+        _refuse_monotonic_clocks(system)
     require_preserved(system, SymmetryReduction.name)
     for prop in system.properties:
         if not are_instances_symmetric(system, prop, orders):
@@ -68,7 +70,11 @@ def _refuse_timestamps(system: System) -> None:
 
 
 def _refuse_monotonic_clocks(system: System) -> None:
-    """The tables of their owners and sums name the variables of the zone by plain integers, which are not permuted."""
+    """Their sums depend on the order of the comparisons in a step, so a permuted run may not be found again.
+
+    A proof needs no runs. A permuted state stands for exactly the permuted valuations, and in either order a step
+    keeps every real one.
+    """
     if system.timing is not None and system.timing.durations.monotonic:
         process = min(system.timing.durations.monotonic)
         raise Prevented(f"{process} has a monotonic clock", system.variable(reading_variable(process)).span)
@@ -105,7 +111,10 @@ class SymmetryReduction:
     def analyse(cls, problem: SearchProblem, context: ReductionContext) -> Self:
         """See `Reduction`."""
         require_unlimited_depth(problem.system, context.limits())
-        sets = symmetric_sets(problem.system, context.min_permutations or 2)
+        only_proves = problem.is_abstract or problem.merging is ZoneMerging.HULL
+        sets = symmetric_sets(problem.system, context.min_permutations or 2, only_proves=only_proves)
+        if problem.is_abstract:
+            context.log.refusals[cls.name] = None
         strict = with_strict_failures(problem.system, sets)
         return cls(problem.system, replace(problem, system=strict, symmetric_sets=sets))
 

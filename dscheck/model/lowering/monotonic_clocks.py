@@ -39,14 +39,24 @@ from dscheck.model.lowering.clock_deadlines import ClockDeadlines, UsingTime, Us
 from dscheck.model.lowering.context import BOOL, Lowering, conjunction, disjunction, negation
 from dscheck.model.lowering.deadlines import UNLIMITED, ZERO, number, positions
 from dscheck.model.lowering.failure_conditions import item_at, length
-from dscheck.model.physical_time import HORIZON, INTEGER, KEEPS_SUMS, NUMBERS, TIME, reading_variable, variable_time
+from dscheck.model.physical_time import (
+    HORIZON,
+    INTEGER,
+    KEEPS_SUMS,
+    NUMBERS,
+    TIME,
+    ZONE_VARIABLE,
+    reading_variable,
+    variable_time,
+)
 from dscheck.model.real_time import NATURAL, Operation
 from dscheck.model.system import Variable
 
 _PAIR = Tuple((INTEGER, INTEGER))
-_OWNERS = Read("owners·", (), Map(INTEGER, _PAIR))  # For the variable of each stored time.
-_SUMS = Read("sums·", (), Map(_PAIR, INTEGER))  # From the fields of a time to the variable that equals it.
-_ANCHORS = Read("anchors·", (), Set(_PAIR))  # The sums that only timers have used.
+_OF_VARIABLE = Tuple((ZONE_VARIABLE, INTEGER))  # Symmetry reduction renames the first number.
+_OWNERS = Read("owners·", (), Map(ZONE_VARIABLE, _OF_VARIABLE))  # For the variable of each stored time.
+_SUMS = Read("sums·", (), Map(_OF_VARIABLE, ZONE_VARIABLE))  # From the fields of a time to the variable that equals it.
+_ANCHORS = Read("anchors·", (), Set(_OF_VARIABLE))  # The sums that only timers have used.
 _PHYSICAL = Literal((0, 0), _PAIR)  # The common owner of the times of all physical clocks.
 _FIRST_SUM = number(10_000)  # Above the number of any stored time, since a zone has fewer variables.
 _MISSING = Failure("absent", "a time has no entry {value}")

@@ -11,7 +11,7 @@ from dscheck.model.analysis.traversal import conjuncts, effects_in
 from dscheck.model.domains import Bool, List
 from dscheck.model.effects import Assert, Choose, Count, Effect, Effects, ForEach, If, LetIn, Note, Require, Write
 from dscheck.model.expressions import Apply, Connective, Expression, Literal
-from dscheck.model.real_time import CHANGES, ZONE
+from dscheck.model.real_time import CHANGES, EPILOGUE, ZONE
 from dscheck.model.system import Rule, System
 from dscheck.search.stepper import Formulas
 
@@ -52,6 +52,8 @@ class Rules(Expressions):
             case Choose(name, over, body, failure):
                 way = DISTINCT if isinstance(over.domain, List) else WAYS[type(over.domain)]
                 return self._splitting("choose", name, over, body, names, way, number_of(failure))
+            case LetIn(name) if name == EPILOGUE:
+                return 0
             case LetIn(name, value, body):
                 computed = self._expression(value, names)
                 depth, inside = self._bind(names, name)
