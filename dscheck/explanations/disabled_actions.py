@@ -111,6 +111,7 @@ def is_explained(rule: Rule) -> bool:
     return not (
         rule.torn
         or rule.forges
+        or rule.completes_quorum  # The step that only runs the handler has the same conditions.
         or rule.fault_variant
         or rule.kind in {"discard", "fade", "expiry", "hold"}
         or constant_truth(rule.guard) is False

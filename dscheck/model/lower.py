@@ -40,7 +40,11 @@ from dscheck.model.lowering.faults import (
 )
 from dscheck.model.lowering.happens_before import comparisons, initial_knowledge, knowledge_variables
 from dscheck.model.lowering.pauses import pause_variables, unless_paused, with_pauses
-from dscheck.model.lowering.persistent_messages import all_mailboxes, validate_persistent_messages, validate_quorums
+from dscheck.model.lowering.persistent_messages import (
+    all_mailboxes,
+    all_tallies,
+    validate_persistent_messages,
+)
 from dscheck.model.lowering.properties import comparisons_of, counters_of, properties_of, with_initial_counts
 from dscheck.model.lowering.quiescence import quiet, refuse_inexact_guards, silence
 from dscheck.model.lowering.refinement import check_initial_state, initial_flags
@@ -56,6 +60,7 @@ from dscheck.model.lowering.timed_settings import (
 )
 from dscheck.model.lowering.timers import epoch_name
 from dscheck.model.physical_time import TIME, reading_variable
+from dscheck.model.quorum_handlers import quorum_handlers
 from dscheck.model.range_checks import fit
 from dscheck.model.settings import Configuration, referenced_configuration
 from dscheck.model.system import Rule, System, Variable
@@ -89,7 +94,10 @@ def lower(
     lowering.tracking = tracking_of(comparisons_of(lowering), traffic)
     lowering.message_domains.clear()  # Tracked events add fields to messages.
     lowering.counters = counters_of(lowering)
-    validate_quorums(lowering)
+    if any(quorum_handlers(checked)):
+        from dscheck.model.lowering.tallies import validate_quorums
+
+        validate_quorums(lowering)
     if configuration.durations.offsets:
         from dscheck.model.lowering.physical_clocks import validate_physical_clocks
 
@@ -159,6 +167,7 @@ def lower(
         has_exact_guards=not lowering.inexact_guards,
         timing=timing,
         mailboxes=tuple(mail.summary() for mail in all_mailboxes(lowering)),
+        tallies={mail.tally.variable.name: tuple(box.variable for box in mail.boxes) for mail in all_tallies(lowering)},
         effect_tests=tuple(lowering.effect_tests),
         signatures=frozenset(variable.name for variable in signature_variables(lowering)),
     )
@@ -190,11 +199,15 @@ def _steps(lowering: Lowering, info: ProcessInfo) -> list[ProcessStep]:
     for handler in info.handlers:
         if handler.threshold is None:
             steps.extend(delivery_steps(lowering, info, handler))
-        else:
+        elif lowering.is_persistent(handler.message.name):
             from dscheck.model.lowering.quorums import quorum_steps
 
             steps.extend(quorum_steps(lowering, info, handler))
     steps.extend(tally_steps(lowering, info, searched=True))
+    if any(all_tallies(lowering)):
+        from dscheck.model.lowering.tallies import tallied_steps
+
+        steps.extend(tallied_steps(lowering, info))
     return steps + [timeout_step(lowering, info, timeout) for timeout in info.timeouts]
 
 
@@ -231,6 +244,7 @@ def _variables(lowering: Lowering) -> list[Variable]:
         ends = (lowering.id_domain(pair[0]), lowering.id_domain(pair[1]))
         variables.append(Variable(channel_name(*pair), ends, channel_domain(lowering, *pair), "channel"))
     variables.extend(box.variable for mail in all_mailboxes(lowering) for box in mail.boxes)
+    variables.extend(box.variable for mail in all_tallies(lowering) for box in mail.boxes)
     variables.extend((*signature_variables(lowering), *honesty_variables(lowering), *fault_variables(lowering)))
     variables.extend(pause_variables(lowering))
     variables.extend(knowledge_variables(lowering))

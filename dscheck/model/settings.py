@@ -105,6 +105,10 @@ class Configuration:
     clock_back: Mapping[str, int] = field(default_factory=dict)
     on_cut: OnCut = "wait"
 
+    def is_persistent(self, message: syntax.Message) -> bool:
+        """Return whether messages of this kind can be delivered any number of times."""
+        return self.duplicate is None or message.kept
+
     def may_crash(self, process: str) -> bool:
         """Return whether a process of this set can crash."""
         return self.crash.get(process, 0) != 0 and self.down.get(process) != 0 and self.total != 0

@@ -16,6 +16,7 @@ from dscheck.model.lower import lower
 from dscheck.model.lowering.context import Lowering, conjunction, disjunction, negation
 from dscheck.model.lowering.failure_conditions import true_or_failing
 from dscheck.model.lowering.real_time import also_when_expired, for_entry
+from dscheck.model.quorum_handlers import refuse_tallies
 from dscheck.model.settings import Configuration
 from dscheck.model.system import Rule, System, Variable
 from dscheck.model.timer_entries import entry_of, entry_set_by, is_running, setting, stopping_all
@@ -34,6 +35,7 @@ def lower_without_time(
     """
     durations = configuration.durations
     refuse_physical_clocks(checked, "a recorded trace cannot be compared with a spec")
+    refuse_tallies(checked, configuration, "a recorded trace cannot be compared with a spec")
     if not (durations.is_timed or configuration.pause):
         return lower(checked, configuration, for_traces=True)
     only = configuration.only

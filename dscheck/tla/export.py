@@ -12,6 +12,7 @@ from dscheck.language.checked import CheckedSpec, CounterMeaning
 from dscheck.model.constants import Constant, DecimalValue, EnumValue
 from dscheck.model.durations import refuse_physical_clocks
 from dscheck.model.plans import Plan
+from dscheck.model.quorum_handlers import refuse_tallies
 from dscheck.model.settings import referenced_configuration
 from dscheck.tla import countdowns, declarations, document
 from dscheck.tla.behaviour import define_behaviour
@@ -97,6 +98,7 @@ def export_check(spec: CheckedSpec, plan: Plan, *, name: str = "", notes: Sequen
             a timed check.
     """
     refuse_physical_clocks(spec, "TLA+ cannot be exported from a spec")
+    refuse_tallies(spec, plan.configuration, "TLA+ cannot be exported from a spec")
     if plan.prefix:
         message = f"check `{plan.name}` starts from a scenario, which cannot be exported"
         remedy = "select another check with --check"

@@ -28,18 +28,17 @@ def error_of(text):
     return error
 
 
-@pytest.mark.parametrize("kept", ["", " kept"])
 @pytest.mark.parametrize(
-    ("rest", "member"),
-    [
-        ("network: delay 0..5", ""),
-        ("network: capacity 2", ""),
-        ("network: reset\nfaults: crash up to 1", ""),
-        ("", "clock lamport\n    var seen: stamp? = none\n    action look: seen = now"),
-    ],
+    "rest", ["network: delay 0..5", "network: capacity 2", "network: reset\nfaults: crash up to 1"]
 )
-def test_a_quorum_that_cannot_be_persistent_is_told_to_count(kept, rest, member):
-    assert "in a variable" in error_of(spec(rest, member=member, kept=kept, quorum="2")).help
+def test_a_quorum_that_cannot_be_persistent_is_told_to_use_ordinary_messages(rest):
+    assert "ordinary messages" in error_of(spec(rest, kept=" kept", quorum="2")).help
+
+
+@pytest.mark.parametrize("kept", ["", " kept"])
+def test_a_quorum_with_a_logical_clock_is_told_to_count(kept):
+    member = "clock lamport\n    var seen: stamp? = none\n    action look: seen = now"
+    assert "in a variable" in error_of(spec(member=member, kept=kept, quorum="2")).help
 
 
 def test_a_spec_with_a_physical_clock_is_not_told_to_ignore_time():

@@ -29,8 +29,8 @@ reachable passed: Chair.result == true
 final: true
 """
 MISTAKES = [
-    (" kept", "", "a quorum needs persistent messages"),
-    ("final:", "network: capacity 2\nfinal:", "combined with `capacity`"),
+    (" kept", "", "Byzantine senders needs persistent messages"),
+    ("final:", "network: capacity 2\nfinal:", "with a `capacity`"),
     ("final:", "bound few: delivered(Vote) <= 3\nfinal:", "deliveries is unbounded"),
     ("final:", "shared var n: bool = false\nfinal:", "could write anything"),
     (

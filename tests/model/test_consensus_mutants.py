@@ -14,7 +14,7 @@ pytestmark = pytest.mark.slow
 ORACLE = test_consensus.test_quorums_agree_with_explicit_tallies_and_byzantine_messages
 DUPLICATION = test_consensus.test_unbounded_duplication_matches_a_sufficient_budget
 TALLIES = test_consensus.test_a_quorum_has_the_fairness_of_an_explicit_tally
-QUORUM = quorums._Quorum
+QUORUM = quorums._PersistentQuorum
 MUTANTS = [
     (QUORUM._enough, '">=", (number', '">", (number', ORACLE),
     (QUORUM._enough, '">=", (number', '"==", (number', TALLIES),

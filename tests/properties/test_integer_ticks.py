@@ -13,6 +13,7 @@ from dscheck.semantics.normalise import normalise
 from dscheck.semantics.step import initial_states, transitions
 from tests.support.fixtures.manual import ROOT
 from tests.support.generators.protocols.partitions import with_dropping_cuts
+from tests.support.generators.protocols.tallies import random_tally_spec
 from tests.support.generators.protocols.timed import random_drifting_spec, random_timed_spec
 from tests.support.oracles import interpreter as oracle
 from tests.support.oracles.agreement import oracle_valuation, system_of, valuation
@@ -142,6 +143,16 @@ def blocks(fast, slow, size):
 @pytest.mark.parametrize(("first_seed", "number"), blocks(6, 1000, 50))
 def test_states_steps_and_safety_verdicts_equal_those_of_ticks(first_seed, number):
     compared = filter(compare_safety, map(random_timed_spec, range(first_seed, first_seed + 1000)))
+    assert len(list(islice(compared, number))) == number
+
+
+@pytest.mark.parametrize(("first_seed", "number"), blocks(3, 100, 50))
+def test_quorums_of_ordinary_messages_equal_those_of_ticks(first_seed, number):
+    def compare(seed):
+        is_compared = compare_safety(random_tally_spec(seed, timed=True))
+        return is_compared and compare_liveness(random_tally_spec(seed, timed=True, liveness=True))
+
+    compared = filter(compare, range(first_seed, first_seed + 1000))
     assert len(list(islice(compared, number))) == number
 
 

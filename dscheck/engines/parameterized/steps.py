@@ -29,6 +29,7 @@ from dscheck.engines.parameterized.values import Maybe, Size, SymbolicMap, Value
 from dscheck.engines.parameterized.vocabulary import Vocabulary
 from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning, ProcessInfo, SharedVariableMeaning
+from dscheck.model.quorum_handlers import keeping_advice
 from dscheck.model.system import up_name
 
 DownLimits = Mapping[
@@ -299,6 +300,10 @@ def _delivery(step: SymbolicStep, handler: syntax.Handler, channel: str) -> Symb
 def _quorum(step: SymbolicStep, handler: syntax.Handler, channel: str, wanted: Value) -> tuple[Value, Value]:
     """Choose the senders of a quorum and their message fields. An `each` field becomes a map from the senders."""
     kind = handler.message.name
+    lowering = step.vocabulary.lowering
+    if not lowering.is_persistent(kind):  # A tally outlives the messages in flight.
+        advice = keeping_advice(lowering.configuration, kind)
+        raise Untranslatable(handler.message.span, f"a quorum needs persistent messages; {advice}")
     before = ExpressionTranslator(step.vocabulary)
     everybody = step.processes(channel.partition("->")[0])
     ranges = [step.vocabulary.domain(field.type) for field in step.vocabulary.lowering.checked.messages[kind].fields]

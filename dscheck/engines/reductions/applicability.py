@@ -59,9 +59,11 @@ def require_local_analysis(system: System, reduction: str) -> None:
 
 
 def require_ordinary_messages(system: System) -> None:
-    """Raise `Refused` unless every delivery takes a message from a channel."""
+    """Raise `Refused` unless every delivery takes a message from a channel, and gives it to a handler."""
     if any(rule.fault_variant or rule.forges or rule.handles_persistent for rule in system.rules):
         raise Refused("the spec has persistent or Byzantine messages")
+    if system.tallies:
+        raise Refused("the spec has a quorum handler")
 
 
 def is_fifo(system: System) -> bool:

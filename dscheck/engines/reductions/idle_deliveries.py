@@ -5,7 +5,7 @@ fails anything. A literal cannot fail, and reads only the receiver's own variabl
 its sender and its small fields. So a step of the receiver can evaluate it for every possible message.
 """
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import count
@@ -15,7 +15,7 @@ from dscheck.base.record import record
 from dscheck.engines.reductions.dead_variables import reset_conditions, without_writes
 from dscheck.engines.simplify import Known, Simplifier
 from dscheck.model.analysis.intervals import cardinality
-from dscheck.model.analysis.read_sets import is_own, read_by, reads_in, writes_in
+from dscheck.model.analysis.read_sets import is_own, read_by, reads_in, writes_in, written_by
 from dscheck.model.analysis.rewriting import rewritten, rewritten_in
 from dscheck.model.analysis.traversal import free_names
 from dscheck.model.domains import Id, Int, List, Message, element_of, holds_stamps
@@ -23,6 +23,7 @@ from dscheck.model.effects import Assert, Count, Effect, Effects, ForEach, If, L
 from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Expression, Let, Literal, Narrow, Read
 from dscheck.model.lowering.byzantine import payload
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, negation
+from dscheck.model.lowering.deliveries import acceptance
 from dscheck.model.lowering.failure_conditions import failure_condition
 from dscheck.model.system import Rule, System, Variable
 from dscheck.search.exploration import Coverage
@@ -43,7 +44,7 @@ class Inbox:
     Attributes:
         channel: holds them. For persistent messages it is the first of `sets`.
         may_wait: whether nothing can notice a message that no handler ever accepts.
-        sets: those of a mailbox from which a dead message is removed.
+        sets: those of a mailbox or a tally from which a dead message is removed.
         must_refuse: whether a message is dead only if no handler accepts it, so that no step is omitted.
     """
 
@@ -57,6 +58,11 @@ class Inbox:
     def is_persistent(self) -> bool:
         """Whether a delivery leaves the message where it is."""
         return self.channel.role != "channel"
+
+    @property
+    def is_tallied(self) -> bool:
+        """Whether a delivery moves the message from its channel to a tally."""
+        return bool(self.sets) and not self.is_persistent
 
     @property
     def stores(self) -> tuple[Variable, ...]:
@@ -113,15 +119,21 @@ class IdleDeliveries:
         """Return whether a rule is a variant of a handler that can use a message of this inbox."""
         if rule.kind not in {"arrival", "quorum"} or rule.about != self.inbox.kind or rule.torn:
             return False
+        if rule.tally:
+            return self._system.tallies[rule.tally] == self.inbox.sets
         # A handler may read a set that is not swept, so its variables are recognised by their two process sets.
         source = rule.guard if rule.kind == "quorum" else rule.parameters
         variables = (self._system.variable(read.variable) for read in reads_in(source))
         return any(one.role != "cut" and one.indices == self.inbox.channel.indices for one in variables)
 
     def _of_all_handlers(self) -> tuple[Cube, ...]:
+        handlers = list(self._handlers())
         harmless = ALWAYS
+        if self.inbox.is_tallied:
+            harmless = self._refused_by_quorums([rule for _, rule in handlers if rule.kind == "quorum"])
+            handlers = [(number, self._without_tally(rule)) for number, rule in handlers if rule.only_counts]
         accepted = ALWAYS if self.inbox.may_wait else ()
-        for number, rule in self._handlers():
+        for number, rule in handlers:
             known = {name: self._field(position) for name, position in rule.common_fields}
             guard = self._simplifier.simplify(rule.guard, known)
             accepts = self.implying(guard, True)
@@ -131,6 +143,26 @@ class IdleDeliveries:
             idle = self._of_handler(rule, known) if is_covered and not self.inbox.must_refuse else ()
             harmless = _both(harmless, self._of_cases(guard, idle, ALWAYS))
         return _both(harmless, accepted)
+
+    def _refused_by_quorums(self, quorums: Sequence[Rule]) -> tuple[Cube, ...]:
+        """Return cubes that each imply that no handler runs for the fields of an ordinary vote, whatever the tally is.
+
+        No literal reads a tally, so a handler's own step stands for the deliveries that run it. The cubes read only
+        fields that are common for all handlers. So votes that match die together, and a dead vote neither completes
+        a quorum of live ones nor makes it new.
+        """
+        common = set.intersection(*({position for _, position in rule.common_fields} for rule in quorums))
+        cubes = ALWAYS
+        for rule in quorums:
+            known = {name: self._field(position) for name, position in rule.common_fields if position in common}
+            cubes = _both(cubes, self.implying(self._simplifier.simplify(rule.guard, known), False))
+        return cubes
+
+    def _without_tally(self, counting: Rule) -> Rule:
+        """Return what remains of the delivery of a vote that runs no handler and is removed from the tally."""
+        sets = {variable.name for variable in self.inbox.sets}
+        body = tuple(effect for effect in counting.body if sets.isdisjoint(written_by((effect,))))
+        return replace(counting, guard=acceptance(counting), body=body)
 
     def _of_handler(self, rule: Rule, known: Known) -> tuple[Cube, ...]:
         body, resets = reset_conditions(rule.body)

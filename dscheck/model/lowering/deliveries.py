@@ -2,11 +2,14 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import filterfalse
 from typing import NamedTuple
 
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
 from dscheck.model import domains
+from dscheck.model.analysis.read_sets import reads_in
+from dscheck.model.analysis.traversal import conjuncts
 from dscheck.model.domains import element_of
 from dscheck.model.effects import Effects, If, Note, Write
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read
@@ -67,20 +70,50 @@ def delivery_steps(lowering: Lowering, info: ProcessInfo, handler: syntax.Handle
 
 
 def tally_steps(lowering: Lowering, info: ProcessInfo, *, searched: bool) -> Iterator[ProcessStep]:
-    """Yield the rules that move a message from a FIFO channel to the tally of the quorum handlers.
+    """Yield the rules that move a persistent message from a FIFO channel to the tally of the quorum handlers.
 
     `searched` selects the rules that the search needs; otherwise, those that only trace validation needs. A
     redelivery matters to the search only if a crash can erase the tally.
     """
     forgets = lowering.configuration.may_crash(info.name) and lowering.configuration.may_recover(info.name)
     for kind, pairs in lowering.checked.senders.items():
-        for pair in sorted(ends for ends in pairs if ends[1] == info.name and not lowering.is_stored_in_set(kind)):
+        if lowering.is_stored_in_set(kind) or not lowering.is_persistent(kind):
+            continue
+        for pair in sorted(ends for ends in pairs if ends[1] == info.name):
             handlers = [handler for handler in handlers_of(lowering, pair) if handler.message.name == kind]
             if handlers and all(handler.threshold is not None for handler in handlers):
-                idle = syntax.Handler("", handlers[0].message, (), None, None, None, ())
-                for step in _honest_deliveries(lowering, info, idle, pair[0]):
+                for step in _honest_deliveries(lowering, info, _empty_handler(kind), pair[0]):
                     if searched == (forgets or not step.rule.fault_variant):
                         yield replace(step, rule=replace(step.rule, span=None))
+
+
+def _empty_handler(kind: str) -> syntax.Handler:
+    return syntax.Handler("", syntax.Identifier(kind), (), None, None, None, ())
+
+
+def vote_delivery(lowering: Lowering, mail: Mailbox) -> Rule:
+    """Return the rule that moves an ordinary vote from its channel to the tally, and does nothing else."""
+    ends = ends_of(lowering, mail.pair)
+    where = channel(lowering, mail.pair, *ends)
+    message = Bound("message", element_of(where.domain))
+    moves = (take_from_channel(where, message), *mail.tally.put(ends, bare(lowering, mail.kind, message)))
+    info = lowering.checked.processes[mail.pair[1]]
+    (step,) = _delivery(lowering, info, _empty_handler(mail.kind), mail.pair[0], deliverable(where), moves)
+    return replace(step.rule, span=None, tally=mail.tally.variable.name)
+
+
+def acceptance(delivery: Rule) -> Expression:
+    """Return the condition under which a rule takes a message, or else another rule of the same tally does.
+
+    The conditions that read a tally only decide whether a handler runs too.
+    """
+    if not (delivery.tally and delivery.only_counts):
+        return delivery.guard
+
+    def reads_tally(condition: Expression) -> bool:
+        return any(read.variable == delivery.tally for read in reads_in(condition))
+
+    return conjunction(*filterfalse(reads_tally, conjuncts(delivery.guard)))
 
 
 def tally_only_deliveries(lowering: Lowering) -> Iterator[Rule]:

@@ -42,6 +42,7 @@ from typing import Literal as OneOf
 
 from dscheck.model import domains
 from dscheck.model.expressions import Apply, Bound, Expression, Literal
+from dscheck.model.lowering.byzantine import payload
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction
 from dscheck.model.lowering.deliveries import is_kind
 from dscheck.model.lowering.happens_before import FIELD
@@ -108,7 +109,7 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
             return ()
         case "quorum" if rule.fairness or not rule.torn:
             key = (bound["self"], *(bound[parameter.name] for parameter in rule.parameters if parameter.shown))
-            return (Obligation(f"{rule.name} of {rule.process} at {rule.span}", _strength(rule), key, TRUE, enables),)
+            return (_of_quorum(rule, key, enables=enables),)
         case "fade":
             return (Obligation(rule.about, "weak", tuple(bound.values())),)
         case "arrival" | "discard":
@@ -127,6 +128,8 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
                 arrival = ()
             if rule.kind == "discard" or not rule.fairness:
                 return arrival
+            if rule.completes_quorum:
+                return (*arrival, *_of_completed_quorum(rule, receiver, message, has_come))
             return (*arrival, *(own for shared in unstamped for own in _of_handler(rule, shared, has_come)))
         case "loss" if fifo:
             place = bound["place"]
@@ -143,6 +146,11 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
             return ()
 
 
+def _of_quorum(rule: Rule, key: tuple[Expression, ...], *, enables: bool) -> Obligation:
+    """Return the obligation of a quorum handler. `key` has the process and the common fields."""
+    return Obligation(f"{rule.name} of {rule.process} at {rule.span}", _strength(rule), key, TRUE, enables)
+
+
 def _strength(rule: Rule) -> OneOf["weak", "strong"]:
     return "strong" if rule.fairness == "strong fair" else "weak"
 
@@ -151,7 +159,20 @@ def _of_handler(rule: Rule, shared: Obligation, has_come: Expression) -> tuple[O
     """Return the obligation that this particular handler receives the message or the timeout."""
     place = "" if rule.span is None else f" at {rule.span.start}"  # Distinguishes handlers of the same message.
     group = f"{rule.fairness} {rule.name} of {rule.process}{place} by {shared.group}"
-    own = replace(shared, group=group, strength=_strength(rule))
+    return _enabled_if(has_come, replace(shared, group=group, strength=_strength(rule)))
+
+
+def _of_completed_quorum(rule: Rule, receiver: Bound, message: Bound, has_come: Expression) -> tuple[Obligation, ...]:
+    """Return the obligation of a quorum handler that runs in a delivery. Weak fairness needs only that of the vote."""
+    if rule.fairness != "strong fair":
+        return ()
+    assert isinstance(message.domain, domains.Message)
+    fields = message.domain.kind(rule.about).items
+    common = (payload(message, at, fields[at]) for _, at in rule.common_fields)
+    return _enabled_if(has_come, _of_quorum(rule, (receiver, *common), enables=not rule.is_fault))
+
+
+def _enabled_if(has_come: Expression, own: Obligation) -> tuple[Obligation, ...]:
     if has_come == TRUE:
         return (own,)
     enabling = () if has_come == FALSE else (replace(own, condition=conjunction(own.condition, has_come)),)

@@ -14,17 +14,18 @@ Unlike with `duplicate up to k`, one delivery can account for two equal sends.
 """
 
 from collections.abc import Iterable, Iterator
+from itertools import filterfalse
 
 from dscheck.base.record import record
 from dscheck.language import syntax, types
-from dscheck.language.checked import LiteralMeaning, OwnVariableMeaning
+from dscheck.language.checked import CheckedSpec, LiteralMeaning, OwnVariableMeaning
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.domains import Id, Set, holds_stamps
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, Write
 from dscheck.model.expressions import Apply, Bound, Expression, Failure, Literal, Quantified, Read
 from dscheck.model.lowering.calls import cut_variable, is_linked, may_cut
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, negation
-from dscheck.model.physical_time import holds_times
+from dscheck.model.quorum_handlers import quorum_handlers
 from dscheck.model.system import Parameter, Rule, StoredMessages, Variable
 
 Ends = tuple[Expression, Expression]  # The sender and the receiver.
@@ -75,7 +76,7 @@ class DeliveryStatus:
 
 @record
 class Mailbox:
-    """The state of one kind of persistent message between two process sets.
+    """The state of one kind of persistent message, or of ordinary vote, between two process sets.
 
     Attributes:
         pair: The process sets of the sender and the receiver.
@@ -127,7 +128,7 @@ class Mailbox:
 
 
 def mailbox_of(lowering: Lowering, kind: str, pair: tuple[str, str]) -> Mailbox:
-    """Describe the state for one kind of message. Nothing is stored if the kind is not persistent."""
+    """Describe the state for one kind of message. An ordinary kind has none but that of its quorums."""
     configuration = lowering.configuration
     checked = lowering.checked
     indices = (lowering.id_domain(pair[0]), lowering.id_domain(pair[1]))
@@ -142,7 +143,8 @@ def mailbox_of(lowering: Lowering, kind: str, pair: tuple[str, str]) -> Mailbox:
 
     def receipts(whose: str, *, handled: bool, waits: bool = True) -> DeliveryStatus:
         marked = handled and lowering.is_persistent(kind) and lowering.checks_liveness
-        due = box(f"due{whose}", stored=handled and waits and lowering.tracks_due_messages)
+        is_tracked = (handled and lowering.tracks_due_messages) or not lowering.is_persistent(kind)
+        due = box(f"due{whose}", stored=waits and is_tracked)
         return DeliveryStatus(due, box(f"repeated{whose}", stored=marked), box(f"spent{whose}", stored=marked))
 
     handlers = [handler for handler in handlers_of(lowering, pair) if handler.message.name == kind]
@@ -190,48 +192,23 @@ def handlers_of(lowering: Lowering, pair: tuple[str, str]) -> Iterator[syntax.Ha
             yield handler
 
 
+def _counting_pairs(checked: CheckedSpec, kind: str) -> set[tuple[str, str]]:
+    return {pair for pair, handler in quorum_handlers(checked) if handler.message.name == kind}
+
+
 def all_mailboxes(lowering: Lowering) -> Iterator[Mailbox]:
     """Yield the state of every persistent kind, for each pair of process sets that sends or counts it."""
     checked = lowering.checked
     for kind in filter(lowering.is_persistent, checked.messages):
-        counted = {
-            (checked.sender_of.get(id(handler), name), name)
-            for name, info in checked.processes.items()
-            for handler in info.handlers
-            if handler.threshold is not None and handler.message.name == kind
-        }
-        yield from (mailbox_of(lowering, kind, pair) for pair in sorted(checked.senders[kind] | counted))
+        for pair in sorted(checked.senders[kind] | _counting_pairs(checked, kind)):
+            yield mailbox_of(lowering, kind, pair)
 
 
-def validate_quorums(lowering: Lowering) -> None:
-    """Raise a `SpecError` for a quorum whose messages cannot be persistent, whether or not they are declared so.
-
-    This precedes the other validations, whose remedies would be to add `kept` and to remove it again.
-    """
-    handlers = (handler for info in lowering.checked.processes.values() for handler in info.handlers)
-    for handler in handlers:
-        kind = handler.message.name
-        if handler.threshold is not None and (obstacle := _obstacle_to_persistence(lowering, kind)):
-            message = f"a quorum needs persistent messages, which cannot be combined with {obstacle}"
-            advice = (
-                f"count ordinary messages in a variable: write `on {kind} from q:` with `votes += {{q}}`, "
-                "and then `if len(votes) >= …:`"
-            )
-            raise lowering.refuse("DS0507", message, handler.message.span, advice)
-
-
-def _obstacle_to_persistence(lowering: Lowering, kind: str) -> str:
-    configuration = lowering.configuration
-    fields = lowering.kind_domain(kind)
-    obstacles = {
-        "`delay`": configuration.durations.delay is not None,
-        "`capacity`": configuration.capacity is not None,
-        "`reset`": configuration.reset and any(map(configuration.may_crash, lowering.checked.processes)),
-        "`cut … drop`": _may_drop_on_cut(lowering),
-        "a logical clock": lowering.messages_carry_time or holds_stamps(fields),
-        "a field of the type `time`": holds_times(fields),
-    }
-    return next((name for name, applies in obstacles.items() if applies), "")
+def all_tallies(lowering: Lowering) -> Iterator[Mailbox]:
+    """Yield the state of every ordinary kind, for each pair of process sets that counts it; see `tallies`."""
+    for kind in filterfalse(lowering.is_persistent, lowering.checked.messages):
+        for pair in sorted(_counting_pairs(lowering.checked, kind)):
+            yield mailbox_of(lowering, kind, pair)
 
 
 def _may_drop_on_cut(lowering: Lowering) -> bool:
@@ -253,7 +230,7 @@ def validate_persistent_messages(lowering: Lowering) -> None:
         else:
             continue
         where = lowering.checked.messages[mail.kind].span
-        advice += ", or limit the redeliveries: `duplicate up to 2`"
+        advice += ", or use ordinary messages and limit the redeliveries: `duplicate up to 2`"
         raise lowering.refuse("DS0507", f"`{mail.kind}` is persistent and {why}", where, advice)
 
 
@@ -341,6 +318,16 @@ def clear_mailboxes(lowering: Lowering, receiver: Expression, *, for_ever: bool)
         boxes = mail.boxes if for_ever else tallies
         body = tuple(effect for box in boxes for effect in box.clear((sender, receiver)))
         if body and mail.pair[1] == receiver.domain.process:
+            yield ForEach(sender.name, lowering.all_ids(mail.pair[0]), body)
+
+
+def clear_tallies(lowering: Lowering, receiver: Expression) -> Iterator[Effect]:
+    """Erase the ordinary votes that a process has received."""
+    assert isinstance(receiver.domain, Id)
+    for mail in all_tallies(lowering):
+        if mail.pair[1] == receiver.domain.process:
+            sender = Bound("from!", lowering.id_domain(mail.pair[0]))
+            body = tuple(effect for box in mail.boxes for effect in box.clear((sender, receiver)))
             yield ForEach(sender.name, lowering.all_ids(mail.pair[0]), body)
 
 

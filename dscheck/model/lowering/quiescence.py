@@ -39,7 +39,7 @@ def silence(lowering: Lowering, rules: list[Rule]) -> Definition:
     moving += [
         _or_failing(lowering, enabled_somewhere(rule))
         for rule in rules
-        if rule.handles_persistent and not rule.is_fault
+        if (rule.handles_persistent or rule.kind == "quorum") and not rule.is_fault
     ]
     return Definition("silence", (), negation(disjunction(*moving)))
 

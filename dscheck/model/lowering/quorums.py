@@ -1,6 +1,8 @@
 """Lowers quorum handlers, which run when enough distinct senders have sent matching messages.
 
-A quorum handler is defined by a translation (docs/semantics.md): each delivery adds a vote to a tally that only a crash
+`tallies` completes the lowering for ordinary messages, and this module for persistent ones.
+
+Such a handler is defined by a translation (docs/semantics.md): each delivery adds a vote to a tally that only a crash
 erases, and the handler's step is fair when the tally has a quorum with at least one new vote. Without a new vote the
 step is a redelivery, and with a Byzantine vote it is a Byzantine step.
 
@@ -48,21 +50,19 @@ _MAX_UNSENT_VALUES = 64  # While the threshold fails, such a field also ranges o
 
 
 def quorum_steps(lowering: Lowering, info: ProcessInfo, handler: syntax.Handler) -> Iterator[ProcessStep]:
-    """Return the rules of a quorum handler.
+    """Return the rules of a quorum handler of persistent messages.
 
     Raises:
-        SpecError: Its messages are not persistent, or it has too many senders.
+        SpecError: It has too many senders.
     """
-    kind = handler.message.name
-    if not lowering.is_persistent(kind):
-        advice = "add `kept` to its declaration, or a bare `duplicate` to `network` to keep all messages"
-        text = f"a quorum needs persistent messages, but `{kind}` is not persistent"
-        raise lowering.refuse("DS0507", text, handler.message.span, advice)
-    return _Quorum(lowering, info, handler).steps()
+    return _PersistentQuorum(lowering, info, handler).steps()
 
 
-class _Quorum:
-    """Lowers one quorum handler. Its parameters are the common fields and, if used, the senders and their messages."""
+class Quorum:
+    """What the rules of a quorum handler share, whether or not its messages are persistent.
+
+    Its parameters are the common fields and, if used, the senders and their messages.
+    """
 
     def __init__(self, lowering: Lowering, info: ProcessInfo, handler: syntax.Handler) -> None:
         assert handler.threshold is not None
@@ -95,6 +95,8 @@ class _Quorum:
         }
         self.named = self._senders(0 if can_fail(self.threshold) else least)
         self.vote = self._vote() if handler.varying else message_of(lowering, self.kind, (*self.shared.values(),), None)
+        self.when = lower_condition(lowering, handler.when, self.scope)
+        self.bodies = bodies(lowering, handler.body, self.scope)
 
     def _list_ignored_sets(self, least: int) -> None:
         """List the other process sets with enough Byzantine members for a quorum, unless the handler names its set."""
@@ -148,7 +150,8 @@ class _Quorum:
         # Which votes were delivered is irrelevant if they form a quorum for every later step that counts them.
         is_reused = len(self.mail.quorums) > 1 or self.may_be_byzantine or bool(reads_in(self.threshold))
         # A vote that is late, or outside the named senders, could run the handler again. Only `quiet` sees that.
-        shows_leftovers = least < size and self.receipts.due.stored and self.lowering.uses_quiescence
+        has_leftovers = least < size and self.receipts.due.stored and self.lowering.is_persistent(self.kind)
+        shows_leftovers = has_leftovers and self.lowering.uses_quiescence
         is_distinct = (self.mail.counted.stored and is_reused) or (shows_leftovers and handler.sender is not None)
         if not is_read and not is_distinct:
             if shows_leftovers and self.mail.kept.stored:
@@ -173,10 +176,7 @@ class _Quorum:
     def _vote(self) -> Expression:
         """Return the current voter's message, and bind each `each` field to a map from senders to values."""
         assert self.named is not None
-        one = Bound("one·", self.of)
         messages = Set(self.of)
-        fits = (Apply("==", (payload(one, at, value.domain), value), BOOL) for at, value in self.shared.items())
-        agrees = conjunction(*fits)
         # A placeholder for senders outside the quorum. It is never read.
         blank = (self.kind, *(next(members(field_domain), 0) for field_domain in self.fields))
         vote: Expression = Literal(blank, self.of)
@@ -185,7 +185,7 @@ class _Quorum:
             if self.may_be_byzantine:
                 forgeable = every_message(self.lowering, self.kind)
                 sent = Conditional(self.lowering.is_honest(sender), sent, forgeable, messages)
-            fitting = Collected("set", one.name, sent, agrees, one, messages)
+            fitting = self._matching(sent)
             is_heard = Apply("in", (sender, self.named), BOOL)
             over = Conditional(is_heard, fitting, Literal(frozenset({blank}), messages), messages)
             its = self._parameter(f"said·{sender.value}", over, shown=False)
@@ -196,6 +196,12 @@ class _Quorum:
                 by_sender = Collected("map", self.voter.name, self.named, None, pair, Map(self.voter.domain, of))
                 self.scope = self.scope.with_local(name.name, by_sender)
         return vote
+
+    def _matching(self, votes: Expression) -> Expression:
+        """Return those of a set of votes that have the common fields."""
+        one = Bound("one·", self.of)
+        fits = (Apply("==", (payload(one, at, value.domain), value), BOOL) for at, value in self.shared.items())
+        return Collected("set", one.name, votes, conjunction(*fits), one, Set(self.of))
 
     def _enough(self, counts: Expression) -> Expression:
         """Return the formula that a quorum of voters satisfies `counts`, or that the threshold fails."""
@@ -215,10 +221,46 @@ class _Quorum:
         """Return the formula that a voter of the quorum satisfies `counts`."""
         return Quantified("exists", self.voter.name, self.named or self.lowering.all_ids(self.role), counts, BOOL)
 
-    # These formulas and effects are about the message `said` of the current voter.
-
     def _has_sent(self) -> Expression:
         return self.mail.tally.has(self.ends, self.vote)
+
+    def _handler_steps(self, first: Effects) -> Iterator[ProcessStep]:
+        """Lower the handler without the quorum condition. The effects `first` precede its body."""
+        lowering = self.lowering
+        handler = self.handler
+        process = self.info.name
+        head = Rule(
+            f"on {self.kind}",
+            "quorum",
+            process,
+            tuple(self.parameters),
+            conjunction(lowering.is_honest(self.own), lowering.is_up(process, self.own)),
+            first,
+            handler.fairness,
+            span=handler.span,
+            about=self.kind,
+            threshold=self.threshold if self.named is None else None,
+            sender_name=handler.sender.name if handler.sender else "",
+            field_names=tuple(parameter.name for parameter in handler.parameters),
+            common_fields=tuple((value.name, at) for at, value in self.shared.items()),
+        )
+        for step in handler_steps(lowering, head, self.when, self.bodies, self.scope.notes.sends):
+            yield step if self.fails == FALSE else self._reporting_threshold(step, self.bodies[0])
+
+    def _reporting_threshold(self, step: ProcessStep, body: Effects) -> ProcessStep:
+        """Evaluate a threshold that fails after all the other conditions of a step."""
+        # Only the guard of a step that forges signatures lacks the requirements of the body.
+        span = self.handler.span
+        required = derived_guards(self.lowering, (), body, span)[0] if step.rule.forges else TRUE
+        last = implication(self.fails, conjunction(required, compare(">=", self.threshold, 1)))
+        rule = replace(step.rule, guard=conjunction(step.rule.guard, last))
+        return replace(step, rule=rule, torn_guard=conjunction(step.torn_guard, last))
+
+
+class _PersistentQuorum(Quorum):
+    """Lowers one quorum handler of persistent messages."""
+
+    # These formulas and effects are about the message `said` of the current voter.
 
     def _can_arrive(self) -> Expression:
         return is_linked(self.lowering, *self.ends) if self.mail.kept.stored else TRUE
@@ -255,7 +297,7 @@ class _Quorum:
 
     def steps(self) -> Iterator[ProcessStep]:
         """Yield the fair step, the redelivery and the Byzantine step, for each reading of the signatures."""
-        steps = list(self._handler_steps())
+        steps = list(self._handler_steps(self._counted_deliveries()))
         if self.receipts.due.stored:
             self.lowering.listeners[self.receipts.due.variable.name] = list(self._listeners(steps[0].rule))
         self._list_unfair_repetitions()
@@ -358,37 +400,3 @@ class _Quorum:
         if count and self.may_be_byzantine:
             self.lowering.approximate(f"Byzantine votes do not count as deliveries of `{self.kind}`")
         return ()
-
-    def _handler_steps(self) -> Iterator[ProcessStep]:
-        """Lower the handler without the quorum condition."""
-        lowering = self.lowering
-        handler = self.handler
-        process = self.info.name
-        when = lower_condition(lowering, handler.when, self.scope)
-        body = bodies(lowering, handler.body, self.scope)
-        head = Rule(
-            f"on {self.kind}",
-            "quorum",
-            process,
-            tuple(self.parameters),
-            conjunction(lowering.is_honest(self.own), lowering.is_up(process, self.own)),
-            self._counted_deliveries(),
-            handler.fairness,
-            span=handler.span,
-            about=self.kind,
-            threshold=self.threshold if self.named is None else None,
-            sender_name=handler.sender.name if handler.sender else "",
-            field_names=tuple(parameter.name for parameter in handler.parameters),
-            common_fields=tuple((value.name, at) for at, value in self.shared.items()),
-        )
-        for step in handler_steps(lowering, head, when, body, self.scope.notes.sends):
-            yield step if self.fails == FALSE else self._reporting_threshold(step, body[0])
-
-    def _reporting_threshold(self, step: ProcessStep, body: Effects) -> ProcessStep:
-        """Evaluate a threshold that fails after all the other conditions of a step."""
-        # Only the guard of a step that forges signatures lacks the requirements of the body.
-        span = self.handler.span
-        required = derived_guards(self.lowering, (), body, span)[0] if step.rule.forges else TRUE
-        last = implication(self.fails, conjunction(required, compare(">=", self.threshold, 1)))
-        rule = replace(step.rule, guard=conjunction(step.rule.guard, last))
-        return replace(step, rule=rule, torn_guard=conjunction(step.torn_guard, last))

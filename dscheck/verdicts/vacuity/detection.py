@@ -194,7 +194,8 @@ def _has_no_binding(system: System, rule: Rule) -> bool:
 
 def _cause_of(rule: Rule) -> tuple[str, str]:
     """Return the send or timer start that must precede a rule."""
-    if rule.handles_persistent:  # Byzantine senders are ignored, because they may be too few for a quorum.
+    # Byzantine senders are ignored, because they may be too few for a quorum.
+    if rule.handles_persistent or rule.tally:
         return f"kept for {rule.process}", rule.subject
     if rule.kind == "arrival":
         sender = rule.parameters[1].domain

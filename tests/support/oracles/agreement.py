@@ -16,6 +16,7 @@ from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.step import initial_states, transitions
 from tests.support.oracles import interpreter as oracle
+from tests.support.oracles.interpreter import tallies
 from tests.support.oracles.interpreter.search import MAX_BOUND_STEPS
 from tests.support.oracles.interpreter.values import Record, Timestamp, sort_key
 
@@ -90,6 +91,8 @@ def _assert_same_counts(statistics, graph, context):
     counts_vary_at_start = has_counters and len({edge.counted for edge in graph.initial}) > 1
     if program.compares_events or program.reads_signatures or program.option("byzantine") or counts_vary_at_start:
         return  # how much history a state keeps is not specified
+    if any(tallies.handlers_of(program, pid) for pid in program.all_ids):
+        return  # The oracle also remembers that the fields of an incomplete quorum are new.
     assert statistics.states == len(graph.nodes), f"{statistics}, expected {len(graph.nodes)} states with {context}"
     edges = [edge for node in graph.nodes for edge in node.edges]
     if program.option("torn") and any(isinstance(edge.target, str) for edge in edges):

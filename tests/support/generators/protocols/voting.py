@@ -48,7 +48,8 @@ eventually always avoids_{n}: Chair.x != {n}
 always reachable can_reach_{n}: Chair.x == {n}"""
 
 
-def _block(lines):
+def block(lines):
+    """Indent all lines but the first. A block without a body is omitted."""
     head, *body = lines
     return [head, *(f"    {line}" for line in body)] if body else []
 
@@ -92,18 +93,18 @@ def random_voting_spec(seed, *, members=(), statement=None, restarts=False):
         chair[0] += random.choice(_TIMER_STATEMENTS)
         chair += [["on start:", "start alarm"], ["on timeout alarm:", "x = 2"]]
     network = [*network, *["order fifo"] * (random.random() < 0.3)]
-    detector = ["var isolated: bool = false", *_block(_RECOVERY)] * (restarts and "cut up to 1" in network)
+    detector = ["var isolated: bool = false", *block(_RECOVERY)] * (restarts and "cut up to 1" in network)
     extra = statement or []
     lines = [
         "protocol Voting",
         "message Vote(v: 0..1) kept",
-        *_block(["process Voter[2] ordered:", "var round: 0..2 = 0", *members, *_block([*voter, *extra])]),
-        *_block(
+        *block(["process Voter[2] ordered:", "var round: 0..2 = 0", *members, *block([*voter, *extra])]),
+        *block(
             ["process Chair:", "var x: 0..2 = 0", *timers, *members, *detector]
-            + [line for step in chair for line in _block([*step, *extra])]
+            + [line for step in chair for line in block([*step, *extra])]
         ),
-        *_block(["network:", *network]),
-        *_block(["faults:", *faults]),
+        *block(["network:", *network]),
+        *block(["faults:", *faults]),
         *(_PROPERTIES.format(n=n) for n in range(3)),
         *(_ISOLATION.format(n=n) for n in range(3) if detector),
         f"final: Chair.x {random.choice(['==', '!='])} {random.randrange(3)}",
@@ -131,10 +132,10 @@ def random_enrolment_spec(seed):
         "protocol Enrolment",
         "const N = 2",
         "message Join kept",
-        *_block(
+        *block(
             ["process Registry:", "var members: set[Node] = {}", "on Join from p:", f"    if {room}: members += {{p}}"]
         ),
-        *_block(["process Node[N]:", *variables, *_block(_ANNOUNCEMENTS[seed % len(_ANNOUNCEMENTS)])]),
+        *block(["process Node[N]:", *variables, *block(_ANNOUNCEMENTS[seed % len(_ANNOUNCEMENTS)])]),
         f"invariant claim: quiet implies forall p in Node: {random.choice(_QUIET_CLAIMS)}",
         "final: true",
     ]

@@ -7,7 +7,7 @@ from itertools import product
 from typing import NamedTuple
 
 from dscheck.language import syntax
-from tests.support.oracles.interpreter import network
+from tests.support.oracles.interpreter import network, tallies
 from tests.support.oracles.interpreter.statements import FORGED, Executor, Path, assigned_variable, extend
 from tests.support.oracles.interpreter.values import (
     Failure,
@@ -86,7 +86,7 @@ class System:
         state.update({("channel", *ends): () for ends in program.channels})
         for pid in program.all_ids:
             state["knows", pid] = frozenset()
-            state.update(self._stopped_timers(pid))
+            state.update(self._stopped_timers(pid) | tallies.erased(program, pid))
             for name, clock in program.kept_clocks[pid.process].items():
                 state[clock_key(pid, name)] = clock
         return state
@@ -149,6 +149,7 @@ class System:
         for sender, message, remainder in self._deliverable(state, pid):
             takes = ("takes", network.delivery_obligation(self.program, sender, pid, message))
             yield from self._handlers(state, pid, sender, message, remainder, takes)
+        yield from self._waiting_quorums(state, pid)
 
     def _fault_steps(self, state, pid):
         """The handlers that run with the help of a fault: here, on a message from a Byzantine process."""
@@ -168,6 +169,34 @@ class System:
             names = {name.name: value for name, value in zip(handler.parameters, message.fields, strict=True)}
             if handler.sender:
                 names[handler.sender.name] = sender
+            yield from self._guarded(Executor(self.program, pid, names), handler, state, start)
+        counting = [one for one in tallies.handlers_of(self.program, pid) if tallies.counts(one, sender, message.kind)]
+        if counting:
+            yield from self._counting(tallies.with_vote(start, pid, counting, sender, message), pid, counting, message)
+
+    def _counting(self, start, pid, handlers, vote):
+        """Complete the delivery of an ordinary vote: it runs any enabled handler, or else ends."""
+        steps = []
+        for handler in handlers:
+            has_arrived = not vote.countdown or vote.countdown.waits
+            fact = "takes" if has_arrived and handler.fairness == "strong fair" else "discharges"
+            steps += self._tallied(start, pid, handler, tallies.common_fields(handler, vote.fields), fact)
+        yield from steps
+        if not any(step.run() for step in steps):
+            yield Step(Executor(self.program, pid), (), start)
+
+    def _waiting_quorums(self, state, pid, *facts):
+        for handler in tallies.handlers_of(self.program, pid):
+            for owner, common in state["new fields", pid]:
+                if owner == id(handler):
+                    yield from self._tallied(Path(state).noting(*facts), pid, handler, common, "takes")
+
+    def _tallied(self, start, pid, handler, common, fact):
+        """The steps of a quorum handler for these common fields, which are then no longer new for it."""
+        state = start.state
+        start = start.updated({("new fields", pid): state["new fields", pid] - {(id(handler), common)}})
+        start = start.noting((fact, (handler.fairness or "fair", pid, id(handler), common)))
+        for names in tallies.quorums(self.program, state, pid, handler, common):
             yield from self._guarded(Executor(self.program, pid, names), handler, state, start)
 
     def _timeouts(self, state, pid):
@@ -256,7 +285,7 @@ class System:
         return network.purged(self.program, network.charged(self.program, {**state, **changes}, fault, process))
 
     def _crash(self, pid, path):
-        changes = {"down": path.state["down"] | {pid}, **self._stopped_timers(pid)}
+        changes = {"down": path.state["down"] | {pid}, **self._stopped_timers(pid), **tallies.erased(self.program, pid)}
         crashed = path._replace(state=self._after_fault(path.state, changes, "crash", pid.process))
         return Executor(self.program, pid).body(self.program.hook(pid.process, "crash"), crashed)
 

@@ -63,6 +63,10 @@ class TimedSystem(System):
         facts += _urgency(message.countdown)
         return () if state["pause", pid] else super()._handlers(state, pid, sender, message, remainder, *facts)
 
+    def _waiting_quorums(self, state, pid):
+        urgency = _urgency(WAITING) if self.program.delay else ()
+        return () if state["pause", pid] else super()._waiting_quorums(state, pid, *urgency)
+
     def _deliverable(self, state, pid):
         return [item for item in super()._deliverable(state, pid) if not (item[1].countdown or WAITING).least]
 
@@ -162,6 +166,7 @@ class TimedSystem(System):
     def _is_urgent(self, state):
         return (
             any(not countdown.most for _, countdown in self._pauses(state))
+            or (self.program.delay and any(_accepts(self._waiting_quorums(state, pid)) for pid in self._running(state)))
             or any(
                 self._accepts_timer(state, pid, name) if countdown.waits else not countdown.most
                 for pid, name, countdown in self._timers(state)

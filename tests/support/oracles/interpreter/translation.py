@@ -45,7 +45,8 @@ class TranslatedSystem(System):
         program = self.program
         vote = message._replace(kind=message.kind.removeprefix(network.VOTE))
         counting = network.handlers_for(program, sender, pid, vote.kind, quorum=True)
-        if counting and sender not in state["byzantine"] and (self._is_fifo or vote != message):
+        is_persistent = vote.kind in program.persistent
+        if counting and is_persistent and sender not in state["byzantine"] and (self._is_fifo or vote != message):
             tally = remainder["tally", pid] | {(sender, vote)}
             new = remainder["new", pid] | {(id(handler), sender, vote) for handler in counting}
             remainder = {**remainder, ("tally", pid): tally, ("new", pid): new}
