@@ -159,7 +159,7 @@ REFUSALS = {
     "Byzantine senders": ([], "faults: byzantine up to 1 of Voter", "DS0507"),
     "an ordinary handler": ([("# properties", "    on Vote(v): pass")], "", "DS0507"),
     "times": (TIMES, "", "DS0507"),
-    "events": ([("x += 1", "event a\n        event b")], "invariant p: not (Chair@b -> Chair@a)", "DS0507"),
+    "events": ([("x += 1", "event a\n        event b")], "invariant p: not (b(Chair) -> a(Chair))", "DS0507"),
     "a cycle without delay": (ECHO, "network: delay 0", "DS0511"),
 }
 

@@ -13,7 +13,6 @@ from tests.support.generators.protocols.specs import (
     random_markov_spec,
     random_spec,
 )
-from tests.support.generators.protocols.tallies import random_tally_spec
 from tests.support.generators.protocols.timed import random_timed_spec
 from tests.support.generators.protocols.voting import random_enrolment_spec, random_voting_spec
 
@@ -27,7 +26,6 @@ __all__ = [
     "random_liveness_spec",
     "random_markov_spec",
     "random_spec",
-    "random_tally_spec",
     "random_timed_spec",
     "random_voting_spec",
 ]

@@ -86,3 +86,62 @@ def random_tally_spec(seed, *, timed=False, liveness=False, voters=2):
         *[f"final: Chair.x {random.choice(['==', '!='])} {random.randrange(3)}"] * (random.random() < 0.7),
     ]
     return "\n".join(lines) + "\n"
+
+
+_PEER_GUARDS = ["t == term and not won", "t == term and not won", "t == term", "t >= term", "t > term", "not won"]
+_PEER_BODIES = ["won = true", "won = true", "won = true, term = t", "won = not won"]
+_PEER_FAULTS = [
+    ([], []),
+    (["loss up to 1"], []),
+    (["duplicate up to 1"], []),
+    (["cut up to 1 drop", "heal up to 1"], []),
+    (["cut up to 1", "heal up to 1"], []),
+    ([], ["crash up to 1"]),
+    ([], ["crash up to 1", "recover up to 1"]),
+    (["reset"], ["crash up to 1", "recover up to 1"]),
+]
+
+
+def random_peer_tally_spec(seed, *, timed=False):
+    """Return a spec in which peers vote in rising terms. Most old votes stay useless, but some specs revive them."""
+    random = Random(seed)
+    models = [*_PEER_FAULTS, ([], ["pause up to 1 for 1..3"])] if timed else _PEER_FAULTS
+    network, faults = models[seed % len(models)]
+    network = [*network, *["order fifo"] * (random.random() < 0.3), *["delay 1..2"] * timed]
+    members = [f"{random.choice(['', 'durable '])}var term: 0..2 = 0", "var won: bool = false"]
+    members.append("durable var rounds: 0..2 = 0")
+    request = random.choice(
+        ["send Vote(term, won) to Node", "send Vote(term, won) to others", "send Ask(term) to others"]
+    )
+    advance = ["rounds += 1, term = min(term + 1, 2)", request, "won = false"]
+    steps = [["on Ask(t) from q:", "if t >= term: send Vote(t, won) to q"]] * ("Ask" in request)
+    if timed:
+        members.append("timer next = 2..3")
+        steps += [["on start:", "start next"], ["on timeout next:", *advance, "if rounds < 2: start next"]]
+    else:
+        steps.append(["action next when rounds < 2:", *advance])
+    for _ in range(random.choice([1, 1, 2])):
+        threshold = random.choice(["1", "2", "(2 if term < 2 else 1)"]) if request.endswith("Node") else "1"
+        fields, extra = random.choice([("t, w", ""), ("t, w", " and not w"), ("t, each w", "")])
+        head = f"on {threshold} Vote({fields}) when {random.choice(_PEER_GUARDS)}{extra}:"
+        steps.append([head, random.choice(_PEER_BODIES)])
+    if random.random() < 0.25:
+        steps.append(["action relapse when term == 2 and won:", "term = 1, won = false"])
+    claims = [
+        "invariant one_winner: count(p in Node if p.won and p.term == 1) <= 1",
+        "invariant no_late_win: forall p in Node: not (p.won and p.term < p.rounds)",
+        "invariant settled: quiet implies forall p in Node: p.won or p.term != 1",
+        "step stays: forall p in Node: old(p.won) and p.term == old(p.term) implies p.won",
+        "reachable both: forall p in Node: p.won and p.term == 2",
+        "final: exists p in Node: p.won",
+        *["bound few: delivered(Vote) <= 3"] * (not timed),
+    ]
+    lines = [
+        "protocol Peers",
+        "message Ask(t: 0..2), Vote(t: 0..2, w: bool)",
+        *block(["process Node[2]:", *members, *(line for step in steps for line in block(step))]),
+        *block(["network:", *network]),
+        *block(["faults:", *faults]),
+        *random.sample(claims, 2),
+    ]
+    return "\n".join(lines) + "\n"
