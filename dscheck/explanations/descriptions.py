@@ -267,8 +267,6 @@ class Describer:
         torn = ", crashing in mid-step" if rule.torn else ""
         taken = next((event for event in events if event.kind not in {"sent", "dropped"}), None)
         match rule.kind:
-            case "arrival" if rule.completes_quorum and taken is not None:
-                return f"{process} on {heard_text(events)}, with a quorum{shown}{torn}"
             case "arrival" | "quorum" if taken is not None:
                 return f"{process} on {heard_text(events)}{shown}{torn}"
             case "fade":

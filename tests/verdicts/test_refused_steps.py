@@ -18,6 +18,7 @@ from dscheck.verdicts.scenarios.step_patterns import Fit, StepMatcher
 from tests.support.fixtures.manual import ROOT
 from tests.support.fixtures.sweeps import seed_blocks
 from tests.support.generators.protocols import EVERYTHING, FEATURE_SETS, random_spec
+from tests.support.generators.protocols.tallies import random_tally_spec
 from tests.support.oracles.agreement import system_of
 
 pytestmark = pytest.mark.second_tier
@@ -161,6 +162,12 @@ def test_every_printed_label_denotes_its_step(seeds):
     for seed in seeds:
         features = [*FEATURE_SETS.values(), replace(EVERYTHING, quorums=True)]
         assert_labels_denote_their_steps(system_of(random_spec(seed, features[seed % len(features)])), seed)
+
+
+@pytest.mark.parametrize("seeds", seed_blocks(fast=2, slow=50))
+def test_every_label_of_a_quorum_of_ordinary_messages_denotes_its_step(seeds):
+    for seed in seeds:
+        assert_labels_denote_their_steps(system_of(random_tally_spec(seed)), seed)
 
 
 @pytest.mark.slow
