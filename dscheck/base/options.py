@@ -14,6 +14,7 @@ STORES: tuple[StoreKind, ...] = get_args(StoreKind)
 _CLUSTER = r"auto|local:[1-9][0-9]?|(?!local:)([\w.-]+|\[[0-9a-fA-F:]+\]):[0-9]{1,5}"
 SEARCHES = ("auto", "bfs", "guided")
 ZONE_REDUCTIONS = ("hull", "inclusion")
+PRUNING_REDUCTIONS = ("values", "dead")  # In a timed check they only prove.
 PROVING_REDUCTIONS = ("ranks", "hull")  # They add runs, so they find no counterexample.
 REDUCTIONS = ("values", "order", "dead", "ranks", *ZONE_REDUCTIONS, "symmetry")  # in the order of application
 

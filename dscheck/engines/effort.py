@@ -31,3 +31,25 @@ def listening(listener: Listener) -> Iterator[None]:
         yield
     finally:
         _listener.reset(token)
+
+
+class TooMuchEffort(Exception):
+    """An analysis needs more tries than `limited_effort` allows."""
+
+
+@contextmanager
+def limited_effort(max_tries: int) -> Iterator[None]:
+    """Raise `TooMuchEffort` inside the block once it needs more than `max_tries`. Reports are passed on."""
+    outer = _listener.get()
+    left = max_tries
+
+    def spend(tries: int, foreseen: int) -> None:
+        nonlocal left
+        left -= tries
+        if left < foreseen:
+            raise TooMuchEffort
+        if outer is not None:
+            outer(tries, foreseen)
+
+    with listening(spend):
+        yield

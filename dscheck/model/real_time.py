@@ -128,6 +128,8 @@ class Timing:
         ignored_drift: The process sets whose physical clock is read, and has a drift but no declared offset.
         targets: The variable that holds the time for which a timer of `start … until` waits, by the timer's key.
         pulse: With clocks and liveness, the body of the step that restarts the hidden timer of `clock_variants.py`.
+        temporaries: The variables that hold what depends on a comparison of times, within one step.
+        flags: The variables in which each step records whether its times violate a `step` property or `final`.
         lead_ins: If the system starts midway, the run that leads to each of its initial states.
     """
 
@@ -141,6 +143,8 @@ class Timing:
     ignored_drift: tuple[str, ...] = ()
     targets: Mapping[Value, int] = field(default_factory=dict, repr=False)
     pulse: Effects = field(default=(), compare=False, repr=False)
+    temporaries: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
+    flags: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
     lead_ins: Mapping[tuple[Value, ...], History] = field(default_factory=dict, compare=False, repr=False)
 
     @property

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from dscheck.base.diagnostics import Diagnostic, SpecError
 from dscheck.base.options import CheckOptions
 from dscheck.base.source import SourceFile
-from dscheck.engines.registry import engine_named, generated_text, local_stepper
+from dscheck.engines.registry import coverage_of_walks, engine_named, generated_text, local_stepper
 from dscheck.language.analysis import read_spec
 from dscheck.language.inputs import overrides_of
 from dscheck.language.order_of_ids import why_ordered
@@ -50,7 +50,8 @@ def show_reductions(path: Path, options: CheckOptions) -> str:
     from dscheck.engines.reductions.description import describe_reductions
 
     system = _first_system(path, options)
-    return "\n".join(describe_reductions(system, partial(why_ordered, read_spec(system.source)), local_stepper))
+    reasons = partial(why_ordered, read_spec(system.source))
+    return "\n".join(describe_reductions(system, reasons, local_stepper, coverage_of_walks))
 
 
 def graph_of(path: str, options: CheckOptions) -> StateGraph:

@@ -104,4 +104,5 @@ class RunningCheck:
             return replace(limited, options=replace(self.options, reduce=reduce)).inquire(variant, goal)
 
         result = search("none")  # Most probes end too early to repay the analyses.
-        return search("values,inclusion,symmetry") if result.end is SearchEnd.MAX_STATES else result
+        exact = "values,symmetry" if variant.timing is None else "inclusion,symmetry"
+        return search(exact) if result.end is SearchEnd.MAX_STATES else result

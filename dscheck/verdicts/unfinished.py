@@ -12,7 +12,8 @@ from dscheck.base.options import CheckOptions, Limits
 from dscheck.engines.errors import Prevented
 from dscheck.engines.reductions.applicability import has_lamport_clocks, require_local_analysis, require_preserved
 from dscheck.engines.reductions.lamport_ranks import ranked_system
-from dscheck.engines.reductions.symmetry import symmetric_sets, with_strict_failures
+from dscheck.engines.reductions.symmetry import is_only_for_proofs, symmetric_sets, with_strict_failures
+from dscheck.engines.reductions.timed_rules import refuse_timed_observers
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.order_of_ids import why_ordered
@@ -59,6 +60,8 @@ def _prevented(system: System) -> dict[tuple[int | None, str], list[str]]:
         tests["ranks"] = _require_ranks
     if system.timing is not None:
         tests |= dict.fromkeys(("inclusion", "hull"), require_preserved)
+        if any(variable.role == "channel" for variable in system.variables):
+            tests["dead"] = lambda timed, _name: refuse_timed_observers(timed)
     elif any(variable.role == "channel" for variable in system.variables):
         tests |= dict.fromkeys(("dead", "order"), require_local_analysis)
     found = defaultdict(list)
@@ -75,7 +78,7 @@ def _prevented(system: System) -> dict[tuple[int | None, str], list[str]]:
 
 
 def _require_symmetry(system: System, _name: str) -> None:
-    with_strict_failures(system, symmetric_sets(system, 2))
+    with_strict_failures(system, symmetric_sets(system, 2, only_proves=is_only_for_proofs(system)))
 
 
 def _require_ranks(system: System, name: str) -> None:

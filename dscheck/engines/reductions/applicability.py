@@ -38,8 +38,11 @@ def require_unlimited_depth(system: System, limits: Limits) -> None:
         raise Refused("liveness is checked only up to a depth")
 
 
-def require_local_analysis(system: System, reduction: str) -> None:
-    """Like `require_preserved`, and each process must be analysable in isolation, one message at a time."""
+def require_local_analysis(system: System, reduction: str, *, only_proves: bool = False) -> None:
+    """Like `require_preserved`, and each process must be analysable in isolation, one message at a time.
+
+    A timed search that `only_proves` preserves what the hull does.
+    """
     if any(prop.instances for prop in system.properties):  # That reason is given before the others.
         require_preserved(system, reduction)
     if system.constraint is not None:
@@ -55,7 +58,7 @@ def require_local_analysis(system: System, reduction: str) -> None:
             raise Prevented(f"{variable.description} depends on the number and order of deliveries", variable.span)
         if variable.role == "knowledge":
             raise Refused("messages carry happens-before information")
-    require_preserved(system, reduction)
+    require_preserved(system, "hull" if only_proves else reduction)
 
 
 def require_ordinary_messages(system: System) -> None:

@@ -15,6 +15,7 @@ from dscheck.base.record import record
 from dscheck.engines.merging import with_notes
 from dscheck.engines.reductions.applicability import require_preserved, require_unlimited_depth
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem, lift_runs
+from dscheck.engines.reductions.timed_rules import split_epilogue, without_renumbering
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.intervals import cardinality
 from dscheck.model.analysis.read_sets import is_own, read_by, reads_in, writes_in, written_by
@@ -53,21 +54,25 @@ class DeadVariable:
     is_unread: bool = False
 
 
-def find_dead_variables(system: System) -> tuple[DeadVariable, ...]:
+def find_dead_variables(system: System, *, only_proves: bool = False) -> tuple[DeadVariable, ...]:
     """Return the variables that can be reset, or raise `Refused` if there are none."""
-    result = tuple(outcome for outcome in classify_variables(system) if isinstance(outcome, DeadVariable))
+    outcomes = classify_variables(system, only_proves=only_proves)
+    result = tuple(outcome for outcome in outcomes if isinstance(outcome, DeadVariable))
     if not result:
         raise Refused("no variable is ever dead")
     return result
 
 
-def classify_variables(system: System) -> Iterator[DeadVariable | str]:
+def classify_variables(system: System, *, only_proves: bool = False) -> Iterator[DeadVariable | str]:
     """Yield, for each process variable, its reset or the reason why it has none.
+
+    A timed system has resets if its search `only_proves`; see `timed_pruning`.
 
     Raises:
         Refused: The reduction does not preserve some property.
     """
-    require_preserved(system, DeadVariableReduction.name)
+    require_preserved(system, "hull" if only_proves else DeadVariableReduction.name)
+    system = without_renumbering(system)
     unread = _unread_variables(system)
     system = _without_variables(system, unread)
     readers = _other_readers(system)
@@ -325,16 +330,17 @@ class _Liveness:
 def with_resets(system: System, dead: Sequence[DeadVariable]) -> System:
     """Return the system in which each step also resets the variables that are dead after it."""
 
-    def resets(rule: Rule) -> Iterator[If]:
-        written = written_by(rule.body)
+    def resets(effects: Effects) -> Iterator[If]:
+        written = written_by(effects)
         for entry in dead:
             if written & {entry.variable.name, *read_by(system, entry.condition)}:
                 own = Bound("self", entry.variable.indices[0])
                 yield If(entry.condition, (Write(entry.variable.name, (own,), entry.first),), ())
 
     def resetting(rule: Rule) -> Rule:
-        block = tuple(resets(rule))
-        return replace(rule, body=(*rule.body, LetIn(_RESETS, TRUE, block))) if block else rule
+        effects, epilogue = split_epilogue(system, rule.body)
+        block = tuple(resets(effects))
+        return replace(rule, body=(*effects, LetIn(_RESETS, TRUE, block), *epilogue)) if block else rule
 
     system = _without_variables(system, {entry.variable.name for entry in dead if entry.is_unread})
     return replace(system, rules=tuple(map(resetting, system.rules)))

@@ -9,18 +9,25 @@ from dscheck.engines.reductions import dead_messages, dead_variables, lamport_ra
 from dscheck.engines.reductions.applicability import has_lamport_clocks, require_preserved
 from dscheck.engines.reductions.dead_guesses import Guesses
 from dscheck.engines.reductions.progress_proofs import new_attempt
+from dscheck.engines.reductions.timed_pruning import Walks, timed_guesses
 from dscheck.model.system import System
+from dscheck.search.exploration import Coverage
 
 
 def describe_reductions(
-    system: System, why_ordered: Callable[[str], str] = lambda _: "", new_stepper: LocalStepperFactory = LocalStepper
+    system: System,
+    why_ordered: Callable[[str], str] = lambda _: "",
+    new_stepper: LocalStepperFactory = LocalStepper,
+    walks: Walks = lambda *_: iter(()),
 ) -> Iterator[str]:
     """Yield the lines of `show --reductions`: what each reduction removes, or why it does not apply.
 
-    `why_ordered` completes the sentence about a process set that is `ordered`.
+    `why_ordered` completes the sentence about a process set that is `ordered`. For the other two, see
+    `ReductionContext`.
     """
+    is_timed = system.timing is not None
     try:
-        smaller = dead_variables.with_resets(system, dead_variables.find_dead_variables(system))
+        smaller = dead_variables.with_resets(system, dead_variables.find_dead_variables(system, only_proves=is_timed))
     except Refused:
         smaller = system
     with suppress(Refused):
@@ -29,11 +36,14 @@ def describe_reductions(
     def values() -> Iterator[str]:
         return (
             outcome if isinstance(outcome, str) else outcome.text
-            for outcome in dead_variables.classify_variables(system)
+            for outcome in dead_variables.classify_variables(system, only_proves=is_timed)
         )
 
     def messages() -> Iterator[str]:
-        dead = Guesses(smaller, dead_messages.inboxes_of(smaller)).dead
+        if is_timed:
+            dead = timed_guesses(smaller, walks, Coverage()).dead
+        else:
+            dead = Guesses(smaller, dead_messages.inboxes_of(smaller)).dead
         yield from dead_messages.describe(smaller, dead)
         if dead:
             yield "these conditions are guesses, which the search checks and may narrow"
@@ -68,5 +78,7 @@ def describe_reductions(
         yield heading
         try:
             yield from (f"  {sentence}" for sentence in sentences())
+            if is_timed and sentences in {values, messages}:
+                yield "  only proofs use this; counterexamples and witnesses come from a search without it"
         except Refused as reason:
             yield f"  not applied: {reason}"

@@ -13,6 +13,7 @@ from math import prod
 
 from dscheck.base.record import record
 from dscheck.engines.reductions.dead_variables import reset_conditions, without_writes
+from dscheck.engines.reductions.timed_rules import reads_times, split_epilogue, when_due
 from dscheck.engines.simplify import Known, Simplifier
 from dscheck.model.analysis.intervals import cardinality
 from dscheck.model.analysis.read_sets import is_own, read_by, reads_in, writes_in, written_by
@@ -84,7 +85,8 @@ class IdleDeliveries:
     """The cubes of one inbox.
 
     They assume that the receiver is up and honest. Any other runs no handler, and either discards the messages of its
-    channels or has none. A torn delivery has the same guard, and is a plain crash if it is otherwise idle.
+    channels or has none. A torn delivery has the same guard, and is a plain crash if it is otherwise idle. They also
+    assume that it is not paused: every pause ends, and delays all messages alike.
 
     Attributes:
         literals: formulas over `self` and the names of the operands.
@@ -103,7 +105,7 @@ class IdleDeliveries:
         self._simplifier = Simplifier(system, lambda name: f"{name} {next(numbers)}·", unrolls=False)
         self._can_fail = self._simplifier.can_fail
         self._resets: dict[str, Expression] = {}
-        writes = (write for rule in system.rules for write in writes_in(rule.body))
+        writes = (write for rule in system.rules for write in writes_in(split_epilogue(system, rule.body)[0]))
         self._written_by_others = {write.variable for write in writes if not is_own(write.indices)}
         # Any step may renumber timestamps.
         self._written_by_others |= {one.name for one in system.variables if holds_stamps(one.domain)}
@@ -112,7 +114,8 @@ class IdleDeliveries:
     def _handlers(self) -> Iterator[tuple[int, Rule]]:
         for number, rule in enumerate(self._system.rules):
             if self._is_handler(rule):
-                guard, body = rewritten_in((rule.guard, rule.body), self._specialised)
+                due = when_due(self._system, rule)
+                guard, body = rewritten_in((due.guard, due.body), self._specialised)
                 yield number, replace(rule, guard=guard, body=body)
 
     def _is_handler(self, rule: Rule) -> bool:
@@ -186,7 +189,17 @@ class IdleDeliveries:
                 return Literal(self.inbox.kind, part.domain)
             case Read(name, indices) if is_own(indices) and self._system.variable(name).role in {"up", "honest"}:
                 return TRUE
+            case Read(name, indices) if is_own(indices) and self._system.variable(name).role == "paused":
+                return FALSE
+            case Read(name, (Bound("sender"), Bound("self")) | (Bound("self"), Bound("sender"))):
+                if self._system.variable(name).role == "cut" and self._cuts_empty_channel():
+                    return FALSE
         return None
+
+    def _cuts_empty_channel(self) -> bool:
+        """Return whether a timed channel has no messages while its link is cut."""
+        drops = self._system.settings.get("network.on_cut") == "drop"
+        return drops and self._system.timing is not None and not self.inbox.is_persistent
 
     def _field(self, position: int) -> Bound:
         """Return the name by which literals refer to a field of the message."""
@@ -224,7 +237,7 @@ class IdleDeliveries:
                 return self._of_block(body, {**known, name: Bound("any element", element_of(over.domain))})
             case Require(test) | Assert(test):
                 return self.implying(simple(test), True)
-            case Write(name, indices, value) if self._system.variable(name).role != "channel":
+            case Write(name, indices, value) if self._system.variable(name).role not in {"channel", "time"}:
                 current = simple(Read(name, indices, self._system.variable(name).domain))
                 cubes = self._of_assignment(current, simple(value))
                 if name in self._resets and not self._can_fail(value):
@@ -288,6 +301,8 @@ class IdleDeliveries:
 
     def _of_literal(self, evaluated: Expression, formula: Expression) -> tuple[Cube, ...]:
         """Return the cube that `evaluated` has a value and the formula is true, unless that is no literal."""
+        if reads_times(self._system, evaluated):
+            return ()
         if self._can_fail(evaluated):  # as in `seq <= last[sender]`
             fails = failure_condition(evaluated, self._system.symmetric | self._system.rings)
             formula = Conditional(fails, FALSE, formula, BOOL)

@@ -39,6 +39,6 @@ class ZoneInclusion:
 
     def lift(self, result: Exploration, _explore: Explore) -> Exploration:
         """See `Reduction`."""
-        if result.only_abstract is not None or result.engine != "native":
+        if self.problem.merging is ZoneMerging.HULL or result.engine != "native":
             return result
         return with_notes(result, "zone inclusion: one state stands for all whose times it includes")

@@ -21,7 +21,7 @@ from dscheck.model.effects import Effect, Effects, ForEach, If, Write
 from dscheck.model.expressions import Apply, Read
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.context import FALSE, TRUE
-from dscheck.model.physical_time import TEMPORARY, TIME, TIME_KEY, ZONE_VARIABLE
+from dscheck.model.physical_time import TIME, TIME_KEY, ZONE_VARIABLE
 from dscheck.model.real_time import Timing, is_zone
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration
@@ -90,11 +90,13 @@ def with_strict_comparisons(system: System, sets: Collection[str]) -> System:
     the body still runs, and the result is restored. That may split a zone further, but loses none of its times.
     """
     can_fail = FailureAnalysis(system.definitions).effects_can_fail
+    assert system.timing is not None
+    temporaries = system.timing.temporaries
 
     def strict(effect: Effect) -> Effects | None:
         match effect:
             case ForEach(_, over, (If(Read(result) | Apply("not", (Read(result),)) as is_open, body, ()),)):
-                if result.startswith(TEMPORARY) and iteration_order_depends_on(over.domain, sets) and can_fail(body):
+                if result in temporaries and iteration_order_depends_on(over.domain, sets) and can_fail(body):
                     inner = map_effects(body, strict)
                     restore = Write(result, (), FALSE if isinstance(is_open, Read) else TRUE)
                     return (replace(effect, body=(If(is_open, inner, (*inner, restore)),)),)

@@ -2,11 +2,12 @@
 
 from collections.abc import Iterator
 
+from dscheck.base.options import PRUNING_REDUCTIONS
 from dscheck.engines.reductions import symmetry
 from dscheck.engines.reductions.interface import Prover, Reduction, ReductionContext
 
 
-def reductions_for(context: ReductionContext) -> Iterator[type[Reduction] | Prover]:
+def reductions_for(context: ReductionContext, *, is_timed: bool) -> Iterator[type[Reduction] | Prover]:
     """Yield the reductions to try, in order."""
     if "values" in context.wanted:  # First, because it makes more deliveries ineffective.
         from dscheck.engines.reductions.dead_variables import DeadVariableReduction
@@ -28,7 +29,8 @@ def reductions_for(context: ReductionContext) -> Iterator[type[Reduction] | Prov
         from dscheck.engines.reductions.proof_order import ranked_order
 
         yield Prover("ranks", ranked_order)
-    if "hull" in context.wanted:  # Before inclusion, which its exact searches use.
+    prunes = is_timed and not context.is_automatic and any(name in context.wanted for name in PRUNING_REDUCTIONS)
+    if "hull" in context.wanted or prunes:  # Before inclusion, which its exact searches use.
         from dscheck.engines.reductions.proof_order import timed_order
 
         yield Prover("hull", timed_order)

@@ -9,7 +9,7 @@ from dscheck.base.diagnostics import Refused
 from dscheck.base.record import record
 from dscheck.engines.errors import Prevented
 from dscheck.engines.merging import FINISHED, with_notes
-from dscheck.engines.reductions.applicability import require_preserved, require_unlimited_depth
+from dscheck.engines.reductions.applicability import require_preserved, require_unlimited_depth, unpreserved_properties
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
 from dscheck.engines.reductions.permuted_times import has_physical_clocks, with_real_zones, with_strict_comparisons
 from dscheck.engines.relabelling import renamed
@@ -192,9 +192,10 @@ def _with_highest_byzantine_ids(system: System, effect: Effect) -> Effect:
 def describe_sets(system: System, why_ordered: Callable[[str], str]) -> Iterator[str]:
     """Yield a sentence about the symmetry of each process set with several members, or raise `Refused`."""
     several = [name for name, size in system.processes.items() if size > 1]
-    symmetric = (
-        symmetric_sets(system, 2) if (system.symmetric | system.rings).intersection(several) or not several else ()
-    )
+    only_proves = is_only_for_proofs(system)
+    symmetric: Sequence[str] = ()
+    if (system.symmetric | system.rings).intersection(several) or not several:
+        symmetric = symmetric_sets(system, 2, only_proves=only_proves)
     _refuse_loops_that_hide_failures(system, symmetric)
     for name in several:
         if name in system.asymmetric:
@@ -203,6 +204,14 @@ def describe_sets(system: System, why_ordered: Callable[[str], str]) -> Iterator
             yield f"{name} is `ordered` and is not symmetric{why_ordered(name)}"
         else:
             yield f"the processes of {name} are symmetric{' under rotation' if name in system.rings else ''}"
+    if symmetric and only_proves:
+        yield "only proofs use this, as a clock is monotonic"
+
+
+def is_only_for_proofs(system: System) -> bool:
+    """Return whether monotonic clocks keep exact searches from using symmetry, but the hull can."""
+    has_monotonic_clocks = system.timing is not None and bool(system.timing.durations.monotonic)
+    return has_monotonic_clocks and not unpreserved_properties(system, "hull")
 
 
 def with_strict_failures(system: System, sets: Collection[str]) -> System:

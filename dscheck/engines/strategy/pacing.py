@@ -13,7 +13,7 @@ from dataclasses import replace
 from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import OutOfMemory
 from dscheck.base.options import ZONE_REDUCTIONS, Limits
-from dscheck.engines.effort import listening
+from dscheck.engines.effort import TooMuchEffort, limited_effort, listening
 from dscheck.engines.reductions.applicability import is_fifo, require_lamport_clocks, require_mergeable_zones
 from dscheck.engines.reductions.interface import AnalysisCache
 from dscheck.engines.request import MIN_PACED_LEVEL, Level, Request
@@ -63,6 +63,8 @@ class AutoReductions:
         self.decisions: list[str] = []
         self._request = request
         self._pending = list(ANALYSES)
+        if request.system.timing is not None:
+            self.rule_out("dead")  # `proof_order` paces it.
 
     def load(self) -> bool:
         """Choose the reductions that the checkpoint has saved. Return False if it has none, or there is none."""
@@ -73,7 +75,7 @@ class AutoReductions:
 
         if saved := read_plan(folder):
             self.chosen = saved
-            self._pending = [analysis for analysis in ANALYSES if analysis not in saved]
+            self._pending = [analysis for analysis in self._pending if analysis not in saved]
         return bool(saved)
 
     def save(self) -> None:
@@ -114,17 +116,8 @@ class AutoReductions:
 
     def _is_order_quick(self, credit: "_Credit", limits: Limits) -> bool:
         """Try `order` briefly before `dead` in a FIFO network, where it would displace that after another restart."""
-        left = BRIEF_TRIES
-
-        def spend(tries: int, foreseen: int) -> None:
-            nonlocal left
-            left -= tries
-            if left < foreseen:
-                raise _NotBrief
-            credit.spend(tries, foreseen)
-
         if self._pending == ["dead", "order"] and is_fifo(self._request.system):
-            with suppress(_NotBrief), listening(spend):
+            with suppress(TooMuchEffort), listening(credit.spend), limited_effort(BRIEF_TRIES):
                 return self._analyse("order", limits)
         return False
 
@@ -152,10 +145,6 @@ class AutoReductions:
         self.chosen.append(name)
         self.needs_restart = True
         return True
-
-
-class _NotBrief(Exception):
-    """An analysis needs more than `BRIEF_TRIES`."""
 
 
 class _SearchEnded(Exception):
