@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.settings import Configuration
@@ -21,9 +22,13 @@ def refuse_tallies(checked: CheckedSpec, configuration: Configuration, what: str
     for _, handler in quorum_handlers(checked):
         kind = handler.message.name
         if not configuration.is_persistent(checked.messages[kind]):
-            message = f"{what} that has a quorum of ordinary messages"
-            advice = keeping_advice(configuration, kind)
-            raise SpecError(checked.source, (Diagnostic("DS0507", message, handler.message.span, help=advice),))
+            raise tally_error(checked, handler.message.span, what, keeping_advice(configuration, kind))
+
+
+def tally_error(checked: CheckedSpec, span: Span | None, what: str, advice: str) -> SpecError:
+    """Return the error of `refuse_tallies`."""
+    message = f"{what} that has a quorum of ordinary messages"
+    return SpecError(checked.source, (Diagnostic("DS0507", message, span, help=advice),))
 
 
 def keeping_advice(configuration: Configuration, kind: str) -> str:

@@ -2,13 +2,15 @@
 
 import pytest
 
-from dscheck import Outcome
+from dscheck import Outcome, check_text
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.source import SourceFile
 from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.plans import plans_of
 from dscheck.model.untimed import lower_without_time
+from dscheck.test_generation.labelled import SpecRuns
+from dscheck.tla.export import export_check
 from tests.support.oracles.agreement import system_of
 
 # The chair can use the votes only once it is open. `by_limit` shows whether it has decided at time 10.
@@ -173,8 +175,38 @@ def test_an_unsupported_combination_has_a_location_and_a_remedy(name):
     assert (error.code, bool(error.span), bool(error.help)) == (code, True, True)
 
 
-def test_trace_validation_is_refused():
-    checked = read_spec(SourceFile.of_bytes("votes.dsc", VOTES.encode()))
+@pytest.mark.parametrize("tool", ["conformance", "export", "test generation"])
+def test_other_tools_refuse_a_tally(tool, tmp_path):
+    path = tmp_path / "votes.dsc"
+    path.write_text(VOTES, "utf-8")
+    checked = read_spec(SourceFile.read(path))
+    (plan,) = plans_of(checked, {})
+    tools = {
+        "conformance": lambda: lower_without_time(checked, plan.configuration),
+        "export": lambda: export_check(checked, plan),
+        "test generation": lambda: SpecRuns.of(str(path)),
+    }
     with pytest.raises(SpecError) as refusal:
-        lower_without_time(checked, plans_of(checked, {})[0].configuration)
+        tools[tool]()
     assert refusal.value.diagnostics[0].code == "DS0507"
+
+
+@pytest.mark.second_tier
+def test_a_proof_for_every_size_is_unknown():
+    declarations = "const N = 2\ninvariant p: Chair.x < 3\ncheck all: N = every expect holds"
+    (result,) = check_text(changed([("Voter[2]", "Voter[N]")], declarations)).checks
+    assert result.outcome is Outcome.UNKNOWN
+
+
+def test_a_scenario_names_deliveries_and_an_early_quorum():
+    lines = [
+        "scenario early:",
+        "Chair on Vote(1) from Voter[0]",
+        "Chair on Vote(1) from Voter[1]",
+        "Chair open",
+        "Chair on Vote(1) from Voter[0], Voter[1]",
+        "expect Chair.x == 2",
+    ]
+    opening = [("x < 2", "x == 1"), ("# properties", "    action open when x == 0: x = 1")]
+    (result,) = check_text(changed(opening, "\n    ".join(lines)), checks="early").checks
+    assert result.met
