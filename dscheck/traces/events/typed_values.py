@@ -6,7 +6,8 @@ A log has fewer types than a spec, so the type in the spec decides how a recorde
     T?          a `T`, or the variant `Some` of a `T`
     bool        true or false, also as strings; never a number
     integer     a number, a string of digits, or an id that is bound to it; never a Boolean
-    enum        the name of the value, or a variant of that name, whose payload is reported as unread
+    enum        the name of the value, or a variant of that name, whose payload is reported as unread;
+                in any case, unless that makes it ambiguous or a word for none
     process     its name in the log or in the spec, or its index
     set, bag    its elements in any order
     list        its elements in order
@@ -22,6 +23,7 @@ is a tagged value as ITF or Rust writes it: `{"tag": "Some", "value": 1}`, `{"So
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
+from enum import Enum
 from itertools import islice, product
 from math import prod
 from typing import Any, Protocol, assert_never
@@ -87,7 +89,7 @@ class TypedValues:
             case domains.Int() | domains.Stamp():
                 return _is_number(self._bound(recorded, domain), value)
             case domains.Enum():
-                return recorded == f":{value}" or self._is_bare_variant(recorded, value)
+                return self._is_enum_value(recorded, value, domain)
             case domains.Set(element) | domains.Bag(element):
                 return _paired(_items(recorded), value, lambda part, item: self.agrees(part, item, element))
             case domains.List(element, _):
@@ -131,6 +133,19 @@ class TypedValues:
         if self.ids and isinstance(recorded, str | int) and isinstance(domain, domains.Int):
             return self.ids.get(domain, {}).get(str(recorded), recorded)
         return recorded
+
+    def _is_enum_value(self, recorded: Any, value: str, domain: domains.Enum) -> bool:
+        if isinstance(recorded, Mapping) and self._is_bare_variant(recorded, value):
+            return True
+        name = _name_in(recorded)
+        if not isinstance(name, str) or name.lower() != value.lower():
+            return False
+        is_variant = _variant(recorded, name) is not None
+        if name != value:
+            has_own_meaning = name in _NOTHING or (is_variant and name == "Some")
+            if has_own_meaning or sum(other.lower() == name.lower() for other in domain.literals) > 1:
+                return False
+        return not is_variant or self._is_bare_variant(recorded, name)
 
     def _is_optional(self, recorded: Any, value: Value, inner: Domain) -> bool:
         if value is None:
@@ -304,6 +319,17 @@ def _is_nothing(recorded: Any, inner: Domain) -> bool:
     if isinstance(recorded, str):
         return recorded in _NOTHING and not (isinstance(inner, domains.Enum) and recorded in inner.literals)
     return recorded is None
+
+
+def _name_in(recorded: Any) -> object:
+    """Return the name of a string, an EDN keyword, a variant or an `IntEnum` member."""
+    if isinstance(recorded, str):
+        match = _VARIANT.fullmatch(recorded)
+        return recorded.removeprefix(":") if match is None else match[1]
+    if isinstance(recorded, Mapping):
+        only_key = next(iter(recorded)) if len(recorded) == 1 else None
+        return recorded.get("tag", only_key)
+    return recorded.name if isinstance(recorded, Enum) else None
 
 
 def _variant(recorded: Any, name: str) -> tuple[Any] | None:
