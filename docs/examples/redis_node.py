@@ -20,7 +20,8 @@ async def redis_node(node):
 
     async def serve(reader, writer):
         client.set(writer)
-        connection = FakeAsyncRedisConnection(server=server, protocol=2)
+        # An idle connection must not time out, or `forward_replies` would spin on the closed one.
+        connection = FakeAsyncRedisConnection(server=server, protocol=2, socket_timeout=None)
         await connection.connect()
         replies = asyncio.create_task(forward_replies(connection, writer))
         with suppress(OSError):

@@ -45,6 +45,7 @@ class EventLog:
             "tcp" and "udp" have carried data. "listen" and "accept" also appear with the node, as in "listen a".
         early_connection: the names of the first client that was refused by a node that had never listened, and of that.
         caveats: what the run relied on that is not simulated, as lines of the result.
+        sharing: a note for each line at which a node has scheduled a callback on another node's loop.
         doubt: the first reason why the run can show a failure, but cannot count as a pass.
     """
 
@@ -62,6 +63,7 @@ class EventLog:
         self.traffic: set[str] = set()
         self.early_connection: tuple[str, str] | None = None
         self.caveats: set[str] = set()
+        self.sharing: set[str] = set()
         self.doubt: str | None = None
         self.describe: Describe | None = None
         self.frame: Frame | None = None

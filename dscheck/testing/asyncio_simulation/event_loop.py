@@ -21,7 +21,15 @@ from inspect import iscoroutinefunction
 from random import Random
 from typing import Any
 
-from dscheck.testing.asyncio_simulation.isolation import Escape, Redirected, escape, is_user_code
+from dscheck.testing.asyncio_simulation.isolation import (
+    Escape,
+    Redirected,
+    active_run,
+    escape,
+    is_user_code,
+    place_of_task,
+    user_places,
+)
 from dscheck.testing.asyncio_simulation.network import CLOCK_RESOLUTION
 from dscheck.testing.asyncio_simulation.sockets import Socket, SocketTable
 from dscheck.testing.asyncio_simulation.stand_ins.jobs import UNLIMITED, Jobs, is_job_thread
@@ -174,6 +182,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         self._assertions = assertions
         self._seed = seed
         self._future_hashes = Random(f"futures {seed} {table.host.name}")
+        self._has_started = False
         self._has_used_default_executor = False
         self._legacy_replay = legacy_replay
         self._thread_calls = thread_calls
@@ -197,6 +206,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         """Run one iteration: poll the sockets, collect the timers that are due, and run the ready callbacks."""
         if sys.get_asyncgen_hooks() != self._generator_hooks:  # Setting them calls the audit hook twice.
             sys.set_asyncgen_hooks(*self._generator_hooks)
+        self._has_started = True
         self._unannounced = 0
         self._unannounced_timers.clear()
         self._stale_deadline = math.inf
@@ -397,6 +407,25 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             # It has a bare `except:` in a loop. Finalizing it without an event loop would spin forever, so leak it.
             ctypes.pythonapi.Py_IncRef(ctypes.py_object(coroutine))
 
+    def _note_sharing(self, callback: Any) -> None:
+        """Note the line if another live node is scheduling this callback, which takes an object that both share."""
+        run = active_run()
+        is_node_code = asyncio._get_running_loop() is not None or is_job_thread()
+        if run is None or not is_node_code or not self._has_started:  # A node may add another with `world.node`.
+            return
+        caller = run.current.table
+        if caller is self.table or not (caller.alive and self.table.alive):
+            return
+        place = next(user_places(sys._getframe()), "")
+        if not place:  # asyncio wakes those who await a task of another node, after that has returned.
+            owner = getattr(callback, "__self__", None)
+            tasks = [owner] if isinstance(owner, asyncio.Task) else self.pending_tasks()
+            place = " or ".join(dict.fromkeys(filter(None, map(place_of_task, tasks))))
+        self.table.log.sharing.add(
+            f"a node wakes another node through a shared object, at {place or 'an unknown place'}; "
+            "real processes cannot, so give each node its own unless the test intends this"
+        )
+
     # Overrides
 
     def _check_closed(self) -> None:  # The inherited methods that schedule work call this one.
@@ -445,6 +474,8 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             self._woken_tasks.append(owner)
         elif isinstance(owner, asyncio.Task):
             self._keep(owner)
+        if asyncio._get_running_loop() is not self:
+            self._note_sharing(callback)
         if self._debug:
             self._check_thread()
             self._check_callback(callback, "call_soon")
@@ -462,6 +493,8 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         if 0 < now < when and (now + duration != when or when - now < duration):
             self._rounded_down.add(when)
         self.table.require_current("an event loop")
+        if asyncio._get_running_loop() is not self:
+            self._note_sharing(callback)
         if math.isnan(when):
             escape("a timer whose deadline is NaN")
         self.table.log.journal.add(self.table.host.name, "set a timer for", when - self.table.host.origin)
@@ -524,6 +557,10 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             if (failure := self._failure_in(error)) is not None:
                 self.errors.append(failure)  # The future may have been cancelled.
             self.call_soon_threadsafe(complete)
+
+    def call_soon_threadsafe(self, callback: Any, *args: Any, context: Context | None = None) -> asyncio.Handle:  # type: ignore[override]
+        self._note_sharing(callback)
+        return super().call_soon_threadsafe(callback, *args, context=context)
 
     def _write_to_self(self) -> None:
         if threading.get_ident() != self._thread_id and not is_job_thread():

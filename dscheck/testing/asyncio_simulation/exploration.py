@@ -292,6 +292,8 @@ class _Exploration:
             checked = shrink(runner, run, self._is_out_of_time) if run.failure is not None or run.is_stuck else run
             if run.failure is not None or summary.has_new_deviation(run) or summary.runs % _REPEAT_INTERVAL == 0:
                 checked = runner.confirm(checked)
+            if not checked.passed:  # It may have ended before the line that earlier runs have reached.
+                checked = replace(checked, sharing=checked.sharing | summary.sharing)
             self._require_pass(checked, f"found in run {summary.runs + 1:,}")
             summary.add(run)
             if doubtful is None and run.doubt is not None:
@@ -315,7 +317,7 @@ class _Exploration:
     def _unknown(self, run: Run, *hints: str) -> SimulationUnknown:
         release(run.output)
         schedule = describe_schedule(run, self._runner.limits)
-        return SimulationUnknown("\n\n".join((f"unknown: {run.unknown}", schedule, *hints)))
+        return SimulationUnknown("\n\n".join((f"unknown: {run.unknown}", schedule, *hints, *sorted(run.sharing))))
 
     def _require_pass(self, run: Run, origin: str) -> None:
         __tracebackhide__ = True

@@ -88,6 +88,7 @@ def report_failure(runner: Runner, run: Run, origin: str) -> str:
     parts += clock_hints(runner, run)
     if run.schedule.is_paced:
         parts.append(_PACED)
+    parts += sorted(run.sharing)
     if run.doubt is not None:
         parts.append(f"this run may differ from a real one: {run.doubt}")
     rejections: list[TraceFinding] = []

@@ -4,6 +4,7 @@ A replacement acts only on a thread that is executing a run. Everywhere else it 
 are unaffected, and so is code that keeps a reference to a replacement.
 """
 
+import asyncio
 import random
 import sys
 import threading
@@ -102,12 +103,29 @@ def is_user_module(name: str) -> bool:
     return package != "dscheck" and package not in sys.stdlib_module_names
 
 
-def with_user_frames(reason: str, innermost: FrameType) -> str:
-    """Append the locations in the user's code that are on a stack."""
-    places = []
+def user_places(innermost: FrameType) -> Iterator[str]:
+    """Yield the locations in the user's code that are on a stack, the innermost first."""
     for frame, line in walk_stack(innermost):
-        if frame.f_code.co_name == "assert_explored":
+        code = frame.f_code
+        if code.co_name == "assert_explored":
             break
         if is_user_code(frame):
-            places.append(f"  at {frame.f_code.co_filename}:{line} in {frame.f_code.co_name}")
-    return "\n".join((reason, *places))
+            # The jump that ends a loop may have no line, and that is where another thread sees a busy one.
+            yield f"{code.co_filename}:{line or code.co_firstlineno} in {code.co_name}"
+
+
+def with_user_frames(reason: str, innermost: FrameType) -> str:
+    """Append the locations in the user's code that are on a stack."""
+    return "\n  at ".join((reason, *user_places(innermost)))
+
+
+def place_of_task(task: asyncio.Task[Any]) -> str:
+    """Return the line at which a task waits: the innermost one of the program, else of a library, else nothing."""
+    frames: list[FrameType] = []
+    awaited: Any = task.get_coro()
+    while (frame := getattr(awaited, "cr_frame", None) or getattr(awaited, "gi_frame", None)) is not None:
+        frames.append(frame)
+        awaited = getattr(awaited, "cr_await", None) or getattr(awaited, "gi_yieldfrom", None)
+    places = [f"{frame.f_code.co_filename}:{frame.f_lineno}" for frame in frames if is_user_code(frame)]
+    places = [place for place in places if "-packages" not in place] or places
+    return places[-1] if places else ""

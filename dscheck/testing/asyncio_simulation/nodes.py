@@ -1,17 +1,15 @@
 """A running node, as its own code and as the scheduler see it."""
 
-import asyncio
 import math
 from collections.abc import Awaitable, Callable
 from contextvars import Context
 from enum import Enum
-from types import FrameType
 from typing import Any, TypeVar
 
 from dscheck.base.record import record
 from dscheck.base.wording import listed
 from dscheck.testing.asyncio_simulation.event_loop import SteppedLoop
-from dscheck.testing.asyncio_simulation.isolation import is_user_code
+from dscheck.testing.asyncio_simulation.isolation import place_of_task
 from dscheck.testing.asyncio_simulation.sockets import SocketTable
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.recorder import text_of_name, text_of_role
@@ -132,7 +130,7 @@ class Incarnation:
 
     def waiting_place(self) -> str:
         """Return the line at which `main` waits: the innermost one of the program's own code, or else of a library."""
-        place = _waiting_place(self.main)
+        place = place_of_task(self.main)
         if not place and (code := getattr(self.program.main, "__code__", None)) is not None:
             return f"{code.co_filename}:{code.co_firstlineno}"  # such as `lambda node: event.wait()`
         return place or "an unknown place"
@@ -142,7 +140,7 @@ class Incarnation:
         if self.loop.is_held:
             return "has not started"
         places = [
-            self.waiting_place() if task is self.main else _waiting_place(task) for task in self.loop.pending_tasks()
+            self.waiting_place() if task is self.main else place_of_task(task) for task in self.loop.pending_tasks()
         ]
         distinct = list(dict.fromkeys(filter(None, places)))
         return f"waits at {listed(distinct, _MAX_PLACES)}" if distinct else ""
@@ -158,14 +156,3 @@ class Incarnation:
         for sock in list(self.table.sockets.values()):
             sock.release()
         self.table.log.node_crashed(self.host)
-
-
-def _waiting_place(task: asyncio.Task[Any]) -> str:
-    frames: list[FrameType] = []
-    awaited: Any = task.get_coro()
-    while (frame := getattr(awaited, "cr_frame", None) or getattr(awaited, "gi_frame", None)) is not None:
-        frames.append(frame)
-        awaited = getattr(awaited, "cr_await", None) or getattr(awaited, "gi_yieldfrom", None)
-    places = [f"{frame.f_code.co_filename}:{frame.f_lineno}" for frame in frames if is_user_code(frame)]
-    places = [place for place in places if "-packages" not in place] or places
-    return places[-1] if places else ""

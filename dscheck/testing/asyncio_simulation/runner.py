@@ -66,6 +66,7 @@ class Run:
         quiescent: whether it ended because nothing was left to do.
         traffic: the kinds of socket operation that happened, as in `EventLog`.
         caveats: what it relied on that is not simulated.
+        sharing: as in `EventLog`.
         doubt: as in `EventLog`.
         logged: identifies the exceptions that nodes have caught and logged.
         unfinished: the nodes whose `main` has not returned, each with the line at which it waits.
@@ -100,6 +101,7 @@ class Run:
     quiescent: bool
     traffic: frozenset[str]
     caveats: frozenset[str]
+    sharing: frozenset[str]
     doubt: str | None
     logged: frozenset[str]
     unfinished: dict[str, str]
@@ -288,6 +290,7 @@ class Runner:
                     quiescent=scheduler.is_quiescent(),
                     traffic=frozenset(log.traffic),
                     caveats=frozenset(log.caveats),
+                    sharing=frozenset(log.sharing),
                     doubt=log.doubt,
                     logged=frozenset(map(_signature, cluster.assertions.logged)),
                     unfinished=cluster.unfinished(),

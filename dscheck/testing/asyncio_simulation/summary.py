@@ -39,6 +39,7 @@ class Summary:
     Attributes:
         unfinished: the nodes whose `main` has returned in no run, each with the line at which it first waited.
         first_use: where a run differed from repetitions that all agreed; None if none did.
+        sharing: as in `EventLog`.
     """
 
     def __init__(self) -> None:
@@ -55,6 +56,7 @@ class Summary:
         self._verbs: set[str] = set()
         self._traffic: set[str] = set()
         self._caveats: set[str] = set()
+        self.sharing: set[str] = set()
         self._logged: set[str] = set()
 
     def has_new_deviation(self, run: Run) -> bool:
@@ -76,6 +78,7 @@ class Summary:
         self._verbs |= _verbs_of(run)
         self._traffic |= run.traffic
         self._caveats |= run.caveats
+        self.sharing |= run.sharing
         self._logged |= run.logged
 
     def warnings(self) -> list[str]:
@@ -116,7 +119,7 @@ class Summary:
         return SimulationResult(self.runs, checks, text, schedules, tuple(self.unfinished), tuple(notes))
 
     def _notes(self, runner: Runner) -> list[str]:
-        notes = []
+        notes = sorted(self.sharing)
         if stuck := [
             f"{name}, which waits at {at}" for name, at in self.unfinished.items() if name not in self._servers
         ]:

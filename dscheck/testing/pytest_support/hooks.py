@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from dscheck.testing import assumption_log
+from dscheck.testing import assumption_log, uncaptured
 from dscheck.testing.pytest_support.selection import SELECTION, Selection, has_spec_suffix, is_collectable
 from dscheck.testing.pytest_support.settings import (
     ASSUMPTION,
@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from dscheck.traces.recorder import TraceRecorder
 
 _NOTICES = pytest.StashKey["list[str]"]()
+_RETRACTED = pytest.StashKey["set[str]"]()
 CACHED_AT = "dscheck_known_since"
 
 
@@ -43,6 +44,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     """Validate the settings and register the markers before collection starts."""
     validate_settings(config)
+    config.add_cleanup(uncaptured.keep_terminal())  # pytest suspends its capture during this hook.
+    config.stash[_RETRACTED] = set()
     config.stash[SELECTION] = Selection(config.rootpath, config.getini("dscheck_paths"))
     config.addinivalue_line("markers", "dscheck: a check of a spec, or a recorded trace; `-m dscheck` selects them")
     for name in dict.fromkeys(name for name, _ in marks_in(config)):
@@ -130,8 +133,10 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_testnodedown(node: Any) -> None:
-    """Take over the notices of an xdist worker. All workers collect the same files."""
-    if notices := getattr(node, "workeroutput", {}).get("dscheck_notices"):
+    """Take over the retracted assumptions and the notices of an xdist worker. All workers collect the same files."""
+    output = getattr(node, "workeroutput", {})
+    node.config.stash[_RETRACTED].update(output.get("dscheck_retracted", ()))
+    if notices := output.get("dscheck_notices"):
         node.config.stash[_NOTICES] = notices
 
 
@@ -154,7 +159,7 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
         (report.nodeid, value)
         for report in (*passed, *teardowns)
         for name, value in getattr(report, "user_properties", ())
-        if name == ASSUMPTION
+        if name == ASSUMPTION and value not in terminalreporter.config.stash[_RETRACTED]
     )
     if assumed:
         from dscheck.report.text.assumptions import Caveat, merge_equal
@@ -172,7 +177,9 @@ def _cached_at(report: Any) -> str | None:
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
-    """Trim the result cache, and warn if it could not be written."""
+    """Hand over a worker's retracted assumptions. Trim the result cache, and warn if it could not be written."""
+    if hasattr(session.config, "workeroutput"):
+        session.config.workeroutput["dscheck_retracted"] = sorted(session.config.stash[_RETRACTED])
     cache = session.config.stash.get(RESULT_CACHE, None)
     if cache is None:
         return
@@ -223,6 +230,7 @@ def pytest_runtest_call(item: pytest.Item) -> Iterator[None]:
     with assumption_log.collecting() as texts:
         yield
     record_assumptions(item, texts)
+    item.config.stash[_RETRACTED].update(texts.retracted)
 
 
 pytest_runtest_setup = pytest_runtest_teardown = pytest_runtest_call

@@ -38,6 +38,7 @@ _MAX_IDLE_SECONDS = 10  # after which anyio ends a spare thread
 _POLL_SECONDS = 0.1
 _MAX_UNWINDINGS = 50
 _acquire = LockType.acquire  # The hand-over of control must bypass the replacement.
+_resumed: dict[int, threading.Thread] = {}  # the thread to which each waiting thread has handed control
 
 
 class _Worker:
@@ -86,6 +87,7 @@ class _Worker:
     def resume(self) -> None:
         """Let the thread run until its job ends or is suspended."""
         try:
+            _resumed[threading.get_ident()] = self._thread
             if self._thread.ident is None:
                 with entered(None):
                     self._thread.start()
@@ -99,6 +101,8 @@ class _Worker:
                 ctypes.c_ulong(self._thread.ident or 0), ctypes.py_object(Escape)
             )
             raise
+        finally:
+            _resumed.pop(threading.get_ident(), None)
 
     def suspend(self, seconds: float, lock: Any = None) -> None:
         """On the thread itself, wait for some seconds of its host's clock, or until a lock is free."""
@@ -163,6 +167,12 @@ class _ThreadState(threading.local):
 
 
 _state = _ThreadState()
+
+
+def thread_in_control(simulating: int) -> int:
+    """Return the identifier of the job's thread for which a simulating thread waits, or else its own."""
+    thread = _resumed.get(simulating)
+    return simulating if thread is None or thread.ident is None else thread_in_control(thread.ident)
 
 
 def is_job_thread(table: SocketTable | None = None) -> bool:
