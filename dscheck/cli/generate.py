@@ -16,7 +16,14 @@ from dscheck.host.files import path_relative_to
 from dscheck.host.terminal import dscheck_command
 from dscheck.model.system import SPONTANEOUS_KINDS
 from dscheck.results.verdict import EXIT_MET, EXIT_UNKNOWN
-from dscheck.test_generation.covering import MAX_STATES, Covering, TooLarge, cover_actions, cover_transitions
+from dscheck.test_generation.covering import (
+    MAX_STATES,
+    WALK_STEPS,
+    Covering,
+    TooLarge,
+    cover_actions,
+    cover_transitions,
+)
 from dscheck.test_generation.labelled import SpecRuns
 from dscheck.test_generation.pytest_text import tests_as_text
 
@@ -32,6 +39,13 @@ _SETTLING_HELP = "omit --settled, or exclude the step that repeats with --left-o
         default="actions",
         show_default=True,
         help="Cover each action, handler and timeout at least once, or cover every transition.",
+    ),
+    click.option(
+        "--walks",
+        type=click.IntRange(min=0),
+        default=0,
+        metavar="N",
+        help=f"Add up to N seeded random walks of at most {WALK_STEPS} driven steps.",
     ),
     single_option("--check", metavar="NAME", help="Use the settings of this check.  [default: as declared]"),
     SET_OPTION,
@@ -59,6 +73,7 @@ _SETTLING_HELP = "omit --settled, or exclude the step that repeats with --left-o
 def generate(
     file: str,
     cover: str,
+    walks: int,
     check: str | None,
     constants: Mapping[str, str],
     settled: bool,
@@ -71,7 +86,7 @@ def generate(
     \b
     Examples:
       dscheck examples centralized_lock
-      dscheck generate centralized_lock.dsc --settled -o test_lock.py
+      dscheck generate centralized_lock.dsc --settled --walks 30 -o test_lock.py
       dscheck generate centralized_lock.dsc --cover transitions
 
     Each test replays one run on your implementation through the `dscheck_adapter` fixture, and compares its state with
@@ -91,7 +106,7 @@ def generate(
     find_cover = cover_actions if cover == "actions" else cover_transitions
     with open_output(output, [file]) as target, interrupts():
         try:
-            coverage = find_cover(runs, limit=max_states, spontaneous=spontaneous, left_out=left_out)
+            coverage = find_cover(runs, limit=max_states, spontaneous=spontaneous, left_out=left_out, walks=walks)
         except TooLarge as error:
             raise UserError(
                 f"{file} has more than {max_states:,} states",
@@ -104,12 +119,17 @@ def generate(
         text = tests_as_text(
             coverage.cases,
             spec=path_relative_to(Path(output).parent if output is not None else Path(), file),
-            command=_command(file, cover, check, constants, left_out, output, settled=settled, max_states=max_states),
+            command=_command(
+                file, cover, check, constants, left_out, output, settled=settled, max_states=max_states, walks=walks
+            ),
             options=_options(check, constants, spontaneous, [*left_out, *torn], settled=settled),
+            has_walks=walks > 0,
         )
         write_output(text, target)
     if target is not None:
         write_stderr(f"{_summary(coverage, cover)}; written to {output}")
+    if cover == "actions":
+        write_stderr(_transitions_taken(coverage, walks))
     if coverage.several:
         write_stderr("note: the spec has several initial states, and only those that the adapter starts in are tested")
     for name in coverage.failing:
@@ -141,6 +161,14 @@ def _summary(coverage: Covering, cover: str) -> str:
     return f"{runs} for {what} of {counted(coverage.states, 'state')}"
 
 
+def _transitions_taken(coverage: Covering, walks: int) -> str:
+    bound = "" if coverage.complete else "at least "
+    text = f"the runs cover {coverage.taken:,} of {bound}{counted(coverage.edges, 'transition')}"
+    if walks or (coverage.complete and coverage.taken == coverage.edges):
+        return text
+    return f"{text}; add longer runs with --walks 30"
+
+
 def _options(
     check: str | None, constants: Mapping[str, str], spontaneous: list[str], left_out: Iterable[str], *, settled: bool
 ) -> Iterator[tuple[str, object]]:
@@ -166,8 +194,10 @@ def _command(
     *,
     settled: bool,
     max_states: int,
+    walks: int,
 ) -> str:
     words = [] if cover == "actions" else ["--cover", cover]
+    words += ["--walks", str(walks)] if walks else []
     words += [] if check is None else ["--check", check]
     for name, value in constants.items():
         words += ["--set", f"{name}={value}"]

@@ -168,6 +168,15 @@ def rule_transitions(
             )
 
 
+def parameter_bindings(
+    system: System, rule: Rule, state: State
+) -> Iterator[tuple[tuple[Binding, ...], EvaluationScope]]:
+    """Yield all values of a rule's parameters, whatever its guard says, each with the scope that binds them."""
+    for bindings, scope, failed in _bindings(rule.parameters, scope_of(system, state), (), ()):
+        if failed is None:
+            yield bindings, scope
+
+
 def message_events(system: System, state: State, transition: Transition) -> Iterator[tuple[str, EvaluatedNote]]:
     """Yield the message events of a step for reports and traces, each with its kind.
 

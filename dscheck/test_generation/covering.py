@@ -3,15 +3,19 @@
 Runs follow shortest paths in a breadth-first tree. Transitions are covered greedily: each run goes to the nearest
 uncovered transition and continues along uncovered ones. A Chinese postman tour would be shorter overall, but its
 runs would be harder to read. Beyond the state limit, random walks look for the actions that are still missing.
+
+Shortest runs miss most branches of a body, so random walks from the initial states can be added as further cases.
 """
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from functools import reduce
+from itertools import islice
 from random import Random
 
 from dscheck.base.record import record
+from dscheck.base.wording import counted
 from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.layout import State
 from dscheck.model.system import System
@@ -19,6 +23,8 @@ from dscheck.search.small_searches import reachable
 from dscheck.test_generation.labelled import Label, SpecRuns
 
 MAX_STATES = 5_000
+WALK_STEPS = 30  # the driven steps of a case that is a random walk
+WALK_PREFIX = "walk_"  # of its name
 _WALK_STEPS_PER_STATE = 4  # the budget of all walks, as a multiple of the state limit
 _FIRST_WALK_LENGTH = 50
 _DECLARED_KINDS = {"action", "arrival", "quorum", "timeout"}
@@ -74,6 +80,7 @@ class Covering:
         complete: whether all states were explored. If not, the counts and `unreachable` describe the explored part.
         unsettled: the steps after which the spontaneous steps never end. No case continues with one of them.
         failing: the steps that fail in some state, as by an `assert`. No case takes them there.
+        taken: the number of transitions that the cases take.
     """
 
     cases: tuple[Case, ...]
@@ -84,6 +91,7 @@ class Covering:
     complete: bool = True
     unsettled: tuple[str, ...] = ()
     failing: tuple[str, ...] = ()
+    taken: int = 0
 
 
 def step_names(system: System) -> list[str]:
@@ -137,7 +145,17 @@ class _Graph:
             )
         )
 
-    def walk(self) -> None:
+    def walk(self, state: State, random: Random, avoided: Collection[Edge] = ()) -> Iterator[Edge]:
+        """Yield the transitions of a random walk, which takes an `avoided` one only where it has no other."""
+        # Each walk favours different rules, so that some walks avoid the faults and resets that undo progress.
+        weights = {rule.name: 1000 ** random.random() for rule in self.runs.system.rules}
+        while edges := self._expand(state):
+            options = [edge for edge in edges if edge not in avoided] or edges
+            (chosen,) = random.choices(options, [weights[edge.label.rule] for edge in options])
+            yield chosen
+            state = chosen.end
+
+    def extend(self) -> None:
         """Extend an incomplete graph by random walks of growing length, until all rules fire or the budget is spent."""
         missing = set(self.unfired())
         frontier = [state for state in self.parent_edge if state not in self.out]
@@ -145,18 +163,14 @@ class _Graph:
         budget = _WALK_STEPS_PER_STATE * max(self._limit, MAX_STATES)
         length = _FIRST_WALK_LENGTH
         while missing and frontier and budget > 0:
-            state = random.choice(frontier)
-            # Each walk favours different rules, so that some walks avoid the faults and resets that undo progress.
-            weights = {rule.name: 1000 ** random.random() for rule in self.runs.system.rules}
+            walk = self.walk(random.choice(frontier), random)
             for _ in range(min(length, budget)):
                 budget -= 1
-                edges = self._expand(state)
-                for edge in edges:
-                    self.parent_edge.setdefault(edge.end, edge)
-                missing.difference_update(*(edge.fired for edge in edges))
-                if not edges or not missing:
+                if not missing or (step := next(walk, None)) is None:
                     break
-                state = random.choices(edges, [weights[edge.label.rule] for edge in edges])[0].end
+                for edge in self.out[step.start]:
+                    self.parent_edge.setdefault(edge.end, edge)
+                    missing -= edge.fired
             length += length // 10
 
     def _expand(self, state: State) -> tuple[Edge, ...]:
@@ -249,7 +263,12 @@ def _joined(known: _Fired, others: _Fired) -> _Fired:
 
 
 def cover_actions(
-    runs: SpecRuns, *, limit: int = MAX_STATES, spontaneous: Collection[str] = (), left_out: Collection[str] = ()
+    runs: SpecRuns,
+    *,
+    limit: int = MAX_STATES,
+    spontaneous: Collection[str] = (),
+    left_out: Collection[str] = (),
+    walks: int = 0,
 ) -> Covering:
     """Generate runs that fire every reachable action, handler, timeout and fault of each process set.
 
@@ -258,27 +277,30 @@ def cover_actions(
         limit: the number of states after which random walks replace the breadth-first search.
         spontaneous: rules that fire on their own as soon as they are enabled.
         left_out: rules to exclude.
+        walks: the number of random walks to add. Those that add nothing are dropped.
 
     Raises:
         TooLarge: spontaneous steps alone lead from one state to more than `limit` states.
     """
     graph = _Graph(runs, limit, spontaneous, left_out)
     if not graph.complete:
-        graph.walk()
+        graph.extend()
     first: dict[str, Edge] = {}
     for edge in graph.edges():
         for rule in sorted(edge.fired):
             first.setdefault(rule, edge)
     paths = {rule: graph.path(edge) for rule, edge in first.items()}
     covered: set[str] = set()
+    taken: set[Edge] = set()
     cases: list[Case] = []
     for rule, path in sorted(paths.items(), key=lambda item: -len(item[1])):  # Longer runs cover more rules in passing.
         if rule not in covered:
             fired = set(dict(graph.fired_at_start[path[0].start])).union(*(edge.fired for edge in path))
             cases.append(_case(rule, graph.steps(path), sorted(fired - covered)))
             covered |= fired
+            taken.update(path)
     cases += graph.start_case(covered)
-    coverage = _covering(graph, cases)
+    coverage = _covering(graph, cases, taken, walks)
     return coverage if coverage.unreachable else replace(coverage, unsettled=())
 
 
@@ -289,6 +311,7 @@ def cover_transitions(
     spontaneous: Collection[str] = (),
     left_out: Collection[str] = (),
     longest: int = 30,
+    walks: int = 0,
 ) -> Covering:
     """Generate runs that take every transition.
 
@@ -318,7 +341,7 @@ def cover_transitions(
             del uncovered[onward]
         texts = [edge.label.text for edge in covers]
         cases.append(_case(f"{len(cases) + 1} {texts[-1]}", graph.steps(path), texts))
-    coverage = _covering(graph, cases or graph.start_case())
+    coverage = _covering(graph, cases or graph.start_case(), set(graph.edges()), walks)
     assert coverage.edges == total
     return coverage
 
@@ -328,7 +351,33 @@ def _case(name: str, steps: tuple[str, ...], covers: list[str]) -> Case:
     return Case("_".join(words).lower(), steps, tuple(covers))
 
 
-def _covering(graph: _Graph, cases: list[Case]) -> Covering:
+def _walks(graph: _Graph, count: int) -> Iterator[tuple[Case, list[Edge]]]:
+    """Yield those of `count` random walks that take a transition which no earlier walk takes, each with its path."""
+    starts = list(graph.fired_at_start)
+    if not starts:
+        return
+    random = Random(0)  # noqa: S311 - generated tests must be reproducible
+    walked: set[Edge] = set()
+    for number in range(1, count + 1):
+        known = len(walked)
+        path = []
+        for edge in islice(graph.walk(random.choice(starts), random, walked), WALK_STEPS):
+            path.append(edge)
+            walked.add(edge)
+        if len(walked) > known:
+            yield Case(f"{WALK_PREFIX}{number}", graph.steps(path), (counted(len(set(path)), "transition"),)), path
+
+
+def _covering(graph: _Graph, cases: list[Case], taken: set[Edge], walks: int) -> Covering:
+    """Add random walks to the cases and to the transitions that they have `taken`, and summarize the result."""
+    unfired = graph.unfired()  # The walks may discover transitions that no case takes.
+    known_runs = {case.steps for case in cases}
+    for case, path in _walks(graph, walks):
+        if case.steps not in known_runs:
+            known_runs.add(case.steps)
+            cases.append(case)
+            taken.update(path)
+    fired = {name for edge in taken for name in edge.fired}
     edges = sum(len(out) for out in graph.out.values())
     several = len(graph.runs.initial()) > 1
     states = len(graph.parent_edge)
@@ -336,11 +385,12 @@ def _covering(graph: _Graph, cases: list[Case]) -> Covering:
         _with_distinct_names(cases),
         states,
         edges,
-        graph.unfired(),
+        tuple(name for name in unfired if name not in fired),
         several,
         graph.complete,
         (*graph.unsettled,),
         (*graph.failing,),
+        len(taken),
     )
 
 

@@ -18,7 +18,7 @@ _NO_NAMES = frozenset[str]()
 # Fairness obligations are skipped because they are evaluated only to label transitions, and an
 # `original` condition only to explain them.
 _SKIPPED_FIELDS = frozenset(
-    {"domain", "span", "failure", "mark", "obligations", "original", "declared_guard", "deadline_test"}
+    {"domain", "span", "failure", "mark", "obligations", "original", "declared_guard", "deadline_test", "when"}
 )
 
 

@@ -34,6 +34,9 @@ def unless_paused(lowering: Lowering, rule: Rule) -> Rule:
         return rule
     paused = Read(paused_name(rule.process), (Bound("self", lowering.id_domain(rule.process)),), BOOL)
     parameters = tuple(restricted_parameter(parameter, negation(paused)) for parameter in rule.parameters)
+    if rule.when is not None:
+        is_running = conjunction(negation(paused), rule.when.is_running)
+        rule = replace(rule, when=replace(rule.when, is_running=is_running))
     return replace(rule, parameters=parameters, guard=conjunction(negation(paused), rule.guard))
 
 

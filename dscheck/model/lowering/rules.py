@@ -45,7 +45,7 @@ from dscheck.model.lowering.scope import LoweringScope, RuleNotes
 from dscheck.model.lowering.sending import ONE
 from dscheck.model.lowering.signatures import forging_paths, honest_paths, honestly_signed, needs_signatures
 from dscheck.model.lowering.statements import lower_block
-from dscheck.model.system import FaultVariant, Parameter, Rule, Variable
+from dscheck.model.system import FaultVariant, Parameter, Rule, Variable, WrittenGuard
 from dscheck.model.timer_entries import Entry, is_running, setting
 
 
@@ -225,6 +225,7 @@ def action_step(lowering: Lowering, info: ProcessInfo, action: syntax.Action) ->
         (*prelude, *without_leading_requirements(plain)),
         action.fairness,
         span=action.span,
+        when=None if action.when is None else WrittenGuard(when, takes_part, action.when.span),
     )
     torn_guard = conjunction(takes_part, when, torn_derived)
     return ProcessStep(rule, torn_guard, (*prelude, *without_leading_requirements(torn)), scope.notes.sends)

@@ -5,7 +5,7 @@ This tells a run that the spec no longer has from one that the implementation le
 
 import re
 from collections import Counter, deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cache
 
 from dscheck.model.layout import State
@@ -136,19 +136,34 @@ def require_run_of_spec(
 def unreachable_rules(runs: SpecRuns, roles: Roles, *, settled: bool) -> set[str]:
     """Return the driven rules that can be driven in none of the first `MAX_STATES` states of a depth-first search."""
     missing = set(roles.driven)
+    for state in drivable_states(runs, roles.driven, roles.spontaneous, settled=settled, limit=MAX_STATES):
+        if state is None:
+            break
+        missing.difference_update(label.rule for label in runs.labels(state) if not label.torn)
+        if not missing:
+            break
+    return missing
+
+
+def drivable_states(
+    runs: SpecRuns, driven: Collection[str], spontaneous: Collection[str], *, settled: bool, limit: int
+) -> Iterator[State | None]:
+    """Yield the states in which a test may drive a step, depth first. End with None after seeing `limit` states."""
     todo = list(runs.initial())
     seen = set(todo)
-    while todo and missing and len(seen) <= MAX_STATES:
-        labels = [label for label in runs.labels(todo.pop()) if not label.torn]
-        steps = [label for label in labels if label.rule in roles.spontaneous and label.successor is not None]
+    while todo and len(seen) <= limit:
+        state = todo.pop()
+        labels = [label for label in runs.labels(state) if not label.torn]
+        steps = [label for label in labels if label.rule in spontaneous and label.successor is not None]
         if not (settled and any(label.kind not in WAITING_KINDS for label in steps)):
-            steps += [label for label in labels if label.rule in roles.driven]
+            yield state
+            steps += [label for label in labels if label.rule in driven]
         for label in steps:
-            missing.discard(label.rule)
             if label.successor is not None and label.successor not in seen:
                 seen.add(label.successor)
                 todo.append(label.successor)
-    return missing
+    if todo:
+        yield None
 
 
 class _SpontaneousSearch:

@@ -5,25 +5,30 @@ with the steps and observations so far. The implementation deviates from the spe
 """
 
 import os
+import reprlib
 import warnings
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from copy import deepcopy
-from functools import lru_cache, partial
+from functools import cached_property, lru_cache, partial
+from itertools import groupby
 from pathlib import Path
 from typing import Any, Self
 
 from dscheck.base.options import setting_texts
 from dscheck.base.source import contents_with_references
+from dscheck.base.wording import listed
 from dscheck.host.terminal import dscheck_command
 from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, WAITING_KINDS
 from dscheck.results.counterexample import Counterexample, is_same_label, upgrade_label
+from dscheck.test_generation.forbidden_calls import describe_guard
 from dscheck.test_generation.labelled import Label, SpecRuns
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.testing.model_based.awaiting import AdapterLoop
 from dscheck.testing.model_based.drivable_steps import AnotherWay, is_among, is_spontaneous, require_run_of_spec
+from dscheck.testing.model_based.refusals import Refusals
 from dscheck.testing.model_based.roles import Roles, WrongAdapter, roles_of
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.events.event import NETWORK, Event, Place, Trace, TraceHeader
@@ -31,6 +36,8 @@ from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.recorder import save_trace
 
 MAX_CANDIDATE_STATES = 20_000
+_MAX_LISTED_REFUSALS = 6  # of one action in one state
+_BOUND_HELP = "help: if a part of the guard only bounds the model, move it to a `require` in the body"
 _FIRST_LINE = 2  # Line 1 of a trace file is the header.
 _SOME_PROPERTY = ""  # accompanies every violation, so that it remains if paths violate different properties
 _NOT_REPRODUCED = (
@@ -50,6 +57,12 @@ class Deviation(AssertionError):
         self._explain = tell or describe
         super().__init__(self._explain)
         self._message: str | None = None
+        self._trace_file: Path | None = None
+
+    @cached_property
+    def __notes__(self) -> list[str]:  # type: ignore[override]
+        """The note on the saved trace is lazy too, because it depends on the message."""
+        return [] if self._trace_file is None else [_trace_note(self, self._trace_file)]
 
     def __str__(self) -> str:
         if self._message is None:
@@ -87,6 +100,7 @@ class Driver:
     Attributes:
         runs: the model.
         adapter: executes steps on the implementation and observes it.
+        refusals: the calls that the implementation must refuse.
         observations: how often the implementation has been observed.
         has_compared: whether any observation has had a value to compare with the spec.
         enabled_rules: the driven rules that were `enabled` after some observation.
@@ -115,12 +129,15 @@ class Driver:
             save_to: the file in which to save the trace on failure.
 
         Raises:
-            Deviation: the observation matches no initial state.
+            Deviation: the observation matches no initial state, or a forbidden call is not refused.
+            WrongAdapter: an entry of the adapter's `refuses` cannot be tested.
         """
+        __tracebackhide__ = True
         log_assumptions(runs.notes)
         self.runs = runs
         self.adapter = adapter
         self.loop = loop
+        self.refusals = Refusals(runs, adapter, roles, settled=settled)
         self.observations = 0
         self.has_compared = False
         self.enabled_rules: set[str] = set()
@@ -130,13 +147,13 @@ class Driver:
         self._settled = settled
         self._save_to = None if save_to is None else Path(save_to)
         self._events: list[Event] = []
+        self._refused: dict[int, list[Label]] = {}  # by the number of events before them
         self._ever_broken: set[str] = set()
         self._possible: dict[State, frozenset[str]] = {state: self._broken(None, state) for state in runs.initial()}
         self._initial: Mapping[str, Any] = {}
         self._failing_rules: set[str] = set()
         self._withheld_rules: set[str] = set()
-        with self._save_on_failure():
-            self._observe()
+        self.look()
 
     # --- Steps ---
 
@@ -158,9 +175,15 @@ class Driver:
         __tracebackhide__ = True
         self._record(label)
         with self._save_on_failure():
-            self._call(label)
+            try:
+                self._call(label)
+            except Exception as error:
+                if self.refusals.expected:  # An earlier refusal may have changed state that is not observed.
+                    error.add_note(f"raised by `{label.text}`, which the spec allows{self._history()}")
+                raise
             self._step(label.text)
             self._observe()
+        self._try_forbidden_calls()
 
     def do_failing(self, text: str) -> bool:
         """Execute a step that fails in the spec, and so has no state to compare. Return whether there is one."""
@@ -183,6 +206,7 @@ class Driver:
         __tracebackhide__ = True
         with self._save_on_failure():
             self._observe()
+        self._try_forbidden_calls()
 
     def require_properties(self) -> None:
         """Assert that all properties hold together on at least one run that is consistent with the observations.
@@ -198,7 +222,7 @@ class Driver:
                 raise nothing_observed(self.runs)
             values = self.runs.values(next(iter(self._possible)))
             states = "\n".join(f"  {key} = {value}" for key, value in values.items())
-            message = f"{name} of {self.runs.system.protocol} is violated:\n{states}{_after(self._events)}"
+            message = f"{name} of {self.runs.system.protocol} is violated:\n{states}{self._history()}"
             if self._save_to is not None and _rejection(self.runs, self.trace, self._roles, invariants=True) is None:
                 message += _NOT_REPRODUCED
             with self._save_on_failure():
@@ -228,6 +252,67 @@ class Driver:
                 stacklevel=3,
             )
 
+    # --- Forbidden calls ---
+
+    def _try_forbidden_calls(self) -> None:
+        __tracebackhide__ = True
+        if not self.refusals.expected:
+            return
+        if all(self._possible.values()):  # `require_properties` reports the earlier failure.
+            return
+        for label in self.refusals.calls(self._possible):
+            self._require_refusal(label)
+            self._refused.setdefault(len(self._events), []).append(label)
+
+    def _require_refusal(self, label: Label) -> None:
+        """Make a forbidden call. Raise `Deviation` unless it ends as `refuses` says, and changes nothing."""
+        __tracebackhide__ = True
+        expected = self.refusals.expected[label.rule]
+        try:
+            result = self._call(label)
+        except WrongAdapter:  # It is a `TypeError`, which may be expected.
+            raise
+        except expected as error:
+            outcome = f"raised {error!r}"
+            is_as_declared = True
+        except Exception as error:
+            if type(error).__module__.startswith(("hypothesis.", "unittest.")):  # as from `assume` or a skip
+                raise
+            raise self._missed_refusal(label, f"raised {error!r}") from error
+        else:
+            outcome = f"returned {reprlib.repr(result)}"
+            is_as_declared = not expected
+        try:
+            seen = self.runs.observed(self._values())
+        except Exception as error:
+            error.add_note(f"raised by observe() when the forbidden `{label.text}` had {outcome}{self._history()}")
+            raise
+        changes = self.runs.describe_differences(seen, self._possible)
+        if changes or not is_as_declared:
+            raise self._missed_refusal(label, outcome, changes)
+
+    def _missed_refusal(self, label: Label, outcome: str, changes: str = "") -> Deviation:
+        """Save the trace with a forbidden call as its last step, and return the failure."""
+        guard, values = describe_guard(self.runs.system, label, next(iter(self._possible)))
+        errors = " or ".join(error.__name__ for error in self.refusals.expected[label.rule])
+        ending = f"raises {errors}" if errors else "returns"
+        rows = {
+            "guard": guard,
+            "where": values,
+            "expected": f"{ending} and changes nothing",
+            "actual": outcome,
+            "changed": changes,
+        }
+        table = "\n".join(f"  {name:<8}  {text}" for name, text in rows.items() if text)
+        history = self._history() or "\nin the initial state"
+        message = f"the implementation does not refuse `{label.text}`\n{table}{history}\n{_BOUND_HELP}"
+        self._record(label)
+        if self._save_to is None:
+            return Deviation(partial(str, message))
+        failure = Deviation(partial(_noting_if_accepted, self.runs, self.trace, self._roles, message))
+        self._save(failure)
+        return failure
+
     # --- Candidate states ---
 
     def _broken(self, before: State | None, state: State) -> frozenset[str]:
@@ -235,7 +320,8 @@ class Driver:
         self._ever_broken |= names
         return names | {_SOME_PROPERTY} if names else names
 
-    def _call(self, label: Label) -> None:
+    def _call(self, label: Label) -> Any:
+        __tracebackhide__ = True
         assert label.process is not None or label.node == NETWORK
         method = getattr(self.adapter, self._roles.driven[label.rule])
         arguments = deepcopy(dict(label.arguments))  # The implementation may mutate them, and labels are cached.
@@ -249,9 +335,8 @@ class Driver:
             if any(other != arguments[name] for other in (value, *label.choices.get(name, ())))
         )
         if label.process is None:
-            self.loop.call(method, **arguments)
-        else:
-            self.loop.call(method, ProcessName(label.node, *label.process), **arguments)
+            return self.loop.call(method, **arguments)
+        return self.loop.call(method, ProcessName(label.node, *label.process), **arguments)
 
     def _name(self, node: str) -> ProcessName:
         sets = self.runs.system.processes
@@ -266,12 +351,16 @@ class Driver:
                     _add(after, label.successor, broken | self._broken(state, label.successor))
         self._possible = after
 
+    def _values(self) -> dict[str, Any]:
+        __tracebackhide__ = True
+        if (observed := self.loop.call(self.adapter.observe)) is None:
+            raise nothing_observed(self.runs)
+        return deepcopy(dict(observed))  # The implementation may mutate them later.
+
     def _observe(self) -> None:
         __tracebackhide__ = True
         self._take_spontaneous_steps()
-        if (observed := self.loop.call(self.adapter.observe)) is None:
-            raise nothing_observed(self.runs)
-        values = deepcopy(dict(observed))  # The implementation may mutate them later.
+        values = self._values()
         seen = self.runs.observed(values)
         self.observations += 1
         self.has_compared |= bool(seen)
@@ -286,7 +375,7 @@ class Driver:
             state: broken for state, broken in self._possible.items() if not self.runs.differences(seen, state)
         }
         if not self._possible:
-            raise Deviation(partial(_difference, self.runs, self.trace, self._roles, values))
+            raise Deviation(partial(_difference, self.runs, self.trace, self._roles, values, self._history()))
         log_assumptions(f"Observed, but not compared: {part}" for part in self.runs.uncompared)
         self.enabled_rules.update(label.rule for label in self.enabled())
         for state in self._possible:
@@ -334,6 +423,22 @@ class Driver:
         fields: dict[str, Any] = {"peer": label.sender or None, "action": label.rule, "other": other}
         self._add_event(Event(label.node, 0, kind, arguments=label.recorded_arguments, **fields))
 
+    def _history(self) -> str:
+        """Format the executed steps as a numbered list, with the refused calls between them."""
+        lines = list(self._refusals_after(0))
+        number = 0
+        for position, event in enumerate(self._events, 1):
+            if event.action:
+                number += 1
+                arguments = f" ({_shown(event.arguments)})" if event.arguments else ""
+                lines.append(f"  {number}  {event.node} {event.action}{arguments}")
+            lines += self._refusals_after(position)
+        return "\n".join(("\nafter", *lines)) if lines else ""
+
+    def _refusals_after(self, events: int) -> Iterator[str]:
+        for _, labels in groupby(self._refused.get(events, ()), key=lambda label: label.rule):
+            yield f"       refused: {listed(labels, _MAX_LISTED_REFUSALS)}"
+
     def _add_event(self, event: Event) -> None:
         seq = 1 + sum(other_event.node == event.node for other_event in self._events)
         place = Place(str(self._save_to or "run"), len(self._events) + _FIRST_LINE)
@@ -374,11 +479,25 @@ class Driver:
         try:
             yield
         except Exception as error:
-            if self._save_to is not None:
-                save_trace(self.trace, self._save_to)
-                if not any("dscheck verify" in note for note in getattr(error, "__notes__", ())):
-                    error.add_note(f"next  {dscheck_command('verify', [self._save_to])}")
+            self._save(error)
             raise
+
+    def _save(self, error: Exception) -> None:
+        """Save the trace of a failure, and name the file in a note."""
+        if self._save_to is None:
+            return
+        save_trace(self.trace, self._save_to)
+        if isinstance(error, Deviation):
+            error._trace_file = self._save_to
+        elif not any("dscheck verify" in note for note in getattr(error, "__notes__", ())):
+            error.add_note(_trace_note(error, self._save_to))
+
+
+def _trace_note(error: Exception, file: Path) -> str:
+    """Name the saved trace of a failure. Recommend `dscheck verify` unless the message says that it does not help."""
+    if isinstance(error, Deviation | PropertyBroken) and str(error).endswith(_NOT_REPRODUCED):
+        return f"trace  {file}"
+    return f"next  {dscheck_command('verify', [file])}"
 
 
 def nothing_observed(runs: SpecRuns) -> WrongAdapter:
@@ -468,6 +587,7 @@ def drive(
             )
         if not ends_in_failure:
             driver.warn_of_failing_steps()
+        driver.refusals.report_untried()
         return driver.trace
     finally:
         loop.stop()
@@ -479,15 +599,21 @@ def _runs(path: str, _text: bytes, check: str | None, settings: tuple[tuple[str,
     return SpecRuns.of(path, check, dict(settings))
 
 
-def _difference(runs: SpecRuns, trace: Trace, roles: Roles, values: Mapping[str, Any]) -> str:
+def _difference(runs: SpecRuns, trace: Trace, roles: Roles, values: Mapping[str, Any], history: str) -> str:
     """Explain why no spec state matches the observation, as `dscheck verify` would."""
     protocol = runs.system.protocol
     if not trace.events:
-        return f"{protocol} has no initial state that matches the implementation: {_shown(values)}{_NOT_REPRODUCED}"
+        differences = runs.describe_differences(runs.observed(values), runs.initial()) or _shown(values)
+        return f"{protocol} has no initial state that matches the implementation: {differences}{_NOT_REPRODUCED}"
     rejection = _rejection(runs, trace, roles, invariants=False)
     reason = rejection or f"{protocol} has no state with {_shown(values)}"
     note = "" if rejection else _NOT_REPRODUCED
-    return f"the implementation deviates from {protocol}\n{reason}{_after(trace.events)}{note}"
+    return f"the implementation deviates from {protocol}\n{reason}{history}{note}"
+
+
+def _noting_if_accepted(runs: SpecRuns, trace: Trace, roles: Roles, message: str) -> str:
+    """Return the message of a failure, with a note if `dscheck verify` does not reject its trace."""
+    return message if _rejection(runs, trace, roles, invariants=False) else message + _NOT_REPRODUCED
 
 
 def _rejection(runs: SpecRuns, trace: Trace, roles: Roles, *, invariants: bool) -> str | None:
@@ -495,17 +621,6 @@ def _rejection(runs: SpecRuns, trace: Trace, roles: Roles, *, invariants: bool) 
     hidden = sorted(roles.spontaneous)
     finding = conforms(trace, runs.system, steps=runs.steps, hidden=hidden, invariants=invariants)
     return finding.reason if finding.outcome is TraceOutcome.REJECTED else None
-
-
-def _after(events: Iterable[Event]) -> str:
-    """Format the executed steps as a numbered list."""
-    lines: list[str] = []
-    for event in events:
-        if event.action:
-            arguments = ", ".join(f"{name} = {value}" for name, value in event.arguments.items())
-            shown = f" ({arguments})" if arguments else ""
-            lines.append(f"  {len(lines) + 1}  {event.node} {event.action}{shown}")
-    return "\n".join(("\nafter", *lines)) if lines else ""
 
 
 def _can_be_driven(label: Label, names: Iterable[str]) -> bool:

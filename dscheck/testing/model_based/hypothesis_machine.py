@@ -45,7 +45,8 @@ def machine_for(
 
     - one method per driven step, such as `request(client)` or `on_Grant(client, sender)`;
     - `observe()`, which returns values of spec variables by name, such as `{"Client[1].mode": "inside"}`;
-    - optionally `stop()`, which releases resources.
+    - optionally `stop()`, which releases resources;
+    - optionally `refuses`, such as `{"buy": SoldOut, "cancel": None}`: what actions raise if their `when` is false.
 
     A step method receives the process name, which has `process` and `number` attributes, and the step's
     parameters as keyword arguments. After each step, the observation must match a spec state, and the invariants
@@ -107,6 +108,7 @@ class _Machine(RuleBasedStateMachine):
             )
         if driver.loop.current_error() is None:
             self._warn_of_disabled_rules(driver)
+            driver.refusals.report_untried()
 
     def _warn_of_disabled_rules(self, driver: Driver) -> None:
         """Warn of the driven steps that no example can execute. The spec decides that, unless it is ambiguous."""

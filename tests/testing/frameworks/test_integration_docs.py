@@ -25,8 +25,8 @@ def blocks(page, kind):
 )
 def test_python_on_the_pages_runs(pytester, page, number, monkeypatch):
     text = blocks(page, "python")[number]
-    if "class LockAdapter" in text:
-        code = (EXAMPLES / "lock_adapter.py").read_text("utf-8")
+    if "class ShopAdapter" in text:
+        code = (EXAMPLES / "shop_adapter.py").read_text("utf-8")
         assert all(part.strip() in code for part in text.split("\n\n"))
         return
     for name in ("specs", "traces"):
@@ -37,7 +37,7 @@ def test_python_on_the_pages_runs(pytester, page, number, monkeypatch):
     result = pytester.runpytest_subprocess("-p", "dscheck.integrations.pytest_plugin", "test_page.py")
     found = result.parseoutcomes()
     assert found.keys() <= {"passed", "warnings", "warning"}
-    assert found["passed"] == len(re.findall(r"^def test_|^TestLock = ", text, re.MULTILINE))
+    assert found["passed"] == len(re.findall(r"^def test_|^TestShop = ", text, re.MULTILINE))
 
 
 def test_every_setting_is_on_the_page():

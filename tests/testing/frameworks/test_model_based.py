@@ -545,3 +545,6 @@ def test_a_failure_says_if_verify_does_not_reproduce_it(tmp_path, claim, steps, 
         dscheck.drive(adapter, spec, steps, spontaneous=["recover", "on Letter"], left_out=["loss"], save_to=saved)
     assert dscheck.verify(saved).outcome == outcome
     assert ("does not reproduce" in str(failure.value)) == (outcome == "accepted")
+    (note,) = failure.value.__notes__
+    assert str(saved) in note
+    assert ("dscheck verify" in note) == (outcome == "rejected")
