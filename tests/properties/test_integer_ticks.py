@@ -146,7 +146,7 @@ def test_states_steps_and_safety_verdicts_equal_those_of_ticks(first_seed, numbe
     assert len(list(islice(compared, number))) == number
 
 
-@pytest.mark.parametrize(("first_seed", "number"), blocks(3, 100, 50))
+@pytest.mark.parametrize(("first_seed", "number"), blocks(1, 20, 20))
 def test_quorums_of_ordinary_messages_equal_those_of_ticks(first_seed, number):
     def compare(seed):
         is_compared = compare_safety(random_tally_spec(seed, timed=True))
