@@ -133,6 +133,17 @@ GROUPS = {
         "many-comparisons": check_of(MODELS / "many_comparisons.dsc", "c"),
         "grants-3": check_of(MODELS / "cache_grants.dsc", "safe --set N=3"),
     },
+    "timed-proofs": {  # by pruning, or by symmetry with monotonic clocks
+        "ballot-lease": check_of(MODELS / "ballot_lease.dsc", "safe"),
+        "fifo-commit": check_of(MODELS / "fifo_commit.dsc", "safe"),
+        "cache-leases": check_of(MODELS / "cache_leases.dsc", "safe"),
+    },
+    "timed-bugs": {
+        "late-commit": check_of(MODELS / "fifo_commit.dsc", "sooner"),
+        "long-lease": check_of(MODELS / "ballot_lease.dsc", "too_long"),
+        "stale-cache": check_of(MODELS / "cache_leases.dsc", "trusting"),
+        "kubernetes-tie": check_of(MODELS / "kubernetes_lease.dsc", "tie --set N=3"),
+    },
     "overheads": {  # of a warning, a drift, restarts and an analysis
         "readings": check_of(MODELS / "fresh_readings.dsc", "roomy"),
         "mute": check_of(MODELS / "mute.dsc", "main"),

@@ -19,11 +19,13 @@ class TurnSizes:
     Attributes:
         growth: the ratio of each later size to the one before.
         trial: a size before the `first`. If there is one, the depths of the searches are compared at both.
+        min_gain: if given, the attempt gets only a small share while it divides the states at one depth by less.
     """
 
     first: int
     growth: int
     trial: int | None = None
+    min_gain: float | None = None
 
 
 @mutable
@@ -40,6 +42,7 @@ class Attempt:
         restore: turns its proof into a result of the exact system, whose `only_abstract` has all that an exact run
             may exercise. None if both have the same rules, properties and coverage.
         pause_after: the states after which the order continues. If that lists the attempt again, its search resumes.
+        pauses_only_if_wide: whether that pause waits, at most for one turn, until the levels grow quickly.
         result: that of its last turn; None before the first, and if the engine has refused it.
         is_paused: whether its search can resume.
     """
@@ -52,6 +55,7 @@ class Attempt:
     is_basic: bool = False
     restore: Callable[[Exploration], Exploration] | None = None
     pause_after: int | None = None
+    pauses_only_if_wide: bool = False
     result: Exploration | None = None
     is_paused: bool = False
 

@@ -45,9 +45,11 @@ def _require_unlimited_depth(context: ReductionContext) -> None:
 # --- real time --------------------------------------------------------------------------------------------------------
 
 TIMED_TURNS = TurnSizes(first=125_000, growth=8)  # Merging shortens runs, so depths are not compared.
+# A hull mostly fails at a real bug, which a pruned search that is nearly as large as the exact one would only delay.
+TURNS_WITHOUT_HULLS = TurnSizes(first=4_000, growth=4, min_gain=2)
 TIMED_BUDGETS = (5_000, 100_000)
 HULL_TRIAL = 20_000  # states of the hull, before `--reduce auto` first tries the analyses of pruning
-EXACT_TRIAL = 5_000  # likewise, of the exact search after the hull has failed; most bugs lie within them
+EXACT_TRIAL = 15_000  # likewise, of the exact search after the hull has failed; most bugs lie within them
 TRIES_PER_STATE = 2  # that those analyses may spend; if they need more, the trial grows
 TRIAL_GROWTH = 4
 _HULL = "convex hull: one state stands for all that differ only in their times"
@@ -94,6 +96,7 @@ def _trial(
     hull: Attempt, context: ReductionContext, wanted: Sequence[str]
 ) -> Generator[Attempt | HeadStart, None, "Pruning | None"]:
     """Let the hull or else the exact search run until it has paid for the analyses, and return their result."""
+    hull.pauses_only_if_wide = True  # Dead messages widen the levels. A narrow search seldom repays its restart.
     factor = 1
     while True:
         if factor == 1 or hull.is_paused:
@@ -127,10 +130,11 @@ def _pruned_attempts(pruning: "Pruning | None", problem: SearchProblem, context:
     """Yield the pruned form of a problem, and again after each refuted guess."""
     has_hulls = problem.merging is ZoneMerging.HULL
     note = _HULL if has_hulls else _PRUNED
+    turns = TURNS_WITHOUT_HULLS if context.is_automatic and not has_hulls else TIMED_TURNS
     while pruning is not None and pruning.applied:
         names = [*pruning.applied, "hull"] if has_hulls else pruning.applied
         pruned = replace(problem, system=pruning.system)
-        attempt = Attempt(names, pruned, note, TIMED_TURNS, TIMED_BUDGETS, restore=pruning.restore)
+        attempt = Attempt(names, pruned, note, turns, TIMED_BUDGETS, restore=pruning.restore)
         yield attempt
         is_refined = False
         with suppress(OutOfMemory), guarded(context.limits()):

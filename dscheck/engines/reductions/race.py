@@ -4,6 +4,7 @@ The exact search runs once. At its pauses the current attempt resumes, until it 
 is one *turn*. Every decision depends on counts, never on time.
 """
 
+from collections.abc import Sequence
 from contextvars import copy_context
 from dataclasses import replace
 from math import inf
@@ -18,6 +19,7 @@ from dscheck.search.exploration import Exploration
 
 LEADING_DEPTH = 4 / 3  # of the exact search over the abstract one, with as many states; then the former goes first
 LEADING_SHARE = 16  # exact states per abstract state from then on; one with ranks takes two to three times as long
+WIDE_LEVEL = 1 / 6  # of all states so far
 
 
 class Race:
@@ -33,6 +35,7 @@ class Race:
         self._has_attempts = True
         self._proof: Attempt | None = None
         self._exact_turn = Turn(self._at_exact_level)
+        self._exact_levels: list[Extent] = []
 
     @property
     def attempts(self) -> list[Attempt]:
@@ -82,7 +85,8 @@ class Race:
             search.turn.close()
 
     def _at_exact_level(self, exact: Extent) -> None:
-        if isinstance(self._current, _AbstractSearch) and not self._current.extend_allowance(exact):
+        self._exact_levels.append(exact)
+        if isinstance(self._current, _AbstractSearch) and not self._current.extend_allowance(self._exact_levels):
             return
         self._take_turn(exact.states)
         if self._proof is not None:
@@ -171,23 +175,38 @@ class _AbstractSearch:
         self.problem = replace(attempt.problem, stop_at=lambda _: True, turn=self.turn, is_abstract=True, folder=folder)
         self.allowed: float = attempt.turns.trial or attempt.turns.first
         self.exact_leads = False
-        self._reached = Extent(0, 0, 0)
+        self._levels = [Extent(0, 0, 0)]
+
+    @property
+    def _reached(self) -> Extent:
+        return self._levels[-1]
+
+    @property
+    def _is_turn_over(self) -> bool:
+        return self._reached.expected_states > self.allowed
 
     @property
     def gives_way(self) -> bool:
         """Whether the search has outgrown `Attempt.pause_after`."""
-        return self.attempt.pause_after is not None and self._reached.states > self.attempt.pause_after
+        if self.attempt.pause_after is None or self._reached.states <= self.attempt.pause_after:
+            return False
+        is_wide = self._reached.queue >= WIDE_LEVEL * self._reached.states
+        return is_wide or self._is_turn_over or not self.attempt.pauses_only_if_wide
 
     def _at_level(self, extent: Extent) -> None:
-        self._reached = extent
-        if self.gives_way or extent.expected_states > self.allowed:
+        self._levels.append(extent)
+        if self.gives_way or self._is_turn_over:
             raise TurnOver
 
-    def extend_allowance(self, exact: Extent) -> bool:
+    def extend_allowance(self, exact_levels: Sequence[Extent]) -> bool:
         """Allow the search more states if its turn has come. Return whether it has."""
         sizes = self.attempt.turns
+        exact = exact_levels[-1]
         if exact.expected_states <= self.allowed:
             return False
+        if sizes.min_gain is not None:
+            depth = min(exact.depth, self._reached.depth)
+            self.exact_leads = _states_at(exact_levels, depth) < sizes.min_gain * _states_at(self._levels, depth)
         if sizes.trial is not None and self.allowed <= sizes.first:
             self.exact_leads |= exact.depth >= LEADING_DEPTH * self._reached.depth
         if self.exact_leads:
@@ -202,3 +221,7 @@ class _AbstractSearch:
         else:
             self.allowed *= sizes.growth
         return True
+
+
+def _states_at(levels: Sequence[Extent], depth: int) -> int:
+    return max((level.states for level in levels if level.depth <= depth), default=0)
