@@ -95,6 +95,11 @@ class NativeOptions:
         """Whether these options require the native engine."""
         return self.store not in {"auto", "plain"} or self.checkpoint is not None or self.cluster is not None
 
+    @property
+    def has_plain_store(self) -> bool:
+        """Whether the search begins in the plain store."""
+        return self.store in {"auto", "plain"} and self.cluster is None
+
 
 @record
 class SearchMode:

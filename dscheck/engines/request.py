@@ -148,8 +148,7 @@ class Request:
     @property
     def has_plain_store(self) -> bool:
         """Whether the options select the native engine and let it begin in its plain store."""
-        options = self.options
-        return self.engine in {"auto", "native"} and options.store in {"auto", "plain"} and options.cluster is None
+        return self.engine in {"auto", "native"} and self.options.has_plain_store
 
     @property
     def only_proves(self) -> bool:

@@ -1,7 +1,9 @@
 """Preconditions that several reductions share."""
 
+from contextlib import suppress
+
 from dscheck.base.diagnostics import Refused
-from dscheck.base.options import ZONE_REDUCTIONS, Limits
+from dscheck.base.options import ZONE_REDUCTIONS, CheckOptions, Limits, reductions_in
 from dscheck.base.property_kinds import KINDS, Claim, Method
 from dscheck.engines.errors import Prevented
 from dscheck.model.domains import Bag, Stamp, holds_stamps
@@ -95,3 +97,30 @@ def require_mergeable_zones(system: System, reduction: str, *, has_plain_store: 
     require_preserved(system, reduction)
     if not has_plain_store:
         raise Refused("only the plain store of the native engine merges zones")
+
+
+def plain_store_reductions(system: System) -> list[str]:
+    """Return the reductions that suit a system, but need the plain store of the native engine."""
+    names = []
+    for name in ZONE_REDUCTIONS:
+        with suppress(Refused):
+            require_mergeable_zones(system, name, has_plain_store=True)
+            names.append(name)
+    with suppress(Refused):
+        require_lamport_clocks(system, has_plain_store=True)
+        names.append("ranks")
+    return names
+
+
+def store_warning(system: System, options: CheckOptions) -> str:
+    """Say which wanted reductions the user's choice of a store turns off, or return an empty string."""
+    if options.native.has_plain_store:
+        return ""
+    lost = plain_store_reductions(system)
+    if options.reduce != "auto":
+        lost = [name for name in lost if name in reductions_in(options.reduce)]
+    if not lost:
+        return ""
+    option = f"--store {options.native.store}" if options.native.cluster is None else "--cluster"
+    names = " and ".join(f"`{name}`" for name in lost)
+    return f"`{option}` turns off {names}, so the search may need far more states; try it without that option first"

@@ -10,11 +10,10 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import replace
 
-from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import OutOfMemory
-from dscheck.base.options import ZONE_REDUCTIONS, Limits
+from dscheck.base.options import Limits
 from dscheck.engines.effort import TooMuchEffort, limited_effort, listening
-from dscheck.engines.reductions.applicability import is_fifo, require_lamport_clocks, require_mergeable_zones
+from dscheck.engines.reductions.applicability import is_fifo, plain_store_reductions
 from dscheck.engines.reductions.interface import AnalysisCache
 from dscheck.engines.request import MIN_PACED_LEVEL, Level, Request
 from dscheck.engines.strategy.reduced import context_of, refusals_of, showing_progress
@@ -51,13 +50,8 @@ class AutoReductions:
 
     def __init__(self, request: Request) -> None:
         self.chosen = ["values", "symmetry"]
-        for name in ZONE_REDUCTIONS:
-            with suppress(Refused):
-                require_mergeable_zones(request.system, name, has_plain_store=request.has_plain_store)
-                self.chosen.append(name)
-        with suppress(Refused):
-            require_lamport_clocks(request.system, has_plain_store=request.has_plain_store)
-            self.chosen.append("ranks")
+        if request.has_plain_store:
+            self.chosen += plain_store_reductions(request.system)
         self.needs_restart = False
         self.cache = AnalysisCache()
         self.decisions: list[str] = []

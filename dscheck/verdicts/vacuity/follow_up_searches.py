@@ -20,6 +20,7 @@ from dscheck.model.system import Instance, Property, Refinement, System
 from dscheck.model.temporal import Compound, premises_in
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
+from dscheck.semantics.constant_tables import with_evaluated_tables
 from dscheck.semantics.evaluate import evaluate, initial_count, scope_of
 from dscheck.semantics.replay import replay
 from dscheck.verdicts.running_check import RunningCheck
@@ -190,6 +191,7 @@ def with_hidden_branches(check: RunningCheck, exploration: Exploration) -> Explo
         if covered[outcome] or not covered[opposite] or spans is None or spans[side] is None:
             continue
         probe = lower(check.checked, check.plan.configuration, outcome)  # It has a failing assertion in that place.
+        probe = with_evaluated_tables(probe)
         result = check.inquire(replace(probe, properties=()), "assertion")
         # "Never runs" is claimed only after a complete search.
         covered[outcome] = result.outcomes["assertion"] is not Outcome.HOLDS
