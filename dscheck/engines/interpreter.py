@@ -28,6 +28,8 @@ class PythonStepper:
     def initial(self) -> tuple[list[State], list[Failed]]:
         """See `Stepper`."""
         raw, failures = initial_states(self._system)
+        if not self.shifts:
+            return raw, failures
         return list(dict.fromkeys(normalise(self._layout, state) for state in raw)), failures
 
     def branches_taken(self) -> bytes:

@@ -99,7 +99,8 @@ class _Sampler:
         self._spent = 0
 
     def explore(self, deadline: Deadline) -> None:
-        self._waiting = dict.fromkeys(self._stepper.initial()[0], (0, 0))
+        starts = self._stepper.initial()[0][: MAX_TRANSITIONS + 1]  # The budget ends before the last of these.
+        self._waiting = dict.fromkeys(starts, (0, 0))
         while self._waiting and self._spent < MAX_TRANSITIONS:
             choices = [next(iter(self._waiting))]  # The oldest lies near the start, where runs differ most.
             for _ in range(_MAX_DIVE):

@@ -6,7 +6,8 @@ without a value ends it as a failing step.
 
 from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
-from typing import assert_never
+from functools import cache
+from typing import TypeAlias, assert_never
 
 from dscheck.base.record import mutable, record
 from dscheck.model.domains import Domain, Value, element_of
@@ -16,6 +17,7 @@ from dscheck.model.layout import Layout, State, layout_of
 from dscheck.model.real_time import CHANGES
 from dscheck.model.system import Parameter, Rule, System
 from dscheck.semantics.evaluate import EvaluationScope, Failed, StepFailed, alternatives, elements, evaluate, scope_of
+from dscheck.semantics.initial_stages import Stage, slots_read_by, stages_of
 
 
 @record
@@ -93,51 +95,102 @@ class _Path:
         return _Path(state, self.choices, self.counts, self.notes, self.branches, self.failed, self.timing)
 
 
+# The paths through the stages of the initialisation, as a linked list that begins with the last.
+_Trail: TypeAlias = "tuple[_Path, _Trail] | None"
+# The state in which one way through those stages ends, its last path, and the earlier ones.
+_Start = tuple[State, _Path, _Trail]
+_FEW_STARTS = 16  # For no more, running a stage is faster than finding out what it reads.
+_UNREAD = object()
+
+
 def initial_states(system: System) -> tuple[list[State], list[Failed]]:
     """Return the distinct unnormalised initial states, and the failures that occurred during initialisation."""
-    global _last  # noqa: PLW0603  (replaced as a whole)
-    last = _last
-    if last is None or last[0] is not system.initial or last[1] != (system.variables, system.definitions):
-        last = _last = system.initial, (system.variables, system.definitions), *_initial_states(system)
-    return last[2].copy(), last[3].copy()
-
-
-# The search and every replay need the same result.
-_last: tuple[Effects, object, list[State], list[Failed]] | None = None
-
-
-def _initial_states(system: System) -> tuple[list[State], list[Failed]]:
-    undefined: State = (None,) * len(layout_of(system).slots)
-    states: dict[State, None] = {}
-    failures: list[Failed] = []
-    for path in _run(system.initial, _Path(undefined), scope_of(system, undefined)):
-        if path.failed is None:
-            states[path.state] = None
-        else:
-            failures.append(path.failed)
-    return list(states), failures
+    found = _initialisation(system)
+    return found.states.copy(), found.failures.copy()
 
 
 def initial_choices(system: System, end: Failed | State) -> tuple[Binding, ...]:
     """Return the choices with which the initialisation first ends in this failure or unnormalised state."""
-    undefined: State = (None,) * len(layout_of(system).slots)
-    paths = _run(system.initial, _Path(undefined), scope_of(system, undefined))
-    return next(path.choices for path in paths if (path.failed or path.state) == end)
+    return tuple(choice for path in _paths_to(system, end) for choice in path.choices)
 
 
 def initial_notes(system: System) -> Iterator[tuple[State, tuple[EvaluatedNote, ...]]]:
     """Yield each initial state with the message events of the `on start` handlers that led to it."""
-    undefined: State = (None,) * len(layout_of(system).slots)
-    for path in _run(system.initial, _Path(undefined), scope_of(system, undefined)):
-        if path.failed is None:
-            yield path.state, path.notes
+    for state, last, trail in _initialisation(system).starts:
+        if last.failed is None:
+            yield state, tuple(note for path in _paths_of((last, trail)) for note in path.notes)
 
 
 def initial_timing(system: System, state: State) -> tuple[Value, ...]:
     """Return what the `on start` handlers that led to an unnormalised initial state did to the zone."""
-    undefined: State = (None,) * len(layout_of(system).slots)
-    paths = _run(system.initial, _Path(undefined), scope_of(system, undefined))
-    return next(path.timing for path in paths if path.failed is None and path.state == state)
+    return next((path.timing for path in reversed(_paths_to(system, state)) if path.timing), ())
+
+
+class _Initialisation:
+    """All ways through the initial effects of a system, in the order of their choices."""
+
+    def __init__(self, system: System) -> None:
+        self.system = system
+        undefined: State = (None,) * len(layout_of(system).slots)
+        self.starts: list[_Start] = [(undefined, _Path(undefined), None)]
+        for stage in stages_of(system):
+            self._run_stage(stage, replace(scope_of(system, undefined), bindings=stage.bindings))
+        self.states = list(dict.fromkeys([state for state, last, _ in self.starts if last.failed is None]))
+        self.failures = [last.failed for _, last, _ in self.starts if last.failed is not None]
+
+    def _run_stage(self, stage: Stage, scope: EvaluationScope) -> None:
+        slots = range(len(scope.state))
+        read = slots if len(self.starts) <= _FEW_STARTS else slots_read_by(self.system, stage)
+
+        @cache
+        def paths_with_writes(*values: Value) -> list[tuple[_Path, list[tuple[int, Value]]]]:
+            known = dict(zip(read, values, strict=True))
+            before = tuple([known.get(slot, _UNREAD) for slot in slots])
+            return [
+                (path, [(slot, value) for slot, value in enumerate(path.state) if value is not before[slot]])
+                for path in _run(stage.effects, _Path(before), scope)
+            ]
+
+        following: list[_Start] = []
+        for state, last, earlier in self.starts:
+            if last.failed is not None:
+                following.append((state, last, earlier))
+                continue
+            trail = last, earlier
+            for path, writes in paths_with_writes(*[state[slot] for slot in read]):
+                after = list(state)
+                for slot, value in writes:
+                    after[slot] = value
+                following.append((tuple(after), path, trail))
+        self.starts = following
+
+
+_last: _Initialisation | None = None  # The search and every replay need the same one.
+
+
+def _initialisation(system: System) -> _Initialisation:
+    global _last  # noqa: PLW0603  (replaced as a whole)
+    last = _last
+    if (
+        last is None
+        or last.system.initial is not system.initial
+        or (last.system.variables, last.system.definitions) != (system.variables, system.definitions)
+    ):
+        last = _last = _Initialisation(system)
+    return last
+
+
+def _paths_to(system: System, end: Failed | State) -> list[_Path]:
+    starts = _initialisation(system).starts
+    return _paths_of(next((last, trail) for state, last, trail in starts if (last.failed or state) == end))
+
+
+def _paths_of(trail: _Trail) -> list[_Path]:
+    paths = []
+    while trail is not None:
+        path, trail = trail
+        paths.append(path)
+    return paths[::-1]
 
 
 def transitions(system: System, state: State, layout: Layout | None = None) -> Iterator[Transition]:

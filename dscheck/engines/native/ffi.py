@@ -527,6 +527,7 @@ FUNCTIONS: dict[str, tuple[Any, tuple[Any, ...]]] = {
     "program_value": (ctypes.c_uint32, (_PROGRAM, _VALUES, _COUNT)),
     "program_items": (_VALUES, (_PROGRAM, ctypes.c_uint32, _VALUES)),
     "program_pack": (_COUNT, (_PROGRAM, _VALUES, _WORDS)),
+    "program_pack_initial": (None, (_PROGRAM, _WORDS)),
     "program_unpack": (None, (_PROGRAM, _WORDS, _COUNT, _VALUES)),
     "program_instance": (ctypes.c_int32, (_PROGRAM, _VALUES, _VALUES, _COUNT)),
     "program_step": (ctypes.c_bool, (_PROGRAM, _VALUES, _COUNT)),

@@ -248,7 +248,7 @@ class RunningSearch:
         if self.checkpoints is not None and self.checkpoints.restore_search(search):
             self.supervisor.seconds_before = self.checkpoints.seconds_before
             return None
-        states = list(map(self.model.pack, self.model.initial))
+        states = self.model.initial_words()
         # Checking the initial states may take long.
         return self.supervisor.follow(search, lambda: search.seed(states), search.stop)
 

@@ -48,6 +48,18 @@ class NativeModel:
         """Return the packed form of a state."""
         return self._pack_row(self._row_of(state))
 
+    def initial_words(self) -> "ctypes.Array[ctypes.c_uint64]":
+        """Return the packed forms of all initial states, one after another."""
+        words = (ctypes.c_uint64 * (len(self.pack(self.initial[0])) * len(self.initial)))()
+        self._c.program_pack_initial(self.program.handle, words)
+        return words
+
+    def pack_initial(self) -> list[Words]:
+        """Return the packed form of each initial state."""
+        words = self.initial_words()
+        width = len(words) // len(self.initial)
+        return list(zip(*(words[column::width] for column in range(width)), strict=True))
+
     def unpack(self, words: Words) -> State:
         """Return the state that has this packed form."""
         return self.state_of(self._unpack_row(words)[:])

@@ -8,7 +8,7 @@ See C. N. Ip and D. L. Dill, Better Verification Through Symmetry, FMSD 9, 1996.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from itertools import combinations, permutations, product
+from itertools import chain, combinations, permutations, product
 from math import factorial, prod
 from typing import NamedTuple
 
@@ -23,6 +23,7 @@ from dscheck.semantics.step import initial_states
 
 _MAX_PERMUTATIONS = 24  # Up to this many permutations are all tried. Rotations of rings are not counted.
 _MAX_ALL_PAIRS = 8  # In larger process sets, only neighbours are swapped.
+_MANY_INITIAL_STATES = 2_000  # Finding the representatives of more would take seconds.
 _MAX_TABLE_SIZE = 5_000_000  # The total size of the permutation tables.
 
 NewIds = Mapping[str, Sequence[int]]  # The new ID, by process set and old ID.
@@ -86,9 +87,20 @@ class Symmetry:
                 pairs = combinations(range(size), 2) if size <= _MAX_ALL_PAIRS else ()
                 self.exchanges += ([self._exchange(name, one, other)] for one, other in pairs if other > one + 1)
         initial = as_stored(system, initial_states(system)[0])
+        every = set(initial)
+        if len(initial) > _MANY_INITIAL_STATES:
+            initial = [state for state in initial if not self._has_smaller_image(state, every)]
         self.initial = list(dict.fromkeys(self.canonical(state)[0] for state in initial))
-        if not set(self.initial) <= set(initial):
+        if not every.issuperset(self.initial):
             raise Refused("the initial states depend on the order in which processes run `on start`")
+
+    def _has_smaller_image(self, state: State, states: set[State]) -> bool:
+        """Return whether one permutation turns a state into a smaller one of `states`, which then represents it."""
+        image = list(state)
+        for renaming in chain(self.renamings, *self.exchanges):
+            if self._lessens(state, image, renaming):
+                return tuple(image) in states
+        return False
 
     def _renaming(self, ids: NewIds) -> Renaming:
         self._left -= len(self._keys)

@@ -195,7 +195,7 @@ class TestSearch:
     def test_the_whole_grid(self, store, grid):
         runtime, model = grid
         with NativeSearch(runtime, model, questions(), SearchOptions(workers=2, store=store)) as search:
-            assert search.seed([(0, 0)]) is Status.RUNNING
+            assert search.seed((ctypes.c_uint64 * 2)()) is Status.RUNNING
             assert finished(search) is Status.EXHAUSTED
             report = search.report()
             assert (report.status, report.states, report.transitions, report.queue) == (Status.EXHAUSTED, 25, 40, 0)
@@ -223,20 +223,20 @@ class TestSearch:
     def test_limits(self, options, status, grid):
         runtime, model = grid
         with NativeSearch(runtime, model, questions(), SearchOptions(**options)) as search:
-            seeded = search.seed([(0, 0)])
+            seeded = search.seed((ctypes.c_uint64 * 2)())
             assert (finished(search) if seeded is Status.RUNNING else seeded) is status
 
     def test_a_finding_that_stops(self, grid):
         runtime, model = grid
         with NativeSearch(runtime, model, questions(stops_at_bad=True), SearchOptions()) as search:
-            search.seed([(0, 0)])
+            search.seed((ctypes.c_uint64 * 2)())
             assert finished(search) is Status.FOUND
             assert search.findings()[ALWAYS].depth == 6
 
     def test_fingerprints(self, grid):
         runtime, model = grid
         with NativeSearch(runtime, model, questions(), SearchOptions(store=Store.FINGERPRINT)) as search:
-            search.seed([(0, 0)])
+            search.seed((ctypes.c_uint64 * 2)())
             assert finished(search) is Status.EXHAUSTED
             assert search.fingerprint(0) == search.fingerprint_of((0, 0))
 
@@ -244,7 +244,7 @@ class TestSearch:
         runtime, model = grid
         raised = NativeBoundQuery(condition=0, limit=1, tight=False, coefficients=(1,))
         with NativeSearch(runtime, model, questions([raised]), SearchOptions(keep_edges=True)) as search:
-            search.seed([(0, 0)])
+            search.seed((ctypes.c_uint64 * 2)())
             assert finished(search) is Status.EXHAUSTED
             assert search.bound_status(0) is BoundStatus.RUN_FOUND
             start, steps = search.run(0)
@@ -260,7 +260,7 @@ class TestSearch:
         runtime, model = grid
         options = SearchOptions(pause_from=True)
         with NativeSearch(runtime, model, questions(), options) as search:
-            search.seed([(0, 0)])
+            search.seed((ctypes.c_uint64 * 2)())
             status = finished(search)
             for _ in range(3):
                 assert status is Status.AT_LEVEL
@@ -291,7 +291,7 @@ class TestSearch:
     def test_stopped_before_its_end(self, grid):
         runtime, model = grid
         with NativeSearch(runtime, model, questions(), SearchOptions(pause_from=True)) as search:
-            search.seed([(0, 0)])
+            search.seed((ctypes.c_uint64 * 2)())
             assert finished(search) is Status.AT_LEVEL
             search.stop()
             search.resume()

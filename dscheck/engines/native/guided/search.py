@@ -168,7 +168,7 @@ class GuidedSearch:
     def _read_runs(self) -> PartitionedFindings:
         numbers = self._numbers
         model = self.model
-        traced = PartitionedFindings(list(map(model.pack, model.initial)), numbers.by_failure + len(FAILURES))
+        traced = PartitionedFindings(model.pack_initial(), numbers.by_failure + len(FAILURES))
         without_value = {
             *range(numbers.always_failed, numbers.step_false),
             *range(numbers.step_failed, numbers.queried_true),

@@ -56,7 +56,7 @@ class Levels:
         self._pool = pool
         self._settings = settings
         self._model = model
-        self._initial = list(map(model.pack, model.initial))
+        self._initial = model.pack_initial()
         self._supervisor = supervisor
         self._checkpoints = checkpoints
         self._is_stopped = False

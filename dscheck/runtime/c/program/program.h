@@ -35,6 +35,8 @@ const value *program_items(struct program *, value collection, uint32_t *count);
 
 /* Pack a row into `slots / 2 + 1` words. Returns how many of them are significant, or 0 if there is no memory. */
 uint32_t program_pack(struct program *, const value *row, word *state);
+/* Pack all initial states one after another, each into as many words as `program_pack` now returns. */
+void program_pack_initial(struct program *, word *states);
 void program_unpack(struct program *, const word *state, uint32_t words, value *row);
 
 /* The first rule instance, from number `from` on, that leads from one row to another; -1 if there is none. */
