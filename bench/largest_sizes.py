@@ -1,4 +1,4 @@
-"""The largest number of nodes at which each lock, election and replication spec of the course finishes in a minute.
+"""The largest number of nodes at which each lock, election, replication and consensus spec finishes in a minute.
 
     python bench/largest_sizes.py [SPEC ...] [--seconds 60]
 
@@ -29,12 +29,21 @@ SPECS = (
     "primary_backup",
     "smr_flip_flop",
     "raft",
+    "paxos",
+    "pbft",
+    "tendermint",
+    "dbft",
 )
 SETTINGS = {  # beside N; they select properties that hold at every size
     "centralized_lock": "only = {mutex, contention, cost}",
     "bully": "only = {one_leader, agreed, best, worst}",
     "raft": "TERMS = 1, only = {one_leader, log_matching, leader_completeness, state_machine_safety}",
+    "paxos": "PROPOSERS = 3",
+    "pbft": "only = agreement, constraint len(honest(Replica)) <= N - F",
+    "tendermint": "only = agreement, constraint len(honest(Validator)) <= N - F",
+    "dbft": "COMMIT = true, LIARS = F, only = no_fork, constraint len(honest(Node)) <= N - F",
 }
+NODES_PER_FAULT = {"paxos": 2, "pbft": 3, "tendermint": 3, "dbft": 3}  # These have 2F + 1 or 3F + 1 nodes.
 
 
 class Finished(NamedTuple):
@@ -46,9 +55,23 @@ class Finished(NamedTuple):
     peak: int
 
 
+def sizes_of(spec: str) -> range:
+    """Return the numbers of nodes to try."""
+    step = NODES_PER_FAULT.get(spec, 1)
+    return range(max(3, step + 1), MAX_NODES + 1, step)
+
+
+def size_settings(spec: str, nodes: int) -> list[str]:
+    """Return the constants that give a spec this many nodes."""
+    if spec not in NODES_PER_FAULT:
+        return [f"N = {nodes}"]
+    faults = f"F = {nodes // NODES_PER_FAULT[spec]}"
+    return [faults] if spec == "paxos" else [f"N = {nodes}", faults]  # Paxos derives its size.
+
+
 def finished(spec: str, nodes: int, seconds: int) -> Finished | str:
     """Check one size. Return its cost, or why it has none."""
-    settings = ", ".join(filter(None, [f"N = {nodes}", SETTINGS.get(spec)]))
+    settings = ", ".join(filter(None, [*size_settings(spec, nodes), SETTINGS.get(spec)]))
     limited = ["sh", "-c", f'ulimit -t {seconds}; exec "$@"', "sh", sys.executable, "-m", "dscheck", "check"]
     options = ["--format", "json", "--workers", "1", "--max-states", str(MAX_STATES), "--max-memory", "4G"]
     with tempfile.TemporaryDirectory() as folder:
@@ -65,7 +88,7 @@ def row_of(spec: str, seconds: int) -> str:
     """Return the line of the table for one spec."""
     sizes: list[Finished] = []
     next_size = "not tried"
-    for nodes in range(3, MAX_NODES + 1):
+    for nodes in sizes_of(spec):
         result = finished(spec, nodes, seconds)
         print(spec, nodes, result, file=sys.stderr)
         if isinstance(result, str):
@@ -85,7 +108,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=60)
     arguments = parser.parse_args()
     finished(SPECS[0], 2, 600)  # This fills the cache.
-    print("| spec | nodes | states | seconds | MB | one more node |\n|---|--:|--:|--:|--:|---|")
+    print("| spec | nodes | states | seconds | MB | next size |\n|---|--:|--:|--:|--:|---|")
     for spec in arguments.specs:
         print(row_of(spec, arguments.seconds), flush=True)
 

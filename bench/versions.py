@@ -109,6 +109,15 @@ GROUPS = {
         "tendermint-4": check_of(SHIPPED / "tendermint.dsc", "four --set ROUNDS=3"),
         "zab": check_of(MODELS / "zab.dsc", "repaired --max-states 10000000"),
     },
+    "votes": {  # beside the first three rows of `symmetric`
+        "ben-or-4": check_of(SHIPPED / "ben_or.dsc", "safe --set N=4 --set ROUNDS=3"),
+        "pbft-7": check_of(SHIPPED / "pbft.dsc", "four --set N=7 --set F=2"),
+    },
+    "starts": {  # Each pair has the same states.
+        name: check_of(MODELS / f"{spec}.dsc", name)
+        for spec, names in (("constant_table", ("table", "formula")), ("many_starts", ("listed", "reached")))
+        for name in names
+    },
     "kafka": {"kafka": check_of(MODELS / "kafka_epochs.dsc", "three --max-states 23600000")},
     "liveness": {"lock-unreduced": check_of(MODELS / "queue_lock.dsc", "liveness --set N=6 --reduce none")},
     "timed": {

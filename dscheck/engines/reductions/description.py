@@ -48,10 +48,14 @@ def describe_reductions(
         if dead:
             yield "these conditions are guesses, which the search checks and may narrow"
         described = {(entry.inbox.kind, entry.inbox.channel.indices[1].process) for entry in dead}
-        for kind, process in dict.fromkeys(
-            (rule.about, rule.process) for rule in system.rules if rule.kind == "arrival"
-        ):
-            if (kind, process) not in described:
+        handlers = [rule for rule in system.rules if rule.kind in {"arrival", "quorum"} and rule.fault_variant != "lie"]
+        stored = {mailbox.kind for mailbox in system.mailboxes}
+        for kind, process in dict.fromkeys((rule.about, rule.process) for rule in handlers):
+            if (kind, process) in described:
+                continue
+            if kind in stored:
+                yield f"{kind} to {process} is never removed: no `when` was found to refuse it forever"
+            else:
                 yield f"{kind} to {process} is always delivered: it may have an effect, or wait for its `when`"
 
     def sets() -> Iterator[str]:

@@ -4,6 +4,7 @@ message Vote, Proof
 
 process Voter[1]:
     var voted: bool = false
+
     action vote when not voted:
         voted = true
         send Vote to Judge
@@ -11,8 +12,10 @@ process Voter[1]:
 process Judge:
     on start:
         send Proof to Judge
+
     on Vote from v in Voter:
         pass
+
     on Proof from j in Judge:
         require all(signed(Vote, v) for v in Voter)
 

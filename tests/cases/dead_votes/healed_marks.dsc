@@ -4,14 +4,17 @@ message Vote kept
 
 process Voter:
     var again: bool = false
+
     on start:
         send Vote to Judge
+
     action resend when not again:
         again = true
         send Vote to Judge
 
 process Judge:
     var runs: 0..2 = 0
+
     on 1 Vote when runs < 2:
         runs += 1
 
@@ -21,4 +24,5 @@ network:
 
 eventually twice: Judge.runs == 2
 final: true
+
 check c: expect violates twice

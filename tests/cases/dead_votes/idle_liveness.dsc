@@ -8,9 +8,11 @@ process Voter:
 
 process Judge:
     var term: 0..1 = 0
+
     on Vote(t):
         term = 1
 
 always reachable first: Judge.term == 0
 final: true
+
 check c: expect violates first

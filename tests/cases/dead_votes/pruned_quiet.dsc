@@ -9,11 +9,14 @@ process Voter[2]:
 process Judge:
     var done: bool = false
     var won: bool = false
+
     action give_up when not done:
         done = true
+
     on 2 Vote when not done:
         done = true, won = true
 
 invariant settled: quiet implies Judge.won
 final: true
+
 check c: constraint not Judge.done expect violates settled in 3 steps

@@ -9,6 +9,7 @@ process Voter[2]:
 
 process Judge:
     var term: 0..2 = 0
+
     on 2 Vote(t) when t == term:
         term += 1
 
@@ -16,4 +17,5 @@ network:
     order fifo
 
 invariant early: Judge.term < 2
+
 check c: expect violates early in 6 steps
