@@ -7,17 +7,20 @@ which the explanation mentions, and the previous event of its node.
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from itertools import islice, pairwise
-from typing import Any
+from typing import Any, NamedTuple
 
+from dscheck.base.explanation_errors import explanatory
 from dscheck.base.property_kinds import Method
 from dscheck.model.layout import State
 from dscheck.results.counterexample import Reason
-from dscheck.semantics.explain import entry_text, explain_formula
+from dscheck.semantics.explain import entry_text, explain_formula, explain_goal
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.conformance.constraints import RecordedStep
-from dscheck.traces.conformance.near_misses import NearMisses
+from dscheck.traces.conformance.enabling_steps import disabled_enabler
+from dscheck.traces.conformance.near_misses import NearMiss, NearMisses
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchResult
 from dscheck.traces.conformance.send_causes import (
+    describe_reading,
     describe_step,
     step_behind_missing,
     step_behind_surplus,
@@ -38,6 +41,14 @@ _MAX_SOURCES = 200  # search states that are compared with the event
 _MAX_EXPLANATIONS = 2
 _MAX_REASONS = 8
 _MAX_CORE = 4
+
+
+class _Change(NamedTuple):
+    """The last recorded step that changed a variable, its search state, and whether no hidden step did so later."""
+
+    step: RecordedStep
+    matched: Explanation
+    is_last: bool
 
 
 def rejected(kind: str, reason: str, core: Sequence[Witness] = (), **data: Any) -> TraceFinding:
@@ -82,12 +93,18 @@ def _explain_refusal(
     refused = list(map(list, dict.fromkeys(miss.lines for miss, _ in misses)))[:_MAX_EXPLANATIONS]
     best, source = misses[0]
     core = {item.index: "refused"}
+    unsent: list[str] = []
     if deciding := step_behind_surplus(search, source, item):
         qualifier = "" if best.kind == "values" else "only "
         refused = [[*describe_step(search, deciding, qualifier), *best.lines]]
         core[deciding.item.index] = "decides what is sent"
     elif unsent := _explain_unsent(search, item, sources, core):
         refused = [unsent]
+    changes = list(_last_changes(search, "\n".join(refused[0]), source.path()))
+    if not unsent:
+        # Later sources have taken more hidden steps, such as the deliveries of the replies that were sent.
+        latest = next(miss for miss, _ in reversed(misses) if miss.lines == best.lines)
+        refused[0] += _inferred_steps(search, item, latest, changes)
     causes = [line for own in refused for line in own]
     text = "\n".join(causes)
     mentioned = (one for one in search.moves.steps.actors if one and system.process_name(*one) in text)
@@ -100,11 +117,31 @@ def _explain_refusal(
             f"if the program only prints its line after those sends, do not record it as `action={event.action}`"
         )
         core[early.index] = "sent too early"
-    for index, role in _related_events(trace, search, event, "\n".join(refused[0]), source.path()):
+    for index, role in _related_events(trace, event, changes):
         core.setdefault(index, role)
     witnesses = [witness(trace.events[index], role) for index, role in core.items()]
     action = item.first.recorded_name()
     return rejected(best.kind, joined(lines), witnesses, event=item.index, action=action, refused=refused)
+
+
+@explanatory
+def _inferred_steps(
+    search: ConformanceSearch, item: RecordedStep, miss: NearMiss, changes: Sequence[_Change]
+) -> Iterator[str]:
+    """Explain a refusal by a step that no event names: one that the search has taken, or one that it could not take."""
+    for change in changes:
+        if change.is_last and (reading := describe_reading(search, change.step, change.matched)):
+            yield from reading
+            return
+    if item.actor is None:
+        return
+    for unmet in miss.unmet:
+        if found := disabled_enabler(unmet, item.actor, UnprintedSteps(search).unlogged):
+            rule, guard = found
+            reasons = reason_lines(explain_goal(*guard))
+            yield f"an unlogged `{rule.name}` would establish that, but is disabled{':' if reasons else ''}"
+            yield from (f"  {line}" for line in reasons)
+            return
 
 
 def _explain_unsent(
@@ -270,23 +307,28 @@ def _reason_lines(reasons: Sequence[Reason]) -> Iterator[str]:
         yield from (f"  {line}" for line in _reason_lines(reason.because))
 
 
-def _related_events(
-    trace: Trace, search: ConformanceSearch, event: Event, text: str, path: Sequence[Explanation]
-) -> Iterator[tuple[int, str]]:
-    """Yield the index and the role of the events that help to understand the explanation `text` of a refusal."""
+def _last_changes(search: ConformanceSearch, text: str, path: Sequence[Explanation]) -> Iterator[_Change]:
+    """Yield the last recorded change of each variable whose value the explanation `text` of a refusal gives."""
+    matcher = search.moves.matcher
+    for slot, (variable, indices) in enumerate(matcher.layout.slots):
+        names = (matcher.text.slot(slot), entry_text(matcher.system, variable.name, indices))
+        if not any(f" {name} {verb} " in text for name in names for verb in ("is", "=")):
+            continue
+        changes = ((old, new) for new, old in pairwise(reversed(path)) if old.state[slot] != new.state[slot])
+        for later, (old, new) in enumerate(changes):
+            if step := search.step_order.between(old.read, new.read) or new.anticipated:
+                yield _Change(step, new, is_last=later == 0)
+                break
+
+
+def _related_events(trace: Trace, event: Event, changes: Sequence[_Change]) -> Iterator[tuple[int, str]]:
+    """Yield the index and the role of the events that help to understand why an event is refused."""
     if event.msg is not None:
         ends = enumerate(zip(column_of(trace.events, "msg"), column_of(trace.events, "kind"), strict=True))
         others = [index for index, (msg, kind) in ends if msg == event.msg and kind != event.kind]
         yield from ((index, "the other end of the message") for index in others[:1])
-    matcher = search.moves.matcher
-    for slot, (variable, indices) in enumerate(matcher.layout.slots):
-        names = (matcher.text.slot(slot), entry_text(matcher.system, variable.name, indices))
-        if any(f" {name} {verb} " in text for name in names for verb in ("is", "=")):
-            changes = ((old, new) for new, old in pairwise(reversed(path)) if old.state[slot] != new.state[slot])
-            if step := next(
-                filter(None, (search.step_order.between(old.read, new.read) for old, new in changes)), None
-            ):
-                yield step.index, "changed it last"
+    for change in changes:
+        yield change.step.index, "changed it last" if change.is_last else "changed it earlier"
     yield from ((index, "previous event of that node") for index in _previous_at_node(trace, event))
 
 

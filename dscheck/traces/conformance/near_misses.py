@@ -10,7 +10,7 @@ from typing import NamedTuple
 from dscheck.base.wording import listed
 from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.analysis.traversal import conjuncts
-from dscheck.model.domains import Stamp, Value, clocks_in
+from dscheck.model.domains import Bool, Stamp, Value, clocks_in
 from dscheck.model.expressions import Expression, Read
 from dscheck.model.system import Rule
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate, scope_of
@@ -20,6 +20,7 @@ from dscheck.traces.conformance.branches import decisions
 from dscheck.traces.conformance.broadcasts import is_torn
 from dscheck.traces.conformance.candidates import Choices, kinds_sent, recorded_parameters
 from dscheck.traces.conformance.constraints import STARTS, Link, MessagePattern, Mismatch, RecordedStep, SentMessage
+from dscheck.traces.conformance.enabling_steps import Condition
 from dscheck.traces.conformance.free_clocks import FreeClockSteps
 from dscheck.traces.conformance.moves import Configuration, Moves, delivery_of
 from dscheck.traces.conformance.quorum_deliveries import is_bypassed
@@ -46,11 +47,12 @@ class _Rank(IntEnum):
 
 
 class NearMiss(NamedTuple):
-    """Why a transition does not match. `kind` is that of the finding."""
+    """Why a transition does not match. `kind` is that of the finding, and `unmet` has the false guards."""
 
     distance: tuple[int, ...]
     lines: tuple[str, ...]
     kind: str = "not possible"
+    unmet: tuple[Condition, ...] = ()
 
     @property
     def lacks_message(self) -> bool:
@@ -76,7 +78,6 @@ class NearMisses:
         self._matcher, self._system, self._text = moves.matcher, moves.matcher.system, moves.matcher.text
         self._is_delivery = item.first.event.kind == "recv"
         self._kinds = frozenset(item.first.message.kinds or ()) if item.first.message else frozenset[str]()
-        self._conflict_of_sends = _OUT_OF_ORDER if moves.tags.is_fifo else _OTHER_SENDS
         self._known = {
             at: recorded_parameters(self._matcher, item, self._system.rules[at]) for at in sorted(item.rules)
         }
@@ -100,9 +101,11 @@ class NearMisses:
         if best.distance[0] is not _Rank.GUARD or not self._item.is_lone_send:
             return best
         # The event names no step, so any of these may be the one that the program took.
-        disabled = list(dict.fromkeys(miss.lines for miss in misses if miss.distance[0] is _Rank.GUARD))
-        shown = disabled if len(disabled) <= _MAX_DISABLED else [best.lines]
-        return best._replace(lines=tuple(line for lines in shown for line in lines))
+        disabled = {miss.lines: miss for miss in misses if miss.distance[0] is _Rank.GUARD}.values()
+        if len(disabled) > _MAX_DISABLED:
+            return best
+        lines = tuple(line for miss in disabled for line in miss.lines)
+        return best._replace(lines=lines, unmet=tuple(guard for miss in disabled for guard in miss.unmet))
 
     def silent_sender(self) -> Process | None:
         """Return the only process that can have sent a delivered message, if it has none of that kind in flight."""
@@ -216,7 +219,26 @@ class NearMisses:
             return self._other_message(delivery)
         if any(event.is_broadcast for event in (item.first, *item.sends)):
             return f"`{name}` is enabled, but a broadcast stands for all copies of a message, and it sends no more"
-        return f"`{name}` is enabled, but {self._conflict_of_sends}"
+        sent = self._matcher.recordable_sends(step, None)
+        if moves.pending is not None:
+            sent = moves.pending.of_step(item, sent, 0)
+        return f"`{name}` is enabled, but {self._conflict_of_sends(sent)}"
+
+    def _conflict_of_sends(self, pending: Sequence[SentMessage]) -> str:
+        """Say why the send events of the step cannot record the `pending` messages that have their values."""
+        tags = self._moves.tags
+        if not tags.is_fifo:
+            return _OTHER_SENDS
+        events = [one for one in (self._item.first, *self._item.sends) if one.event.kind == "send"]
+        recorded = [one for one in pending if any(self._matcher.is_sent(event, one) for event in events)]
+        for skipped in tags.ahead_of(recorded, pending):
+            if skipped.is_required and skipped not in recorded:
+                missing = f"no earlier event sends {self._text.message(skipped)}"
+                return f"{missing}, which `{self._sending_step(skipped)}` puts ahead of it in the FIFO channel"
+        return _OUT_OF_ORDER if len(events) > 1 else _OTHER_SENDS
+
+    def _sending_step(self, sent: SentMessage) -> str:
+        return "on start" if sent.rule in STARTS else self._system.rules[sent.rule].name
 
     def _other_message(self, delivery: Link) -> str:
         """Explain that the message with a delivery's id is not the one that would match the rest of the event."""
@@ -236,8 +258,8 @@ class NearMisses:
     def _previous_sends(self) -> Iterator[NearMiss]:
         """Compare a lone send with each unmatched message of the previous step of its process."""
         matcher, send, state = self._matcher, self._item.first, self._source.state
-        mine = [sent for sent in self._source.unrecorded if sent.sender == self._item.actor and not sent.reaches_nobody]
-        mine = [sent for sent in mine if not sent.is_overtaken or self._has_recorded_ends(sent)]
+        pending = [one for one in self._source.unrecorded if one.sender == self._item.actor and not one.reaches_nobody]
+        mine = [sent for sent in pending if not sent.is_overtaken or self._has_recorded_ends(sent)]
         if not self._item.is_lone_send or send.message is None:
             return
         for sent in (sent for sent in mine if send.rules is None or sent.rule in send.rules):
@@ -248,8 +270,8 @@ class NearMisses:
                 mismatches.append(Mismatch("`torn`", str(send.torn).lower(), str(not send.torn).lower()))
             if send.is_broadcast and not matcher.broadcasts.containing(sent, mine):
                 mismatches.append(Mismatch("the other end", "a broadcast", "not every node"))
-            name = "on start" if sent.rule in STARTS else self._system.rules[sent.rule].name
-            differences = self._text.differences(mismatches) or self._conflict_of_sends
+            name = self._sending_step(sent)
+            differences = self._text.differences(mismatches) or self._conflict_of_sends(pending)
             step = "an earlier step" if sent.is_overtaken else "the previous step"
             text = f"{step}, `{name}`, sends {self._text.message(sent)}: {differences}"
             lines = [text]
@@ -299,7 +321,8 @@ class NearMisses:
         if rule.kind == "timeout" and is_internal_flag:
             head = f"`{rule.name}` needs a running timer"
         lines = [f"  {fact}" for fact in facts[:MAX_VALUES] if fact != f"{source} = {source}"]
-        yield NearMiss(best.distance, (f"{head}, but:" if lines else head, *lines), best.kind)
+        unmet = ((best.expression, best.scope),) if isinstance(best.expression.domain, Bool) else ()
+        yield NearMiss(best.distance, (f"{head}, but:" if lines else head, *lines), best.kind, unmet)
 
     def _obstacles(self, rule: Rule, at: int, scope: EvaluationScope, known: Choices) -> Iterator[_Obstacle]:
         """Yield what disables a rule, for each way to bind its parameters from position `at` on."""

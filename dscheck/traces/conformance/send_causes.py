@@ -91,6 +91,19 @@ def describe_step(search: ConformanceSearch, step: DecidingStep, qualifier: str 
     return [f"{head}, because:", *(f"  {line}" for line in reasons[:_MAX_LINES])]
 
 
+def describe_reading(search: ConformanceSearch, send: RecordedStep, matched: Explanation) -> list[str]:
+    """Say as which step a send was `matched`, if the handler that usually makes such a send did not."""
+    if matched.before is None or not matched.passed or send.first.event.action:
+        return []
+    taken = matched.passed[-1].rule
+    usual = step_behind_surplus(search, matched.before, send)
+    if usual is None or usual.transition.rule == taken:
+        return []
+    head, *reasons = describe_step(search, usual, "only ")
+    name = search.moves.steps.system.rules[taken].name
+    return [f"the send at {send.first.event.place} was read as `{name}`, since {head}", *reasons]
+
+
 def _steps_back(search: ConformanceSearch, last: Explanation, actor: Actor) -> Iterator[DecidingStep]:
     """Yield the recorded steps of a process that took a transition, the latest first."""
     while (before := last.before) is not None:

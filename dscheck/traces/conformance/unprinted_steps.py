@@ -32,6 +32,11 @@ class UnprintedSteps:
         self._records_messages = any(step.first.message for step in self._steps)
         self._rules = frozenset(self._unrecorded_rules())
 
+    @property
+    def unlogged(self) -> frozenset[int]:
+        """These rules, and the hidden ones."""
+        return self._rules | self._moves.hidden
+
     def _unrecorded_rules(self) -> Iterator[int]:
         rules = self._system.rules
         # In a FIFO network, each vote that a quorum counts is delivered by a separate step.
