@@ -1,6 +1,9 @@
 """The vector clocks of a trace: validates those that it records, and reconstructs those that it does not."""
 
+from collections.abc import Iterator
 from dataclasses import replace
+from itertools import pairwise
+from typing import NamedTuple
 
 from dscheck.base.record import record
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, require_memory
@@ -25,7 +28,7 @@ from dscheck.traces.causality.vector_rules import (
     VectorFault,
 )
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event_descriptions import placed, witness
+from dscheck.traces.event_descriptions import entries, placed, witness
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import marks_of
@@ -60,6 +63,15 @@ class ClockResult:
     unexplained: int = 0
 
 
+class _WrongMerge(NamedTuple):
+    """The column of a node, the rows of a delivery and its send, and the clock that the delivery should have."""
+
+    node: int
+    delivery: int
+    send: int
+    expected: Numbers
+
+
 def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
     """Check all vector clocks of a trace.
 
@@ -73,6 +85,8 @@ def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
     if (fault := check_recorded_vectors(trace).fault) is not None:
         other = int(rows[fault.other]) if fault.other >= 0 else -1
         explained = _explained(columns, rows, replace(fault, row=int(rows[fault.row]), other=other))
+        if fault.kind == NOT_CLOSED:
+            explained = _with_first_wrong_merge(trace, matching, rows, fault.row, explained)
         deliveries = stamped[matching.send_of.deliveries].sum() + stamped[list(matching.candidates)].sum()
         return ClockResult(explained, int(deliveries))
     merges = Merges(trace, matching)
@@ -80,6 +94,53 @@ def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
     unexplained = merges.count_unexplained() if matching.send_of or matching.candidates else 0
     found = _disagreement(trace, rows, matching) if fault is None else _explained(columns, rows, fault)
     return ClockResult(found, merges.count_deliveries(), unexplained)
+
+
+def _with_first_wrong_merge(trace: Trace, matching: Matching, rows: Numbers, offender: int, fault: Fault) -> Fault:
+    """Add the delivery at which a clock first departs from the maximum of the previous clock and the received one.
+
+    It is one of the offender's node, or else one that the offender's clock counts. `rows` have a clock, and `offender`
+    is an index into them.
+    """
+    columns = columns_of(trace)
+    past = columns.recorded_vectors[offender]
+    wrong = [one for one in _wrong_merges(trace, matching, rows) if one.expected[one.node] <= past[one.node]]
+    if not wrong:
+        return fault
+    first = min(wrong, key=lambda one: (one.node != columns.node[rows[offender]], one.expected.sum()))
+    delivery, send = columns.event(first.delivery), columns.event(first.send)
+    recorded = delivery.vector or {}
+    merged = zip(columns.nodes, first.expected.tolist(), strict=True)
+    expected = {node: count for node, count in merged if recorded.get(node, 0) != count}
+    found = {node: recorded.get(node, 0) for node in expected}
+    reason = (
+        f"{fault.reason}. The first wrong merge of {delivery.node} is at {delivery.place}: it has {entries(found)}, "
+        f"but the maximum of its previous clock and that of {send.place} has {entries(expected)}"
+    )
+    if any(one.place == delivery.place for one in fault.core):
+        return replace(fault, reason=reason)
+    return Fault(fault.kind, reason, (*fault.core, witness(delivery, "first wrong merge")))
+
+
+def _wrong_merges(trace: Trace, matching: Matching, rows: Numbers) -> Iterator[_WrongMerge]:
+    """Yield the first wrong merge of each node, among the deliveries for which all three clocks are recorded."""
+    columns = columns_of(trace)
+    clocks = columns.recorded_vectors
+    clock_of = np.full(len(columns.index), -1)
+    clock_of[rows] = np.arange(len(rows))
+    send_of = np.full(len(columns.index), -1)
+    send_of[columns.row[matching.send_of.deliveries]] = columns.row[matching.send_of.sends]
+    is_comparable = (send_of >= 0) & (clock_of >= 0) & (clock_of[send_of] >= 0)
+    for node, (start, end) in enumerate(pairwise(columns.starts)):
+        own = start + np.flatnonzero(is_comparable[start:end])
+        own = own[(own == start) | (clock_of[own - 1] >= 0)]
+        found = clocks[clock_of[own]]
+        previous = clocks[clock_of[own - 1]] * (own > start)[:, None]
+        expected = np.maximum(previous, clocks[clock_of[send_of[own]]])
+        expected[:, node] = found[:, node]
+        follows = found[:, node] == previous[:, node] + 1  # Otherwise a missing event may explain the difference.
+        for at in np.flatnonzero(follows & (found != expected).any(axis=1))[:1]:
+            yield _WrongMerge(node, int(own[at]), int(send_of[own[at]]), expected[at].copy())
 
 
 def _disagreement(trace: Trace, rows: Numbers, matching: Matching) -> Fault | None:

@@ -72,7 +72,8 @@ EFFECT_FIRST = "effect before cause"
 TOO_LARGE = "too large"
 _CLOCKS = "clocks"
 _AMBIGUOUS = "ambiguous send"
-_DOUBTS = (UNRECORDED, _CLOCKS, _AMBIGUOUS)  # the kinds of fault whose reason is a `Doubt`
+_NO_ENTRY = "no own entry"
+_DOUBTS = (UNRECORDED, _CLOCKS, _AMBIGUOUS, _NO_ENTRY)  # the kinds of fault whose reason is a `Doubt`
 _OWN_IDS = "Give each send its own id."
 _MAX_EVENTS_FOR_CULPRIT = 50_000  # Finding the culprit takes one check per suspect, and cannot change the verdict.
 _SUBJECTS = ("vector clocks", "Lamport clocks", "hybrid clocks", "versions", "messages")
@@ -238,7 +239,7 @@ def _clock_fault(
         counts["learned entries"] = matrix.learned
         counts["receipts with known sending"] = result.deliveries
         if result.fault is not None:
-            return result.fault
+            return _unless_entry_is_misnamed(trace, result.fault)
         if result.unexplained:
             unchecked.append(
                 f"{counted(result.unexplained, 'clock')} may have merged a message whose send is not known"
@@ -280,6 +281,19 @@ def _clock_fault(
         unchecked.append(f"{counted_with(unmatched, 'receive event', 'has', 'have')} no known send to compare with")
         data["unmatched"] = unmatched
     return None
+
+
+def _unless_entry_is_misnamed(trace: Trace, fault: Fault) -> Fault:
+    """Doubt a gap if no clock names its node, but some name no node, as `10.0.0.7` may stand for `alice`."""
+    first = fault.core[0]
+    names = packed(trace.events).clock_names()
+    nodes = {*trace.header.nodes, *nodes_in(trace.events)}
+    others = [name for name in names if name not in nodes]
+    if fault.kind != GAP or first.node in names or not others:
+        return fault
+    problem = f"No vector clock has an entry for the node {first.node}, and no node is called {listed_values(others)}."
+    remedy = "Name each node as the clocks do, with `node=` after `as` or in a mapping file."
+    return Fault(_NO_ENTRY, Doubt(Cause.AMBIGUOUS, problem, remedy), (replace(first, role=""),))
 
 
 def _versions_without_key(trace: Trace) -> int:

@@ -127,15 +127,22 @@ def _order(nodes: tuple[str, ...], entries: int) -> Sequence[str] | None:
 
 
 def _by_number(files: Sequence[Sequence[Event]], nodes: tuple[str, ...]) -> Mapping[str, str]:
-    """Map entries such as `0` and `1` to nodes such as `P0` and `P1`, if the names have that form."""
+    """Map entries such as `0` and `1` to nodes such as `P0` and `P1`, or the reverse, if numbers identify both."""
     clocked = [events for events in files if packed(events).clock_names()]
     first = next((event for events in clocked for event in events if event.vector), None)
     if first is None or not first.vector or first.node in first.vector:
         return {}
     names = {name for events in clocked for name in packed(events).clock_names()}
     numbers = {match[1]: node for node in nodes if (match := _NUMBERED.fullmatch(node))}
-    fits = len(numbers) == len(nodes) and numbers.keys() <= names and not names & set(nodes)
-    return {name: numbers.get(name, name) for name in sorted(names)} if fits else {}
+    if len(numbers) < len(nodes) or not names.isdisjoint(nodes):
+        return {}
+    if numbers.keys() <= names:
+        return numbers
+    numbered = [match for name in names if (match := _NUMBERED.fullmatch(name))]
+    entries = {match[1]: match[0] for match in numbered}
+    if len(entries) < len(numbered) or not numbers.keys() <= entries.keys():
+        return {}
+    return {entries[number]: node for number, node in numbers.items()}
 
 
 def renamed(events: Sequence[Event], names: Mapping[str, str]) -> Sequence[Event]:

@@ -63,8 +63,8 @@ def test_entries_may_have_the_numbers_of_the_nodes() -> None:
     (trace,) = read(text, pattern=PATTERN)
     assert trace.events[1].vector == {"P0": 1, "P1": 1, "2": 0}
     assert check(trace).outcome is TraceOutcome.ACCEPTED
-    (wrong,) = read(text.replace("P0", "0"), pattern=PATTERN)
-    assert check(wrong).outcome is TraceOutcome.REJECTED
+    (mixed,) = read(text.replace("P0", "0"), pattern=PATTERN)
+    assert check(mixed).outcome is TraceOutcome.UNKNOWN
 
 
 def test_clock_list_needs_an_explicit_node_order() -> None:
