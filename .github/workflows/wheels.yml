@@ -20,7 +20,7 @@ jobs:
         run: test "$(dscheck --version)" = "dscheck ${GITHUB_REF_NAME#v}"
       - run: python -m hatchling build --target sdist
       - run: python scripts/build_wheels.py
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: dist
           path: dist
@@ -42,7 +42,7 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: dist
           path: dist

@@ -202,20 +202,22 @@ def _interrupt(thread: int, reason: type[OutOfTime | OutOfMemory]) -> bool:
     import ctypes  # Rarely needed, and slow to import.
 
     send = ctypes.pythonapi.PyThreadState_SetAsyncExc
-    if _is_in_fragile_call(sys._current_frames().get(thread)):
+    if is_in_fragile_call(sys._current_frames().get(thread)):
         return False
     send(ctypes.c_ulong(thread), ctypes.py_object(reason))
     return True
 
 
-def _is_in_fragile_call(frame: FrameType | None) -> bool:
-    """Return whether a stack is in a part of z3 that must not be interrupted.
+def is_in_fragile_call(frame: FrameType | None) -> bool:
+    """Return whether a stack is in a call that must not be interrupted.
 
-    Its constructors and finalizers count references, so a term could be freed twice. ctypes calls `from_param`, and
-    would turn the interrupt into an `ArgumentError`.
+    Python discards an exception in a finalizer. z3's constructors count references, so a term could be freed twice.
+    ctypes calls `from_param`, and would turn the interrupt into an `ArgumentError`.
     """
     while frame is not None:
-        if frame.f_globals.get("__package__") == "z3" and frame.f_code.co_name in {"__init__", "__del__", "from_param"}:
+        name = frame.f_code.co_name
+        is_in_z3 = frame.f_globals.get("__package__") == "z3"
+        if name == "__del__" or (is_in_z3 and name in {"__init__", "from_param"}):
             return True
         frame = frame.f_back
     return False

@@ -8,20 +8,12 @@ from contextlib import contextmanager
 from threading import Timer, main_thread
 from types import FrameType
 
+from dscheck.base.limits import is_in_fragile_call
 from dscheck.cli.progress import restore_cursor
 from dscheck.results.verdict import EXIT_INTERRUPTED
 
 _RETRY_DELAY = 0.01
-"""Seconds to wait before resending a signal that arrived during a finalizer."""
-
-
-def _in_finalizer(frame: FrameType | None) -> bool:
-    """Return whether a `__del__` method is on the call stack."""
-    while frame is not None:
-        if frame.f_code.co_name == "__del__":
-            return True
-        frame = frame.f_back
-    return False
+"""Seconds to wait before resending a signal that arrived during a fragile call."""
 
 
 def _signal_main_thread(number: int) -> None:
@@ -39,7 +31,7 @@ def interrupts() -> Iterator[None]:
     """Stop the search with partial results on the first signal, and exit immediately on the second."""
 
     def interrupt(number: int, frame: FrameType | None) -> None:
-        if _in_finalizer(frame):  # Python discards exceptions raised in finalizers, such as Z3's, so try again shortly.
+        if is_in_fragile_call(frame):
             retry = Timer(_RETRY_DELAY, _signal_main_thread, (number,))
             retry.daemon = True
             retry.start()

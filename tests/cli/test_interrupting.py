@@ -1,9 +1,12 @@
 """Signals stop a run even during a finalizer or a Z3 call."""
 
 import signal
+import sys
+import time
 from time import sleep
 
 import pytest
+import z3
 
 from dscheck.cli.interrupts import interrupts
 
@@ -30,3 +33,23 @@ def end_and_wait() -> None:
 def test_ctrl_c_while_an_object_is_freed_is_not_lost() -> None:
     with pytest.raises(KeyboardInterrupt), interrupts():
         free_one_and_wait()
+
+
+def test_interrupt_waits_until_ctypes_has_converted_an_argument_for_z3():
+    converted = []
+
+    def interrupt_in_conversion(frame, event, _):
+        if event == "call" and frame.f_code.co_name == "from_param":
+            sys.setprofile(None)
+            signal.raise_signal(signal.SIGINT)
+            converted.append(True)
+
+    def use_z3():
+        context = z3.Context()
+        sys.setprofile(interrupt_in_conversion)
+        z3.Int("x", context)
+        time.sleep(10)
+
+    with interrupts(), pytest.raises(KeyboardInterrupt):
+        use_z3()
+    assert converted

@@ -274,7 +274,7 @@ def test_a_run_is_a_code_flow_step_by_step(samples):
     (result,) = json.loads(render_report(samples["broken"], "sarif"))["runs"][0]["results"]
     steps = result["codeFlows"][0]["threadFlows"][0]["locations"]
     assert [step["executionOrder"] for step in steps] == [1, 2, 3, 4, 5, 6]
-    assert steps[0]["location"]["message"]["text"] == "1. Client[0] ask; Client[0].mode = waiting"
+    assert steps[0]["location"]["message"]["text"] == r"1. Client\[0\] ask; Client\[0\].mode = waiting"
     assert result["locations"][0]["physicalLocation"]["region"] == {"startLine": 31}
 
 

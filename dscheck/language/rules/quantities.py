@@ -1,7 +1,8 @@
 """Captures with a unit, such as `{time}ms`. Go and many libraries print a larger value in a larger unit: `1.2s`."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
+from itertools import chain
 from typing import NamedTuple
 
 from dscheck.language.rules.template_patterns import DISCARD, SKIP, VALUE_HOLE, Translator
@@ -57,6 +58,20 @@ def larger_units(template: str) -> Iterator[LargerUnit]:
                 value = re.compile(rf"(?<![\w.])(?=[0.]*+[1-9])[\d.]++ ?(?:{larger}){further_parts}\b")
                 context = Translator().for_match(value.sub(_PLACEHOLDER, bare))
                 yield LargerUnit(value, re.compile(context, re.DOTALL), tuple(value.findall(bare)))
+
+
+def unit_filter(units: Iterable[str]) -> Callable[[str], object]:
+    """Return a quick test that every line passes which has one of some units, or a number with a larger one."""
+    alternatives = []
+    for unit in units:
+        scale, rank = _SCALE_OF[unit]
+        alternatives.append(unit)
+        larger = chain.from_iterable(names.split("|") for names in scale[rank + 1 :])
+        # Lines have many digits, so the search is faster if it begins with the unit.
+        alternatives += (rf"{name}(?![A-Za-z])(?:(?<=[\d.]{name})|(?<=[\d.] {name}))" for name in larger)
+    if not all(map(str.isascii, alternatives)):  # JSON may escape the `µ`.
+        alternatives.append(r"\\u")
+    return re.compile("|".join(alternatives)).search
 
 
 def unit_remedy(template: str) -> str:

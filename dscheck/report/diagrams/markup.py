@@ -26,11 +26,16 @@ def element(tag: str, attributes: Mapping[str, object], content: str = "") -> st
         content: markup that is already escaped.
     """
     attribute_text = "".join(
-        f' {name.replace("_", "-")}="{escaped(_number(value))}"'
+        f' {name.replace("_", "-")}="{_attribute_value(value)}"'
         for name, value in attributes.items()
         if value is not None
     )
     return f"<{tag}{attribute_text}>{content}</{tag}>" if content else f"<{tag}{attribute_text}/>"
+
+
+def _attribute_value(value: object) -> str:
+    """Escape line breaks too, which a parser would turn into spaces (XML 1.0, section 3.3.3)."""
+    return escaped(_number(value)).replace("\n", "&#10;")
 
 
 def _number(value: object) -> str:

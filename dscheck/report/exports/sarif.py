@@ -42,6 +42,11 @@ def report_as_sarif(report: Report | TraceReport) -> str:
 
 
 def _message(text: str) -> dict[str, str]:
+    """Escape square brackets, which otherwise may denote a link (SARIF section 3.11.6), and backslashes before them."""
+    return _format_string(re.sub(r"(?<!\\)(\\*+)([\[\]])", r"\1\1\\\2", text))
+
+
+def _format_string(text: str) -> dict[str, str]:
     """Double the braces, which otherwise denote placeholders (SARIF section 3.11.5)."""
     return {"text": text.replace("{", "{{").replace("}", "}}")}
 
@@ -91,9 +96,9 @@ def _rule(finding: Finding, *, of_trace: bool) -> dict[str, Any]:
         remedy = "Run `dscheck check` on the specification for details. An unknown result may need higher limits."
     return {
         "id": rule,
-        "shortDescription": _message(title),
-        "fullDescription": _message(description),
-        "help": _message(remedy),
+        "shortDescription": _format_string(title),
+        "fullDescription": _format_string(description),
+        "help": _format_string(remedy),
     }
 
 

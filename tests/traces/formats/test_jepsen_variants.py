@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 import dscheck
+from dscheck.cli import commands
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceOutcome
@@ -243,3 +244,22 @@ def test_columns_may_be_aligned_with_several_tabs(value: str, expected: str, tmp
 def test_a_last_line_may_end_before_the_function(cut: str, tmp_path: Path) -> None:
     (file := tmp_path / "jepsen.log").write_text("\n".join(f"INFO jepsen.util - {line}" for line in (*WRITTEN, cut)))
     assert dscheck.verify(file).outcome == "accepted"
+
+
+@pytest.mark.parametrize(
+    ("line", "exit_code"),
+    [
+        ("1    :ok    :read    5", 0),
+        ("1 :ok :read 6", 1),
+        ("1 :ok :read 5 6", 2),
+        ("1 :ok :read 5 2 :invoke :read nil", 2),
+        (":nemesis :info :start nil 1 :ok :read 6", 2),
+        ("1 :ko :read 6", 3),
+        ("c :ok :read 6", 3),
+    ],
+)
+def test_history_whose_tabs_became_spaces(line, exit_code, tmp_path):
+    path = tmp_path / "history.txt"
+    start = "0 :invoke :write 5\n0 :ok :write 5\n0 :invoke :read nil\n0 :ok :read 5\n1 :invoke :read nil\n"
+    path.write_text(f"{start}{line}\n", "utf-8")
+    assert commands.run(["verify", str(path)]) == exit_code

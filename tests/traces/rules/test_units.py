@@ -1,8 +1,12 @@
 """A line that differs from a template in a larger unit is a near match."""
 
+import json
+
 import pytest
 
 import dscheck
+from dscheck.language.rules.quantities import unit_filter
+from dscheck.language.rules.templates import template_of
 from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, fast_path
 
 IN_SECONDS = 'event slow = "took {t}s"\n'
@@ -44,3 +48,14 @@ def test_only_an_unread_larger_unit_is_unknown(template, line, more, outcome, tm
     for thresholds in (NEVER, AT_ONCE):
         with fast_path(thresholds):
             assert dscheck.verify(tmp_path / "db.log", rules=tmp_path / "rules.dsc").outcome == outcome
+
+
+@pytest.mark.parametrize("text", ["{t}ms", "{t} ms", "{t}ns", "{t}µs", "{t}h", "{n}MB {t}ms"])
+def test_unit_filter_passes_every_line_that_concerns_a_template(text):
+    template = template_of("e", text, 1)
+    passes = unit_filter(template.units)
+    for line in ("3ms", "3 ms", "1.2s", "1m3s", "2 minutes.", "4µs", "7ns", "5.s", "1h", "2GB 1s", "items"):
+        if template.exact.search(line) or template.loose.match(line) or template.has_larger_unit(line):
+            assert passes(line)
+            assert passes(json.dumps(line))
+    assert not passes("read 31 rows in 13 segments")

@@ -121,14 +121,15 @@ def _json_values(cursor: JsonCursor) -> Iterator[tuple[int, Any]]:
 
 
 _LOGGED = r"jepsen\.(?:util|print)(?: -|:)?\s+"
-_PLAIN = r"^(?=[^\t\n]+\t:[a-z]+\t)"  # `history.txt` is recognized by its tabs
+_SPACED_COLUMNS = r" ++:(?:invoke|ok|fail|info) ++:"  # Copying from a terminal turns tabs into spaces.
+_PLAIN = rf"^(?=[^\t\n]+\t:[a-z]+\t|(?:\d++|:nemesis){_SPACED_COLUMNS})"  # a line of `history.txt`
 _OPERATION = lazy_pattern(
     rf"(?:{_LOGGED}|{_PLAIN})(?P<process>:?[\w-]+)\s+:(?P<type>invoke|ok|fail|info)\s+(?P<rest>\S.*?)\s*\Z"
 )
 _FROM_HERE = lazy_pattern(rf"{_LOGGED}:?[\w-]+\s+:[a-z]+\s")
-_COLUMNS = r"\t:(?:invoke|ok|fail|info)\t:"
+_COLUMNS = rf"\t:(?:invoke|ok|fail|info)\t:|\d{_SPACED_COLUMNS}"
 _DAMAGED = lazy_pattern(
-    rf"^\s*\d+(?:\s+:(?:invoke|ok|fail|info)\b|\t:?\w+\t:)|{_COLUMNS}"
+    rf"^\s*\d+(?:\s+:(?:invoke|ok|fail|info)\b|\t:?\w+\t:| +:?\w+ +:\w)|{_COLUMNS}|^[\w-]*+{_SPACED_COLUMNS}"
     rf"|{_LOGGED}(?:\d+\t\S*|\S+\s+:(?:invoke|ok|fail|info))\s"
 )
 _SECOND_OPERATION = lazy_pattern(rf"{_COLUMNS}|{_LOGGED}:?[\w-]+\s+:(?:invoke|ok|fail|info)\s")
