@@ -115,7 +115,7 @@ def analyse(source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = Fals
         for process in symbols.processes.values()
         for handler in process.handlers
     ):
-        ctx, all_sends = _check_replies_to_unsent(declared, sends)
+        ctx, all_sends = _check_replies_to_unsent(declared, ctx, sends)
     else:
         all_sends = sends
     check_properties(ctx)
@@ -198,9 +198,16 @@ def _check_units(checked: CheckedSpec) -> None:
         raise SpecError(checked.source, errors)
 
 
-def _check_replies_to_unsent(declared: Context, sends: Sends) -> tuple[Context, Sends]:
-    """Add the sends of handlers whose message nobody sends, since a Byzantine process can still trigger them."""
+def _check_replies_to_unsent(declared: Context, previous: Context, sends: Sends) -> tuple[Context, Sends]:
+    """Add the sends of handlers whose message nobody sends, since a Byzantine process can still trigger them.
+
+    In a spec with errors, such as `send Ping to Sever`, the message may only seem unsent. Its sender then stays
+    unknown, as in the `previous` round.
+    """
     ctx = _check_round(declared, sends, last=True)
+    errors = ctx.findings.errors()
+    if declared.findings.errors() or any(error in errors for error in previous.findings.errors()):
+        return previous, sends
     while not ctx.usage.sends.keys() <= sends.places.keys():
         extended = Sends({**sends.places, **ctx.usage.sends})
         rechecked = _check_round(declared, extended, last=True)

@@ -72,6 +72,7 @@ def _check_handler(ctx: Context, process: ProcessInfo, handler: syntax.Handler, 
     else:
         fields = [field.name.name for field in message.fields]
         check_count(inner, handler.message, len(handler.parameters), fields, message.name.span)
+        _warn_about_misplaced_field(ctx, handler, fields)
     sender: Type = Unknown()
     if handler.sender is not None or handler.threshold is not None:
         sender = sender_type(inner, handler, process, sends, last=last)
@@ -99,6 +100,20 @@ def _check_handler(ctx: Context, process: ProcessInfo, handler: syntax.Handler, 
     elif handler.sender is not None:
         inner = inner.bind(handler.sender, sender, "the sender of the message")
     _check_step(inner, handler.when, handler.body)
+
+
+def _warn_about_misplaced_field(ctx: Context, handler: syntax.Handler, fields: list[str]) -> None:
+    """Warn about `on Put(value, key)` for `message Put(key: …, value: …)`."""
+    for parameter, field in zip(handler.parameters, fields, strict=False):
+        if parameter.name != field and parameter.name in fields:
+            ctx.findings.warning(
+                "DS0430",
+                f"`{parameter.name}` is bound to the field `{field}`, not to the field `{parameter.name}`",
+                parameter.span,
+                "a handler binds fields by position",
+                advice=f"follow the order of `{handler.message.name}({', '.join(fields)})`, or choose another name",
+            )
+            return
 
 
 def _warn_about_python_value(ctx: Context, handler: syntax.Handler, field: syntax.Identifier) -> None:

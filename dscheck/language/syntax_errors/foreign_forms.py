@@ -69,6 +69,10 @@ _FORMS = (
         "its value is missing", "write `var n: 0..3 = 0`, or `var n: 0..3 in {0, 1}` for several", member=None,
     ),
     _form(
+        r"final +(?P<it>)$", r"\w+ *:", "`final` takes no name", "a violation of `final:` is reported as a deadlock",
+        "remove the name, or write `invariant NAME: quiet implies …` for a property with a name", member=False,
+    ),
+    _form(
         r"const (?P<it>\w+) *$", r":", "a constant takes no type", "its type is inferred",
         "write `const N = 3`, or `const N = 3 in 1..5` to limit what checks may set", member=False,
     ),
