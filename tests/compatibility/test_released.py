@@ -1,4 +1,4 @@
-"""Interfaces and saved files of version 0.1 keep working. Never regenerate the files in `released`."""
+"""Interfaces and saved files of versions 0.1 and 0.6 keep working. Never regenerate the files in `released`."""
 
 import importlib
 import inspect
@@ -15,7 +15,18 @@ import dscheck
 from dscheck.cli import commands
 
 RELEASED = Path(__file__).with_name("released")
-SURFACE = json.loads((RELEASED / "surface.json").read_text("utf-8"))
+
+
+def surface(part):
+    """Return the names that any release has, by export or by command."""
+    names = {}
+    for path in sorted(RELEASED.rglob("surface.json")):
+        for owner, own in json.loads(path.read_text("utf-8"))[part].items():
+            names.setdefault(owner, set()).update(own)
+    return names
+
+
+SURFACE = {part: surface(part) for part in ("python", "commands")}
 
 
 def run(*arguments, stdin=""):
@@ -53,9 +64,11 @@ def test_commands_keep_their_options(name):
 
 
 @pytest.mark.parametrize(("file_name", "key"), [("check.json", "files"), ("verify.json", "traces")])
-def test_reports_open_without_loss(file_name, key):
-    saved = json.loads((RELEASED / file_name).read_text("utf-8"))
-    reopened = json.loads(run("report", file_name, "--format", "json").stdout)
+@pytest.mark.parametrize("folder", [RELEASED, RELEASED / "0.6"], ids=["0.1", "0.6"])
+def test_reports_open_without_loss(folder, file_name, key, capsys):
+    saved = json.loads((folder / file_name).read_text("utf-8"))
+    commands.run(["report", str(folder / file_name), "--format", "json"])
+    reopened = json.loads(capsys.readouterr().out)
     assert leaves(saved[key]) <= leaves(reopened[key])
 
 
