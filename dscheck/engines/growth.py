@@ -1,11 +1,10 @@
 """Diagnoses an infinite state space by finding a channel or clock that grows without bound.
 
 Random walks look for a short sequence of steps that restores the state except for extra messages or a larger
-clock. Such a sequence can usually repeat forever. With real time it must also be seen to repeat, since deadlines
-often force the extra messages to arrive first.
+clock. It must also be seen to repeat, since `silence` or a deadline may force the extra messages to arrive first.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from itertools import islice
 from random import Random
@@ -26,6 +25,7 @@ _QUICK_WALKS = 4  # while a search waits
 _STEPS = 200  # of each walk
 _MAX_REPETITION = 12  # The maximum length of a repeating sequence.
 _TIMED_ROUNDS = 8  # How often it must repeat in a system with real time.
+_MAX_RETRACED = 20  # states after each step of a repetition
 _TIME_LIMIT = Limits(timeout=1)
 
 
@@ -56,6 +56,8 @@ def growth_of(system: System, *, is_quick: bool = False) -> Growth | None:
     slots = layout_of(system).slots
     time = [slot for slot, (variable, _) in enumerate(slots) if variable.role == "time"]
     growing = [slot for slot, (variable, _) in enumerate(slots) if is_unbounded(variable.domain) and slot not in time]
+    if "network.capacity" in system.settings:
+        growing = [slot for slot in growing if slots[slot][0].role != "channel"]
     if not growing:
         return None
     found: list[_Repetition] = []
@@ -83,7 +85,12 @@ def _repetitions(stepper: Stepper, growing: list[int], time: list[int], random: 
             for back, (before, same) in enumerate(reversed(path[-_MAX_REPETITION:])):
                 if rest == same and (slot := _grown(before, after, growing)) is not None:
                     sequence = (*rules[len(rules) - back :], rule)
-                    if not time or _can_follow(stepper, after, sequence * _TIMED_ROUNDS):
+                    if time:
+                        repeats = _can_follow(stepper, after, sequence * _TIMED_ROUNDS)
+                    else:
+                        rests = [*(bounded for _, bounded in path[len(path) - back :]), rest]
+                        repeats = _can_retrace(stepper, after, zip(sequence, rests, strict=True), unbounded)
+                    if repeats:
                         yield _Repetition(sequence, slot, after)
                         return
 
@@ -96,6 +103,16 @@ def _can_follow(stepper: Stepper, state: State, rules: tuple[int, ...]) -> bool:
             return False
         state = stepper.normalise(raw)
     return True
+
+
+def _can_retrace(stepper: Stepper, start: State, steps: Iterable[tuple[int, State]], unbounded: list[int]) -> bool:
+    """Return whether some run takes these steps, each given by its rule and the bounded part of its successor."""
+    states = [start]
+    for rule, rest in steps:
+        edges = (edge for state in states for edge in stepper.edges(state))
+        successors = (stepper.normalise(raw) for index, raw, _, _ in edges if index == rule and raw is not None)
+        states = list(islice((state for state in successors if _rest(state, unbounded) == rest), _MAX_RETRACED))
+    return bool(states)
 
 
 def _rest(state: State, growing: list[int]) -> State:

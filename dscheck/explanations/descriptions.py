@@ -67,7 +67,8 @@ def describe_run(system: System, name: str, run: Run) -> Counterexample:
     if initial is None:
         return Counterexample(name, {}, {}, ())
     values = dict(describer.values(initial)), dict(describer.json_values(initial))
-    return Counterexample(name, *values, tuple(describer.steps(run)), sent=tuple(describer.in_flight(initial)))
+    sent = tuple(describer.in_flight(initial))
+    return Counterexample(name, *values, tuple(describer.steps(run)), sent=sent, starts_from=system.starts_from)
 
 
 def describe_step(system: System, before: State, transition: Transition) -> Step:

@@ -7,15 +7,18 @@ from itertools import takewhile
 from dscheck.base.explanation_errors import explanatory
 from dscheck.base.record import mutable
 from dscheck.base.wording import listed
-from dscheck.model.analysis.read_sets import reads_in, writes_in
+from dscheck.explanations.descriptions import Describer
+from dscheck.model.analysis.read_sets import read_by, reads_in, writes_in
+from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Rule, System, up_name
 from dscheck.results.counterexample import Counterexample, MessageEvent, Reason, Step, expires_in
+from dscheck.semantics.data_flow import flow_of
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.replay import Run
+from dscheck.semantics.step import Transition
 
 _MAX_MESSAGES = 2
 _MAX_VARIABLES = 6
-_LOSSES = frozenset({"lost", "dropped", "discarded"})
 
 
 @mutable
@@ -42,15 +45,16 @@ def faults_of(system: System, run: Run, described: Counterexample) -> Iterator[R
     """Describe the faults of a run in order. Advice on modelling a fault is nested below it."""
     collector = _Collector(system, described.initial)
     collector.add_start()
+    states = run.states
     for number, (transition, step) in enumerate(zip(run.steps, described.steps, strict=True), start=1):
-        collector.add_step(number, system.rules[transition.rule], step)
+        collector.add_step(number, states[number - 1], transition, step)
     if described.loop_from is not None:
         collector.advise_on_fairness(run, described.loop_from)
     return (fault.reason() for fault in collector.faults)
 
 
 class _Collector:
-    """Follows a run, and attributes each lost message to the crash or link failure that is in effect."""
+    """Follows a run, and attributes each lost message to the crash or link failure that has caused the loss."""
 
     def __init__(self, system: System, initial: Mapping[str, str]) -> None:
         self.faults: list[_Fault] = []
@@ -70,10 +74,11 @@ class _Collector:
         for process in (name.removesuffix(" up") for name in false if name.endswith(" up")):
             self._crashes[process] = self._add(0, f"{process} is down")
 
-    def add_step(self, number: int, rule: Rule, step: Step) -> None:
+    def add_step(self, number: int, before: State, transition: Transition, step: Step) -> None:
+        rule = self._system.rules[transition.rule]
         match rule.kind:
             case "recover":
-                self._add_recovery(number, rule, step)
+                self._add_recovery(number, rule, step, _reinitialised(self._system, before, transition))
             case "cut":
                 self._cuts[_link(step)] = self._add(number, f"link {step.bindings['a']}–{step.bindings['b']} is cut")
             case "heal":
@@ -86,45 +91,62 @@ class _Collector:
                 self._add(number, f"{step.process} handles {rule.subject} again")
         if rule.kind == "crash" or (rule.torn and not step.failure):
             self._add_crash(number, rule, step)
-        for message in (*step.received, *step.sent, *step.discarded):
-            if message.kind in _LOSSES:
-                self._add_loss(number, step, message)
+        for message in (*step.received, *step.sent):
+            if message.kind == "dropped":
+                self._add_drop(number, message, transition.successor or before)
+            elif message.kind == "discarded":
+                self._add_loss(number, message, self._crashes.get(message.receiver))
+            elif message.kind == "lost":
+                self._add_loss(number, message, None)
+        for message in step.discarded:
+            self._add_loss(number, message, self._clearing_fault(step, message))
 
     def _add_crash(self, number: int, rule: Rule, step: Step) -> None:
         fault = self._add(number, f"{step.process} crashes{' in mid-step' if rule.torn else ''}")
         self._crashes[step.process] = fault
         if step.bindings.get("durable writes kept") == "false":
             fault.effects.append("undoes the writes of that step")
-        if not rule.torn:
-            fault.effects += self._resets(rule, step, set())
         if timers := [_own_name(timer) for timer in step.timers if not expires_in(step, timer)]:
             fault.effects.append(f"stops timer {listed(timers, _MAX_VARIABLES)}")
 
-    def _add_recovery(self, number: int, rule: Rule, step: Step) -> None:
+    def _add_recovery(self, number: int, rule: Rule, step: Step, reinitialised: set[str]) -> None:
         self._crashes.pop(step.process, None)
         fault = self._add(number, f"{step.process} recovers")
-        fault.effects += self._resets(rule, step, _volatile_variables(rule))
+        changed = (_own_name(change.variable) for change in step.changes if change.variable not in step.timers)
+        if lost := [name for name in changed if f"{rule.process}.{name}" in reinitialised]:
+            fault.effects.append(f"resets {listed(lost, _MAX_VARIABLES)}")
         has_hook = rule.span is not None
         if not has_hook and (durable := _durable_reads_on_start(self._system, rule)):
             names = listed(durable, _MAX_VARIABLES)
             self._advise(fault, f"`on start` reads {names}, but does not run again: add `on recover`")
 
-    def _resets(self, rule: Rule, step: Step, volatile: set[str]) -> Iterator[str]:
-        """Name the `volatile` variables that a step changes, and those that its hook sets to initial values."""
-        names = []
-        for change in step.changes:
-            name = _own_name(change.variable)
-            is_reset = f"{rule.process}.{name}" in volatile or change.after == self._initial[change.variable]
-            if name and is_reset and change.variable not in step.timers:
-                names.append(name)
-        if names:
-            yield f"resets {listed(names, _MAX_VARIABLES)}"
+    def _cut_of(self, message: MessageEvent) -> _Fault | None:
+        return self._cuts.get(frozenset({message.sender, message.receiver}))
 
-    def _add_loss(self, number: int, step: Step, message: MessageEvent) -> None:
-        fault = self._crashes.get(message.receiver) or self._cuts.get(frozenset({message.sender, message.receiver}))
-        if step.kind == "crash":  # With `network.reset`, it also discards what the process has sent.
-            fault = self._crashes[step.process]
-        if fault is None or step.kind == "loss":
+    def _clearing_fault(self, step: Step, message: MessageEvent) -> _Fault | None:
+        """Return the fault because of which a step removes a message from its channel."""
+        if step.kind in {"cut", "heal"}:
+            return self._cut_of(message)
+        if "network.reset" in self._system.settings:  # A crash then also discards what the process has sent.
+            return self._crashes.get(step.process)
+        return self._crashes.get(message.receiver)
+
+    def _add_drop(self, number: int, message: MessageEvent, state: State) -> None:
+        """Attribute a message that never entered its channel. `state` is the one after the step."""
+        crash = self._crashes.get(message.receiver)
+        cut = self._cut_of(message)
+        if crash and crash.step < number and not _waits_for_recovery(self._system, state, message.receiver):
+            self._add_loss(number, message, crash)
+        elif cut and not _waits_for_repair(self._system, state):
+            self._add_loss(number, message, cut)
+        elif _is_channel_full(self._system, state, message):
+            channel = f"the channel from {message.sender} to {message.receiver}"
+            self._add(number, f"{message.with_field_names} is dropped, as {channel} is full")
+        else:
+            self._add_loss(number, message, None)
+
+    def _add_loss(self, number: int, message: MessageEvent, fault: _Fault | None) -> None:
+        if fault is None:
             self._add(number, f"{_route(message)} is {message.kind}")
         else:
             text = _route(message)
@@ -134,19 +156,13 @@ class _Collector:
 
     def advise_on_fairness(self, run: Run, loop_from: int) -> None:
         """Explain why a process that may recover is down throughout the cycle, and how to exclude such runs."""
-        system = self._system
-        scope = scope_of(system, run.states[-1])
-        for rule in system.rules:
-            if rule.kind != "recover" or rule.torn or rule.process is None:
+        for process, name, can_recover in _recoverable(self._system, run.states[-1]):
+            crash = self._crashes.get(name)
+            if crash is None or crash.step > loop_from:
                 continue
-            for index in range(system.processes[rule.process]):
-                crash = self._crashes.get(system.process_name(rule.process, index))
-                if crash is None or crash.step > loop_from:
-                    continue
-                can_recover = evaluate(rule.guard, scope.bind("self", index))
-                reason = "recovery is not fair" if can_recover else "no recovery is left"
-                self._advise(crash, f"it stays down, as {reason}; to exclude such runs, add a premise:")
-                self._advise(crash, f"`progress …: (eventually always {_all_up(system, rule.process)}) implies (…)`")
+            reason = "recovery is not fair" if can_recover else "no recovery is left"
+            self._advise(crash, f"it stays down, as {reason}; to exclude such runs, add a premise:")
+            self._advise(crash, f"`progress …: (eventually always {_all_up(self._system, process)}) implies (…)`")
 
     def _advise(self, fault: _Fault, text: str) -> None:
         if all(text not in other.advice for other in self.faults):
@@ -163,6 +179,50 @@ def _volatile_variables(recovery: Rule) -> set[str]:
     up = up_name(recovery.process)
     written = (write.variable for write in writes_in(recovery.body))
     return set(takewhile(lambda name: name != up, written))
+
+
+def _reinitialised(system: System, before: State, recovery: Transition) -> set[str]:
+    """Return the volatile variables that `on recover` does not replace. `n += 1` builds on the initial value."""
+    names = _volatile_variables(system.rules[recovery.rule])
+    slots = layout_of(system).slots
+    for slot, output in flow_of(system, before, recovery).writes.items():
+        name = slots[slot][0].name
+        if output.statement is not None and name not in read_by(system, output.value):
+            names.discard(name)
+    return names
+
+
+def _recoverable(system: System, state: State) -> Iterator[tuple[str, str, bool]]:
+    """Yield the set and the name of each process with recoveries, and whether it can recover in a state."""
+    scope = scope_of(system, state)
+    for rule in system.rules:
+        if rule.kind == "recover" and not rule.torn and rule.process is not None:
+            for index in range(system.processes[rule.process]):
+                name = system.process_name(rule.process, index)
+                yield rule.process, name, evaluate(rule.guard, scope.bind("self", index))
+
+
+def _waits_for_recovery(system: System, state: State, receiver: str) -> bool:
+    """Return whether the network keeps a message that is sent to a crashed process."""
+    if "network.reset" in system.settings:
+        return False
+    return any(can_recover for _, name, can_recover in _recoverable(system, state) if name == receiver)
+
+
+def _waits_for_repair(system: System, state: State) -> bool:
+    """Return whether the network keeps a message that is sent over a failed link."""
+    if system.settings.get("network.on_cut") == "drop" or "network.heal" not in system.settings:
+        return False
+    budget = layout_of(system).base.get("heals left")
+    return budget is None or state[budget] > 0
+
+
+def _is_channel_full(system: System, state: State, message: MessageEvent) -> bool:
+    if system.settings.get("network.full") != "drop":
+        return False
+    in_flight = Describer(system, layout_of(system)).in_flight(state)
+    length = sum((one.sender, one.receiver) == (message.sender, message.receiver) for one in in_flight)
+    return length >= int(system.settings["network.capacity"])
 
 
 def _durable_reads_on_start(system: System, recovery: Rule) -> list[str]:

@@ -345,7 +345,7 @@ def _assumptions(lowering: Lowering, steps: dict[str, list[ProcessStep]], rules:
     result = []
     broadcasting = {name for name, group in steps.items() if any(step.sends > 1 for step in group)}
     if any(map(configuration.may_crash, broadcasting | lowering.broadcasting_hooks)) and not configuration.torn:
-        result.append("broadcasts are all-or-nothing")
+        result.append("broadcasts are all-or-nothing (faults.torn is off)")
     clocked = filter(lowering.held_clocks, lowering.checked.processes)
     if any(configuration.may_crash(name) and configuration.may_recover(name) for name in clocked):
         result.append("logical clocks survive crashes")

@@ -328,6 +328,7 @@ class Counterexample:
         faults: the faults of the run, each with what it erased.
         contrast: how the steps differ under the constants of a check that expects the property to hold.
         unfair_actions: for a lasso, the actions that stay enabled but are never taken, because they are not `fair`.
+        starts_from: the scenario at whose end the run starts, if any.
     """
 
     property: str
@@ -355,6 +356,7 @@ class Counterexample:
     faults: tuple[Reason, ...] = ()
     contrast: Contrast | None = None
     unfair_actions: tuple[str, ...] = ()
+    starts_from: str = ""
 
     @builtins.property  # The field `property` shadows the built-in.
     def length(self) -> int:

@@ -26,6 +26,7 @@ from dscheck.schedules.formulas import (
 from dscheck.schedules.vacuity import Claim, premises_of
 
 _TUPLES = {1: "event", 2: "pair", 3: "triple"}
+_MAX_WITNESSES = 12
 
 
 @record
@@ -136,10 +137,28 @@ def _find(
     if first is None:
         every = ways(len(bound), len(context.interpretation.events))
         return result_of(context.source, line, False, f"none of the {every}")
-    more, all_of_them = _count_up_to_limit(witnesses)
-    shown = assignment(context, bound, first)
-    note = f"{1 + more} witnesses, first {shown}" if more else f"1 witness, {shown}"
+    shown = [first]
+    more, all_of_them = _count_up_to_limit(_keeping_first(witnesses, shown))
+    if more:
+        values = ", ".join(_as_tuple([context.vocabulary.events[event] for event in one]) for one in shown)
+        note = f"{1 + more} witnesses, {_as_tuple(bound)} = {values}"
+        if 1 + more > len(shown):
+            note += ", …"
+    else:
+        note = f"1 witness, {assignment(context, bound, first)}"
     return result_of(context.source, line, True, note if all_of_them else f"at least {note}")
+
+
+def _keeping_first(witnesses: Iterator[Events], kept: list[Events]) -> Iterator[Events]:
+    """Yield all witnesses, and append to `kept` those that a report lists."""
+    for witness in witnesses:
+        if len(kept) < _MAX_WITNESSES:
+            kept.append(witness)
+        yield witness
+
+
+def _as_tuple(names: Sequence[str]) -> str:
+    return names[0] if len(names) == 1 else f"({', '.join(names)})"
 
 
 def _count_up_to_limit(bindings: Iterator[Events]) -> tuple[int, bool]:

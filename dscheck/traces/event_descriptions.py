@@ -4,8 +4,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from dscheck.base.wording import counted, listed
-from dscheck.traces.events.event import ENTRY, INDEX, Event, Place, is_observation
-from dscheck.traces.finding import TraceFinding, Witness
+from dscheck.traces.events.event import ENTRY, INDEX, Event, is_observation
+from dscheck.traces.finding import Witness
 
 _MAX_LENGTH = 60  # Two values of this length fit on one line of an explanation.
 
@@ -25,13 +25,6 @@ def placed(event: Event) -> str:
 def witness(event: Event, role: str = "") -> Witness:
     """Present an event as part of an explanation."""
     return Witness(event.place, described(event), role, event.node)
-
-
-def timeline_of(finding: TraceFinding) -> dict[Place, str]:
-    """Return the events that a reason lists as `+5 ms · n1 acquires L (a.log:3)`, in order and with their offsets."""
-    places = {f"{event.text} ({event.place})": event.place for event in finding.core}
-    rows = (line.strip().partition(" · ") for line in finding.reason.split("\n"))
-    return {places[event]: offset for offset, _, event in rows if event in places}
 
 
 def entries(clock: Mapping[str, int], *, most: int = 8) -> str:

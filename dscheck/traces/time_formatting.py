@@ -46,10 +46,15 @@ def _time_of_day(value: Fraction | int, unit: str) -> str:
     return f"{seconds // 3600 % 24:02}:{seconds // 60 % 60:02}:{seconds % 60:02}{decimals}"
 
 
+def format_offset(value: Fraction | int, unit: str) -> str:
+    """Format the time since the start of a timeline, as in `+5 ms`."""
+    return f"+{format_duration(value, unit)}"
+
+
 def format_timeline(times: Iterable[tuple[Fraction | int, str]], unit: str) -> str:
     """Format events as indented lines, with their offsets from the earliest."""
     ordered = sorted(dict.fromkeys(times), key=lambda entry: entry[0])
-    since = [f"+{format_duration(time - ordered[0][0], unit)}" for time, _ in ordered]
+    since = [format_offset(time - ordered[0][0], unit) for time, _ in ordered]
     width = max(map(len, since), default=0)
     return "".join(f"\n  {time:>{width}} · {what}" for time, (_, what) in zip(since, ordered, strict=True))
 

@@ -3,6 +3,11 @@
 import pytest
 
 from dscheck.base.options import CheckOptions, Limits
+from dscheck.base.source import SourceFile
+from dscheck.engines.growth import growth_of
+from dscheck.language.analysis import read_spec
+from dscheck.model.lower import lower
+from dscheck.model.plans import plans_of
 from dscheck.pipeline import check_text
 
 TIMER = """protocol P
@@ -126,3 +131,18 @@ def test_a_long_search_is_warned_of_growth_once_while_it_runs(monkeypatch, const
     options = CheckOptions(engine="reference", limits=Limits(timeout=0.7))
     check_text(f"{FLOOD}check c: {constraint} expect holds\n", options, observer=reports.append)
     assert sum("`flood`" in report.warning for report in reports) == warnings
+
+
+@pytest.mark.parametrize(
+    "spec",
+    [
+        FLOOD + "network:\n    capacity 3 block\n",
+        FLOOD + "network:\n    order fifo\n    capacity 3 drop\n",
+        TIMER.replace("timer again", "timer again after silence"),
+    ],
+    ids=["block", "drop", "after silence"],
+)
+def test_bounded_channel_is_not_said_to_grow(spec):
+    checked = read_spec(SourceFile("spec.dsc", spec))
+    (plan,) = plans_of(checked, {})
+    assert growth_of(lower(checked, plan.configuration), is_quick=True) is None

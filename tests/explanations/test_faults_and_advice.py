@@ -40,12 +40,67 @@ process Chair:
 """
 OVER = ":\n        over = true\nfinal: true\neventually ends: Chair.over\n"
 COUNTED = ROUNDS + "    on 1 Vote(r) when not over: over = true\n    on Vote(r) when r == 2: round = 1\n"
+RESTORES = """protocol Restores
+process Server:
+    var count: 0..3 = 0
+    var dirty: bool = false
+    durable var disk: 0..3 = 0
+    durable var clean: bool = true
+    action add when count < 2:
+        disk = count, count += 1, dirty = true, clean = false
+    on recover:
+        count = disk, clean = true
+invariant counted: Server.disk == 0 or Server.count == 2
+"""
+OVERFLOWS = """protocol Overflows
+message Put
+process Client:
+    var sent: 0..2 = 0
+    action put when sent < 2 and {}:
+        sent += 1
+        send Put to Server
+process Server:
+    on Put: pass
+invariant once: Client.sent < 2
+network:
+    capacity 1 drop
+"""
+WHILE_DOWN = OVERFLOWS.format("crashed(Server)")
+WHILE_CUT = OVERFLOWS.format("not linked(Client, Server)")
+WHILE_BOTH = OVERFLOWS.format("crashed(Server) and not linked(Client, Server)")
+FULL = "the channel from Client to Server is full"
+STAMPS = """protocol Stamps
+const CAREFUL = false
+message Note(at: time)
+process Author:
+    clock physical offset 5
+    on start:
+        send Note(now) to Reader
+process Reader:
+    clock physical offset 5
+    var seen: time = 0
+    var reply: time? = none
+    on Note(at):
+        seen = at
+        reply = max(now, at + 1) if CAREFUL else now
+invariant later: Reader.reply != none implies Reader.reply > Reader.seen
+check bug: expect holds
+check repair: CAREFUL = true expect holds
+"""
 
 # A spec, a text that its explanation contains, and one that it does not.
 CASES = {
     "reset": (STORE + COHERENT, "step 4: Server recovers, which resets cached", "on recover"),
     "start reads the disk": (LOADS + COHERENT, "`on start` reads stored", "not fair"),
     "hook exists": (LOADS.replace("    on Put", "    on recover: pass\n    on Put") + COHERENT, "resets", "`on start`"),
+    "hook restores": (RESTORES + RESTARTS, "resets dirty by", "resets count"),
+    "hook increments": (RESTORES.replace("count = disk", "count += 1") + RESTARTS, "resets count, dirty by", "stays"),
+    "full while down": (WHILE_DOWN + RESTARTS, FULL, "discards"),
+    "reset while down": (WHILE_DOWN + "    reset\n" + RESTARTS, "crashes, which discards", FULL),
+    "full while cut": (WHILE_CUT + "    cut up to 1\n    heal up to 1\n", FULL, "discards"),
+    "cut for good": (WHILE_CUT + "    cut up to 1\n    heal up to 0\n", "cut, which discards", FULL),
+    "cut while down": (WHILE_BOTH + "    cut up to 1 drop\n" + RESTARTS, "cut, which discards", "crashes, which"),
+    "repair of times": (STAMPS, "else now (line 14)", "fault"),
     "loss": (STORE + "network:\n    loss up to 1\n" + STORED, "step 2: Put from Client to Server is lost", "was lost"),
     "cut": (STORE + "network:\n    cut up to 1 drop\n" + STORED, "is cut, which discards Put", "is lost"),
     "crash-stop": (STORE + "faults:\n    crash up to 1 of Server\n" + STORED, "crashes, which discards Put", "premise"),
@@ -77,6 +132,11 @@ def test_suggested_premise_excludes_a_process_that_stays_down(network):
     spec = STORE + network + RESTARTS.replace("Server", "Client")
     premise = re.search(r"\(eventually always .*\) implies", str(dscheck.check_text(spec + STORED)))[0]
     assert dscheck.check_text(f"{spec}progress done: {premise} (eventually Server.stored)\n").ok
+
+
+def test_crash_before_the_start_names_its_scenario():
+    spec = STORE + RESTARTS + "invariant unsent: not Client.sent\nscenario outage:\n    Server crashes\n"
+    assert "Server crashed in scenario outage" in str(dscheck.check_text(spec + "check c: from outage expect holds\n"))
 
 
 def test_text_diagram_shows_a_cut():

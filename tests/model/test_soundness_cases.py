@@ -31,7 +31,7 @@ def test_every_expectation_is_met(path, engine, reduce):
 def test_an_atomic_broadcast_in_a_hook_is_a_stated_assumption(name):
     text = CASES[0].with_stem(name).read_text()
     report = check_text(text, CheckOptions(constants={"faults.torn": "false"}))
-    assert "broadcasts are all-or-nothing" in report.files[0].checks[0].assumptions
+    assert "broadcasts are all-or-nothing (faults.torn is off)" in report.files[0].checks[0].assumptions
 
 
 def test_a_counterexample_shows_a_crash_during_start():

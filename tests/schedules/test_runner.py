@@ -42,7 +42,7 @@ def test_worksheet_claims_are_met():
         ("expect", True, ""),
         ("forall", True, "for all 42 pairs of events"),
         ("forall", True, "for all 42 pairs of events"),
-        ("find", True, "6 witnesses, first x = g, y = d"),
+        ("find", True, "6 witnesses, (x, y) = (g, d), (g, f), (e, b), (e, g), (e, c), (e, d)"),
     ]
     assert [claim.line for claim in result.claims] == [9, 10, 11, 12, 13, 14]
     assert not result.warnings
@@ -84,7 +84,7 @@ def test_a_false_claim_is_explained(line, kind, note):
         ("forall x: L(x) < 6", "for all 7 events"),
         ("forall x, y, z: x -> y and y -> z implies x -> z", "for all 210 triples of events"),
         ("find x: L(x) == 5", "1 witness, x = f"),
-        ("find x: L(x) < 5", "6 witnesses, first x = a"),
+        ("find x: L(x) < 5", "6 witnesses, x = a, b, g, c, d, e"),
         ("expect exists x: L(x) == 5", "1 witness, x = f"),
         ("expect forall x: L(x) < 6", "for all 7 events"),
     ],

@@ -90,12 +90,15 @@ def test_a_proof_shows_the_faults_that_only_larger_instances_have():
     ).checks
     assert result.reason == "proved for every N from 1"
     assert result.settings["faults.down.Node"] == "depends on N"
-    assert "broadcasts are all-or-nothing" in result.assumptions
+    assert "broadcasts are all-or-nothing (faults.torn is off)" in result.assumptions
 
 
 def test_a_scenario_lists_the_assumptions_of_its_settings():
     text = f"{BROADCAST}scenario s: N = 2, faults.crash = 1\n    Node[0] go\n"
-    assert "broadcasts are all-or-nothing" in dscheck.check_text(text, engine="definition").checks[-1].assumptions
+    assert (
+        "broadcasts are all-or-nothing (faults.torn is off)"
+        in dscheck.check_text(text, engine="definition").checks[-1].assumptions
+    )
 
 
 @pytest.mark.second_tier

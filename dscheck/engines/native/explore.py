@@ -20,7 +20,7 @@ from dscheck.engines.ranking import as_stored, is_ranked
 from dscheck.engines.request import Request
 from dscheck.engines.zone_merging import ZoneMerging
 from dscheck.model.system import System
-from dscheck.search.exploration import Exploration
+from dscheck.search.exploration import Exploration, Notice
 from dscheck.search.queries import queries_of
 
 
@@ -82,7 +82,9 @@ def _resume(suspended: RunningSearch) -> Exploration:
 
 
 def _with_remark(result: Exploration, checkpoints: Checkpoints | None) -> Exploration:
-    return with_notes(result, checkpoints.remark) if checkpoints is not None and checkpoints.remark else result
+    if checkpoints is not None and checkpoints.remark:
+        return with_notes(result, Notice(checkpoints.remark))
+    return result
 
 
 def _search_breadth_first(job: SearchJob, supervisor: Supervisor) -> Exploration:

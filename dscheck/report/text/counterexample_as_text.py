@@ -192,7 +192,8 @@ def _start(counterexample: Counterexample, style: Style) -> Iterator[str]:
     left = _INDENT + len("start  ")
     values = {name: value for name, value in counterexample.initial.items() if name not in counterexample.expiries}
     timers = [f"timer {printable(name)} runs{_until(time)}" for name, time in counterexample.expiries.items()]
-    lines = [style("dim", line) for line in _pack_lines([*timers, *_initial_values(values)], WIDTH - left)]
+    items = [*timers, *_initial_values(values, counterexample.starts_from)]
+    lines = [style("dim", line) for line in _pack_lines(items, WIDTH - left)]
     if counterexample.start_time not in {"", "0"}:
         lines.insert(0, style("dim", f"t={printable(counterexample.start_time)}"))
     for sender, sent in groupby(counterexample.sent, key=lambda event: event.sender):
@@ -282,7 +283,7 @@ def _routes(messages: Iterable[MessageEvent], down: Container[str] = ()) -> list
 def _origins(
     run: Counterexample, above: Counterexample | None, path: str, style: Style, *, is_short: bool
 ) -> Iterator[str]:
-    """Render the sections after `why`. In a short report, a contrast takes the place of `by`.
+    """Render the sections after `why`. In a short report, a contrast that names a cause takes the place of `by`.
 
     `above` is a run with the same steps, whose sections are not repeated.
     """
@@ -293,8 +294,15 @@ def _origins(
     yield from _section("fault", faults, style)
     if run.contrast is not None and (above is None or above.contrast != run.contrast):
         yield from _section("with", [contrast_reason(run.contrast)], style)
-    if run.contrast is None or not is_short:
+    if not (is_short and _contrast_names_cause(run)):
         yield from _section("by", (replace(one, text=path + one.text) for one in cause_reasons(run)), style)
+
+
+def _contrast_names_cause(run: Counterexample) -> bool:
+    """Times are symbolic, so a repair that changes only them first shows in the step that reveals the violation."""
+    if run.contrast is None:
+        return False
+    return not run.readings or any(one.step < run.length for one in run.contrast.differences)
 
 
 def _section(heading: str, reasons: Iterable[Reason], style: Style) -> Iterator[str]:
@@ -448,7 +456,7 @@ def _process_range(processes: list[str]) -> str:
     return ", ".join(_times(name, processes.count(name)) for name in dict.fromkeys(processes))
 
 
-def _initial_values(initial: Mapping[str, str]) -> list[str]:
+def _initial_values(initial: Mapping[str, str], scenario: str) -> list[str]:
     """List the non-default initial values, merging equal consecutive ones as `Node[0..2].mode = idle`."""
     families: dict[tuple[str, str], dict[int, str]] = {}
     byzantine = [
@@ -464,7 +472,8 @@ def _initial_values(initial: Mapping[str, str]) -> list[str]:
             families.setdefault((entry["before"], entry["after"]), {})[int(entry["index"])] = value
     items = [f"{process} is Byzantine" for process in byzantine]
     crashed = [name.removesuffix(" up") for name, value in initial.items() if name.endswith(" up") and value == "false"]
-    items += [f"{process} crashed during `on start`" for process in crashed]
+    when = f"in scenario {scenario}" if scenario else "during `on start`"
+    items += [f"{process} crashed {when}" for process in crashed]
     for (before, after), values in families.items():
         if -1 in values:
             items.append(f"{before} = {values[-1]}")

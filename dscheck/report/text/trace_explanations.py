@@ -1,11 +1,11 @@
 """The explanation of a failed trace check, as all formats share it."""
 
-import os
 import re
+from collections.abc import Sequence
 from dataclasses import replace
+from math import inf
 
 from dscheck.report.text.columns import printable
-from dscheck.traces.event_descriptions import timeline_of
 from dscheck.traces.finding import TraceFinding, Witness, is_of_rule
 from dscheck.traces.verdict import TraceResult
 
@@ -17,8 +17,7 @@ def core_of(finding: TraceFinding) -> tuple[Witness, ...]:
     roles = {event.place: event.role for event in finding.events if event.role}
     events = list(finding.core or finding.events)
     if is_quoted(finding) and not is_of_rule(finding):  # Those of a rule are in order already.
-        rank = {place: at for at, place in enumerate(timeline_of(finding))}
-        events.sort(key=lambda event: (rank.get(event.place, len(rank)), event.place.file, event.place.line))
+        events.sort(key=lambda event: (event.position or inf, event.place.file, event.place.line))
         events.sort(key=lambda event: _ENDS_OF_DURATION.get(event.role, 0))
     return tuple(dict.fromkeys(replace(event, role=event.role or roles.get(event.place, "")) for event in events))
 
@@ -51,12 +50,22 @@ def with_short_places(text: str, trace: TraceResult) -> str:
     """Shorten the locations in a trace's only file to `:17`, or omit the folder that all its files share."""
     if not trace.files:
         return re.sub(re.escape(trace.file) + r"(?=:\d)", "", text)
-    folder = re.sub(r"[^/\\]*\Z", "", os.path.commonprefix(trace.files))  # noqa: RUF071 - of any system
+    folder = _common_folder(trace.files)
     for file in trace.files:
         name = file.removeprefix(folder)
         if not name.isdigit():  # `/dev/fd/63:5` would read as a line and a column.
             text = text.replace(f"{file}:", f"{name}:")
     return text
+
+
+def _common_folder(files: Sequence[str]) -> str:
+    """Return the folder that all paths begin with, with its last separator. They may be those of any system."""
+    folder = ""
+    for part in re.findall(r"[^/\\]*[/\\]", files[0]):
+        if not all(file.startswith(folder + part) for file in files):
+            break
+        folder += part
+    return folder
 
 
 def explanation_lines(finding: TraceFinding) -> list[str]:

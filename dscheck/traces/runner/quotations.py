@@ -9,7 +9,6 @@ from pathlib import PurePath
 from typing import Any
 
 from dscheck.traces.checks import CHECKS, CONFORMANCE
-from dscheck.traces.event_descriptions import timeline_of
 from dscheck.traces.events.event import Place
 from dscheck.traces.finding import DURATIONS, TraceFinding, TraceOutcome, Witness, is_of_rule
 from dscheck.traces.formats.fields import FIELDS
@@ -77,7 +76,9 @@ def _quoted(
     if not own:
         return finding
     is_about_time = finding.kind == DURATIONS if finding.check == CONFORMANCE else finding.data.get("by_timestamps")
-    times = timeline_of(finding) or (_times(own) if is_about_time else {})
+    times = {one.place: one.offset for one in finding.core if one.offset}
+    if is_about_time and not times:
+        times = _times(own)
     keys = set(mapped) if is_of_rule(finding) else {*mapped, *FIELDS, *_WORD.findall(finding.reason)}
 
     def with_quote(witness: Witness) -> Witness:

@@ -365,7 +365,7 @@ def prepare(checked: CheckedSpec, plan: Plan, system: System) -> System:
     if any(candidate.state is None for candidate in replay.candidates):
         raise error(start.span, f"{cannot}: it ends in a failure", "remove the failing step")
     runs = [candidate.run for candidate in replay.candidates]
-    return continuing(replace(system, assumptions=(*assumptions, *system.assumptions)), runs)
+    return continuing(replace(system, assumptions=(*assumptions, *system.assumptions), starts_from=start.name), runs)
 
 
 def _require_link(checked: CheckedSpec, pattern: StepPattern) -> None:

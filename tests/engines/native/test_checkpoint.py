@@ -239,6 +239,7 @@ def test_a_checkpoint_of_another_version_restarts(saved: Path) -> None:
         assert results_of(began_again) == results_of(went_on)
         (note,) = notes(began_again)
         assert note.endswith("of dscheck or with other reductions, so the search restarted")
+        assert note not in json.loads(began_again.stdout)["files"][0]["checks"][0].get("routine_notes", ())
 
 
 @pytest.mark.second_tier

@@ -15,9 +15,12 @@ _MAX_MICRO_OPERATIONS = 6
 
 def witness(operation: Operation, role: str = "") -> Witness:
     """Present an operation as part of an explanation."""
-    text = f"{operation.process} {describe_operation(operation)}"
-    when = f"invoked at line {operation.invoked.line}" if operation.outcome == "ok" else "never returned"
-    return Witness(location(operation), f"{text} ({when})", role)
+    described = describe_operation(operation)
+    if operation.outcome == "ok":
+        text = f"{described} (invoked at line {operation.invoked.line})"
+    else:
+        text = described = f"{described} (never returned)"
+    return Witness(location(operation), f"{operation.process} {text}", role, operation=described)
 
 
 def describe_operation(operation: Operation) -> str:
