@@ -1,0 +1,115 @@
+"""Timed proofs without dead variables and messages, and the order in which proofs are attempted."""
+
+from dataclasses import replace
+
+import pytest
+
+from dscheck.base.limits import LimitReached, OutOfMemory, OutOfTime, SearchEnd
+from dscheck.base.options import CheckOptions, Limits, NativeOptions
+from dscheck.engines.native.job import RunningSearch
+from dscheck.engines.reductions import proof_order
+from dscheck.engines.reductions.timed_pruning import Pruning
+from dscheck.engines.strategy import explore_system, restarts
+from dscheck.pipeline import check_paths, resume
+from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.oracles.timed_proofs import WITH_HULLS, WITHOUT_HULLS, compare, recorded_proofs, sweep
+from tests.support.oracles.unreduced_search import systems
+
+pytestmark = pytest.mark.second_tier
+
+CASES = ROOT / "tests" / "cases" / "pruning"
+MODELS = ROOT / "bench" / "models"
+SMALL_CASES = sorted({path.stem for path in CASES.glob("*.dsc")} - {"deep_branch", "spurious_goal"})
+LEASE = MODELS / "ballot_lease.dsc"
+
+
+def checked(path, name, **options):
+    """Return the result of one check, and the reductions of each attempt that has succeeded."""
+    with recorded_proofs() as proofs:
+        (check,) = check_paths([path], CheckOptions(checks=(name,), **options)).checks
+    return check, [set(reductions) for reductions, _ in proofs]
+
+
+@pytest.fixture
+def short_trials(monkeypatch):
+    monkeypatch.setattr(restarts, "SMALL_IF_TIMED", 100)
+    monkeypatch.setattr(proof_order, "HULL_TRIAL", 500)
+    monkeypatch.setattr(proof_order, "EXACT_TRIAL", 500)
+
+
+@pytest.mark.parametrize("name", SMALL_CASES)
+def test_no_proof_loses_a_run(name):
+    for system in systems((CASES / f"{name}.dsc").read_text("utf-8")):
+        exact = explore_system(system, reduce="none")
+        for reduce in (WITH_HULLS, WITHOUT_HULLS):
+            compare(system, exact, reduce)
+
+
+@pytest.mark.parametrize("seeds", seed_blocks(6, 1_100, 25))
+def test_proofs_agree_with_the_unreduced_search_on_generated_protocols(seeds):
+    assert sweep(seeds)["dead"]
+
+
+@pytest.mark.parametrize(
+    ("model", "reductions", "states"),
+    [
+        ("ballot_lease", {"values", "dead", "hull"}, 5_098),
+        ("fifo_commit", {"dead"}, 2_659),
+        ("cache_leases", {"hull"}, 1_501),
+    ],
+)
+def test_automatic_proof_has_the_expected_states(model, reductions, states):
+    check, proofs = checked(MODELS / f"{model}.dsc", "safe")
+    assert (check.met, proofs, check.statistics.states) == (True, [reductions], states)
+
+
+def test_plain_hull_follows_a_failed_pruned_hull():
+    check, proofs = checked(CASES / "coarser_hull.dsc", "apart", reduce=WITH_HULLS)
+    assert (check.met, proofs) == (True, [{"hull"}])
+
+
+def test_plain_hull_refutes_a_goal_that_only_the_pruned_hull_reaches(monkeypatch):
+    monkeypatch.setattr(proof_order, "TIMED_BUDGETS", (100,))
+    check, proofs = checked(CASES / "spurious_goal.dsc", "c", reduce=WITH_HULLS, limits=Limits(max_states=300_000))
+    assert (check.met, proofs) == (True, [{"values", "hull"}, {"hull"}])
+
+
+@pytest.mark.parametrize(("strict", "warnings"), [(False, ["unconfirmed"]), (True, [])])
+def test_strict_check_searches_for_what_a_pruned_proof_leaves_unconfirmed(strict, warnings, monkeypatch):
+    monkeypatch.setattr(proof_order, "TIMED_BUDGETS", (100,))
+    check, _ = checked(CASES / "deep_branch.dsc", "c", strict=strict, reduce=WITHOUT_HULLS)
+    assert (check.met, [warning.kind for warning in check.warnings]) == (True, warnings)
+
+
+@pytest.mark.usefixtures("short_trials")
+@pytest.mark.parametrize(("limit", "met"), [(OutOfMemory, True), (OutOfTime, None), (KeyboardInterrupt, None)])
+def test_limit_in_the_analysis_proves_nothing(limit, met, monkeypatch):
+    def interrupted(*_):
+        raise limit
+
+    monkeypatch.setattr(Pruning, "__init__", interrupted)
+    check, proofs = checked(MODELS / "fifo_commit.dsc", "safe")
+    assert (check.met, proofs) == (met, [])
+
+
+@pytest.mark.usefixtures("short_trials")
+def test_full_memory_in_every_search_gives_unknown(monkeypatch):
+    at_pause = RunningSearch._at_pause
+
+    def limited(running):
+        if running.search.report().states > 2_000:
+            raise LimitReached(SearchEnd.MAX_MEMORY)
+        at_pause(running)
+
+    monkeypatch.setattr(RunningSearch, "_at_pause", limited)
+    check, proofs = checked(LEASE, "safe", native=NativeOptions(store="plain"))
+    assert (check.met, proofs) == (None, [])
+
+
+def test_checkpoint_of_a_pruned_proof_resumes(tmp_path):
+    options = CheckOptions(checks=("safe",), native=NativeOptions(checkpoint=tmp_path / "saved"))
+    (part,) = check_paths([LEASE], replace(options, limits=Limits(max_states=3_000))).checks
+    (resumed,) = resume(tmp_path / "saved", CheckOptions()).checks
+    assert (part.met, resumed.met, resumed.statistics.states) == (None, True, 5_098)
+    assert not any("restarted" in note for note in resumed.notes)
