@@ -1,5 +1,5 @@
 protocol MajorityLease "a candidate leads for as long as the leases of a majority of voters last"
-# A timed election, simplified from PaxosLease (Trencseni, Gazso and Reinhardt, 2012). Times are in milliseconds.
+# After the majority algorithm in "PaxosLease" by Trencseni, Gazso and Reinhardt, 2012. Times are in milliseconds.
 # A candidate measures its term from its request, and each voter its lease from its grant, which is later.
 
 const N = 3

@@ -12,6 +12,7 @@ from dscheck.model.untimed import lower_without_time
 from dscheck.test_generation.labelled import SpecRuns
 from dscheck.tla.export import export_check
 from tests.support.oracles.agreement import system_of
+from tests.support.oracles.unreduced_search import compared, unfiltered_guesses
 
 # The chair can use the votes only once it is open. `by_limit` shows whether it has decided at time 10.
 ELECTION = """protocol Election
@@ -210,3 +211,32 @@ def test_a_scenario_names_deliveries_and_an_early_quorum():
     opening = [("x < 2", "x == 1"), ("# properties", "    action open when x == 0: x = 1")]
     (result,) = check_text(changed(opening, "\n    ".join(lines)), checks="early").checks
     assert result.met
+
+
+ONCE = ("x < 2", "x == 0")
+THIRD_VOTER = ("Voter[2]", "Voter[3]")
+LATER_HANDLER = ("# properties", "    on 3 Vote(each v) when x == 1: x = 3")
+
+
+def test_dead_votes_leave_the_channels_and_the_tally():
+    """No vote or one of three has arrived, or the chair has decided."""
+    _, reduced = compared(system_of(changed([ONCE, THIRD_VOTER], "")), "dead")
+    assert reduced.statistics.states == 5
+
+
+@pytest.mark.parametrize(
+    ("replacements", "declarations"),
+    [
+        pytest.param([], "bound p: delivered(Vote) <= 2", id="counted"),
+        pytest.param([LATER_HANDLER], "invariant p: Chair.x != 3", id="another handler"),
+        pytest.param(
+            [("# properties", "    var again: bool = false\n    action reopen when x == 1: x = 0, again = true")],
+            "invariant p: not (Chair.again and Chair.x == 1)",
+            id="revived",
+        ),
+    ],
+)
+def test_a_vote_that_still_matters_is_delivered(replacements, declarations):
+    with unfiltered_guesses():
+        _, reduced = compared(system_of(changed([ONCE, THIRD_VOTER, *replacements], declarations)), "all")
+    assert "p" in reduced.violations
