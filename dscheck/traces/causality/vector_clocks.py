@@ -109,6 +109,8 @@ def _with_first_wrong_merge(trace: Trace, matching: Matching, rows: Numbers, off
         return fault
     first = min(wrong, key=lambda one: (one.node != columns.node[rows[offender]], one.expected.sum()))
     delivery, send = columns.event(first.delivery), columns.event(first.send)
+    if [one.place for one in fault.core[:2]] == [delivery.place, send.place]:  # The fault is that merge.
+        return fault
     recorded = delivery.vector or {}
     merged = zip(columns.nodes, first.expected.tolist(), strict=True)
     expected = {node: count for node, count in merged if recorded.get(node, 0) != count}
