@@ -89,7 +89,7 @@ def test_limit_in_the_analysis_proves_nothing(limit, met, monkeypatch):
         raise limit
 
     monkeypatch.setattr(Pruning, "__init__", interrupted)
-    check, proofs = checked(MODELS / "fifo_commit.dsc", "safe")
+    check, proofs = checked(MODELS / "fifo_commit.dsc", "safe", limits=Limits(timeout=600))
     assert (check.met, proofs) == (met, [])
 
 
