@@ -1,21 +1,23 @@
 """Repeats an accepted check of leaders or locks with other nodes, since a node cannot conflict with itself."""
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.checks.other_readings import OtherReading, unless_readings_differ
-from dscheck.traces.declared.crashes import with_crash_effects
+from dscheck.traces.declared.crashes import crashes_in, events_of_crashed_nodes, with_crash_effects
+from dscheck.traces.declared.killed_processes import KilledProcesses, Survivor
 from dscheck.traces.declared.node_output import NodeOutput
 from dscheck.traces.declared.restarts import Line, successions
 from dscheck.traces.declared.silences import crash_after, with_presumed_crashes
-from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.declared.translation import origins_of
+from dscheck.traces.events.event import Fact, Place, Trace
 from dscheck.traces.events.packed_events import at_nodes, nodes_in, packed
 from dscheck.traces.events.role_names import is_leader
-from dscheck.traces.finding import TraceFinding
+from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
 from dscheck.traces.formats.service_logs.log_lines import PID
 from dscheck.traces.rules.guessed_nodes import OtherNodes
 
@@ -45,6 +47,55 @@ def unless_nodes_hide_rivals(
             yield reading(*by_processes)
 
     return unless_readings_differ(acceptance, "guessed node", readings())
+
+
+def has_several_processes(trace: Trace) -> bool:
+    """Return whether the events of one node have several process ids, and no terms separate their claims."""
+    events = packed(trace.events)
+    if not (events.marks("holds") | (events.marks("role") & ~events.marks("term"))).any():
+        return False
+    processes = trace.edges.processes
+    if Fact.LOGGED_CRASHES not in trace.edges.facts:
+        ids = (origin.match.process for origin in origins_of(trace))
+        processes = frozenset(zip(events.column("node"), ids, strict=True))
+    nodes = [node for node, process in processes if process]
+    return len(set(nodes)) < len(nodes)
+
+
+def unless_process_survives(
+    acceptance: TraceFinding, trace: Trace, output: NodeOutput, check: Callable[[Trace], TraceFinding]
+) -> TraceFinding:
+    """Doubt an acceptance that is lost if each killed process is a node of its own, up to the last line with its id."""
+    if acceptance.outcome is not TraceOutcome.ACCEPTED:
+        return acceptance
+    first_crashes = {crash.node: crash for crash in sorted(crashes_in(trace), key=lambda crash: -crash.seq)}
+    output = output.after(list(first_crashes.values()))
+    if not any(line.process for node in first_crashes for line in output.lines_of(node)):
+        return acceptance
+    survivors: dict[str, Survivor] = {}
+    names: dict[tuple[str, Place], str] = {}
+    for node, events in events_of_crashed_nodes(trace).items():
+        for survivor in KilledProcesses(trace, events, output).survivors():
+            name = f"{node}/{survivor.last_line.process}"
+            if name in survivors:
+                name += f"/{len(survivors)}"
+            survivors[name] = survivor
+            for place in survivor.places:
+                names.setdefault((node, place), name)
+    if not survivors:
+        return acceptance
+    last_lines = {name: survivor.last_line for name, survivor in survivors.items()}
+    other = check(with_crash_effects(_with_processes_as_nodes(trace, names, last_lines)))
+    cited = [survivors[witness.node] for witness in other.core if witness.node in survivors]
+    if other.outcome is TraceOutcome.ACCEPTED or not cited:
+        return acceptance
+    crash, last_line, _ = cited[-1]
+    problem = (
+        f"The result depends on the crash of `{crash.node}` ({crash.place}), but its process {last_line.process} "
+        f"still prints at {last_line.place}."
+    )
+    remedy = "If a new process has the same id, mark its first line with `action=recover`. Otherwise this is the bug."
+    return unconfirmed(other, "paused node", Doubt(Cause.AMBIGUOUS, problem, remedy, last_line.place))
 
 
 def contested_nodes(trace: Trace) -> list[str]:
@@ -94,8 +145,6 @@ def _by_processes(trace: Trace, output: NodeOutput, *, captures_pid: bool) -> tu
                 last_lines[name] = line
     if not names:
         return None
-    renamed = _with_nodes(trace, [names.get((event.node, event.place), event.node) for event in trace.events])
-    ends = [crash_after(name, last_lines[name]) for name in renamed.header.nodes if name in last_lines]
     node, _ = next(iter(names))
     key = trace.edges.guessed_nodes[node]
     problem = "Processes that run at the same time are taken for one node."
@@ -105,7 +154,16 @@ def _by_processes(trace: Trace, output: NodeOutput, *, captures_pid: bool) -> tu
     )
     if captures_pid:
         remedy = "Add `node={node}/{pid}` to each `as`, or `node={node}` if they do not compete."
-    return with_presumed_crashes(renamed, ends), Doubt(Cause.AMBIGUOUS, problem, remedy)
+    return _with_processes_as_nodes(trace, names, last_lines), Doubt(Cause.AMBIGUOUS, problem, remedy)
+
+
+def _with_processes_as_nodes(
+    trace: Trace, names: Mapping[tuple[str, Place], str], last_lines: Mapping[str, Line]
+) -> Trace:
+    """Give the events at some places to new nodes, each of which crashes after its last line."""
+    renamed = _with_nodes(trace, [names.get((event.node, event.place), event.node) for event in trace.events])
+    ends = [crash_after(name, last_lines[name]) for name in renamed.header.nodes if name in last_lines]
+    return with_presumed_crashes(renamed, ends)
 
 
 def _with_nodes(trace: Trace, names: Sequence[str]) -> Trace:

@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import once_per_trace
+from dscheck.traces.declared.crashes import writers_by_fields
 from dscheck.traces.declared.node_names import nodes_by_folder, nodes_by_number, possible_nodes
 from dscheck.traces.declared.node_output import is_later, is_report
 from dscheck.traces.declared.translation import origins_of
@@ -19,7 +20,7 @@ def writers_in(trace: Trace) -> set[str]:
     """Return the nodes of the events that have a meaning for the checks, and are no reports."""
     events = packed(trace.events)
     if Fact.LOGGED_CRASHES in trace.edges.facts:
-        return {event.node for event in events if not is_report(event)}
+        return set(writers_by_fields(trace))
     pairs = zip(events.column("node"), origins_of(trace), strict=True)
     return {node for node, origin in pairs if origin.declared and not origin.match.is_report}
 
@@ -79,7 +80,9 @@ def unless_subject_is_unresolved(
 def _unresolved(trace: Trace, subject: str, node: str) -> Doubt:
     place = next(event.place for event in trace.events if event.node == subject and event.action == CRASH)
     problem = f"{place} reports the crash of `{subject}`, which has no events. It may be the node `{node}`."
-    if subject in node:
+    if Fact.LOGGED_CRASHES in trace.edges.facts:
+        remedy = f"If so, log `node={node}` there, or translate the name with --mapping."
+    elif subject in node:
         spelling = "{name}".join(node.rsplit(subject, 1))
         remedy = f'If so, capture it as `{{name}}`, and declare that line `as "action=crash node={spelling}"`.'
     else:

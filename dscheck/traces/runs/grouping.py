@@ -26,6 +26,7 @@ from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.messages import BROADCAST_PEERS, matched_messages
 from dscheck.traces.causality.versions.records import VERSION_FIELDS
+from dscheck.traces.declared.crashes import writers_by_fields
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Place, QuietSource, Trace
 from dscheck.traces.events.packed_events import column_of, kinds_of, nodes_in, packed
@@ -160,7 +161,7 @@ class Runs:
         if len(held) > 1:
             with limited():
                 unclear = _name_clock_entries(held)
-                has_one_node_each = all(len(nodes_in(part.trace.events)) <= 1 for part in held)
+                has_one_node_each = all(len(_own_nodes(part.trace)) <= 1 for part in held)
                 is_one_run = not compares_nodes or has_one_node_each or is_one_stack(held) or _are_linked(held)
         if is_one_run and self._name_writers_together(held, sources, lambda: chain(*map(runs_in, held_logs))):
             unclear = _name_clock_entries(held)
@@ -343,13 +344,22 @@ def _is_empty_file(source: str | Trace) -> bool:
     return False
 
 
+def _own_nodes(trace: Trace) -> Sequence[str]:
+    """Return the nodes that write to a file. A script's `node=n1 action=crash` is no line of n1."""
+    nodes = nodes_in(trace.events)
+    if not trace.node_logs:
+        return nodes
+    writers = set(writers_by_fields(trace))
+    return [node for node in nodes if node in writers]
+
+
 def _apart(part: Part, earlier: Sequence[Part], whose: dict[str, int], files: Sequence[str]) -> str:
     """Return why a file cannot join the earlier files, or an empty string.
 
     Args:
         whose: for each node, the index of the last part in which it appears. This call updates it.
     """
-    for node in nodes_in(part.trace.events):
+    for node in _own_nodes(part.trace):
         if node in whose and not is_restart(earlier[whose[node]], part, files):
             return f"{node} appears in {earlier[whose[node]].file} and in {part.file}"
         whose[node] = len(earlier)

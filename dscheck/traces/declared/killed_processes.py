@@ -1,0 +1,273 @@
+"""Finds where the killed processes of one node end, by the wording of its lines and by their process ids.
+
+A *claim* is a line that takes a lock or a leader's role. Each method takes time linear in the lines of the node.
+"""
+
+from bisect import bisect_left
+from collections import deque
+from collections.abc import Iterator, Sequence
+from functools import cache, cached_property, partial
+from itertools import accumulate, pairwise
+from typing import NamedTuple
+
+from dscheck.traces.declared.node_output import NodeOutput, is_later, is_report
+from dscheck.traces.declared.restarts import Line, first_start
+from dscheck.traces.events.event import CRASH, Event, Place, Trace
+from dscheck.traces.events.role_names import is_leader
+
+_ID_IN_CONTAINER = "1"  # that of the first process of every container
+
+
+class OutlivedCrash(NamedTuple):
+    """A crash after which its process prints again.
+
+    Attributes:
+        last_line: the last line of that process; None if the node has further logs, which leave it uncertain.
+    """
+
+    crash: Event
+    next_line: Line
+    last_line: Line | None
+
+
+class Survivor(NamedTuple):
+    """A killed process whose id still appears after its replacement has started.
+
+    Attributes:
+        places: those of its lines, and of the node's other lines from the previous crash to its last claim.
+    """
+
+    crash: Event
+    last_line: Line
+    places: list[Place]
+
+
+def is_claim(event: Event) -> bool:
+    """Return whether an event acquires a lock, or has a role that may be a leader's."""
+    return bool(event.holds) or (event.role is not None and is_leader(event.role) is not False)
+
+
+def follows_election(start: Line, previous: Line, output: NodeOutput) -> bool:
+    """Return whether an apparent restart may be a new leader or holder that prints `starting worker`."""
+    is_certain = start.is_declared or (start.process, start.place.file) != (previous.process, previous.place.file)
+    return not is_certain and previous.is_declared and output.is_soon_after(start, previous)
+
+
+class KilledProcesses:
+    """Compares the lines of a node with its crashes.
+
+    Args:
+        events: those of the node, in order.
+    """
+
+    def __init__(self, trace: Trace, events: Sequence[Event], output: NodeOutput) -> None:
+        self._trace = trace
+        self._events = events
+        self._output = output
+        self._node = events[0].node
+        self._lines = output.lines_of(self._node)
+        self._claims = {event.place for event in events if is_claim(event)}
+        self._crash_places = {event.place for event in events if event.action == CRASH}
+        self._crashes = list(self._crashes_among_lines())
+
+    def _crashes_among_lines(self) -> Iterator[tuple[Event, range]]:
+        """Yield each crash with the positions of the lines between the previous crash and it."""
+        at = 0
+        for crash in self._events:
+            if crash.action != CRASH:
+                continue
+            start = at
+            while at < len(self._lines):
+                line = self._lines[at]
+                if line.place not in self._crash_places and is_later(self._trace, line, crash):
+                    break
+                at += 1
+            yield crash, range(start, at)
+
+    @cached_property
+    def _usual_start_ups(self) -> list[int]:
+        """The shapes of the start-up lines of the first start."""
+        return [line.shape for line in first_start(self._lines) if line.start_up]
+
+    @cached_property
+    def _doubtful_starts(self) -> dict[Place, int]:
+        """The lines that only resemble a start-up, as `backup process started` does, with their positions."""
+        usual = self._usual_start_ups
+        after_crashes = {before.stop for _, before in self._crashes}
+        doubtful = {}
+        is_killed = False
+        for at, line in enumerate(self._lines):
+            is_killed |= at in after_crashes
+            if line.start_up and not line.is_recovery:
+                is_expected = is_killed and (not usual or "restart" in line.start_up or line.shape in usual)
+                if not is_expected and line.shape not in usual[:1]:
+                    doubtful[line.place] = at
+            if line.place in self._claims:
+                is_killed = False
+        return doubtful
+
+    def _starts(self, *, is_cautious: bool) -> list[int]:
+        """Return the positions at which the node restarts."""
+        ignored = self._doubtful_starts if is_cautious else ()
+        lives = self._output.lives_of(self._node, strict=True, same_banner=is_cautious, ignored=ignored)
+        return list(accumulate(map(len, lives[:-1])))
+
+    def outlived_crashes(self, other_logs: Sequence[str], *, is_cautious: bool) -> Iterator[OutlivedCrash]:
+        """Yield each crash after which the node prints again before it restarts.
+
+        Args:
+            other_logs: the names of the further logs in the node's own folder.
+            is_cautious: an unfamiliar line is no part of a restart. Healthy logs have those too.
+        """
+        lines = self._lines
+        output = self._output
+        starts = self._starts(is_cautious=is_cautious)
+        start_set = set(starts)
+        ends = cache(partial(output.ends_of_lives, self._node, self._doubtful_starts if is_cautious else ()))
+        elsewhere = [deque(output.lines_of(name)) for name in other_logs]
+        for crash, at in self._crashes_before_restarts(start_set):
+            following = lines[at] if at < len(lines) else None
+            if reacquisition := self._reacquisitions.get(crash.seq):
+                rank = bisect_left(starts, at)
+                shows_restart = rank < len(starts) and not is_later(self._trace, lines[starts[rank]], reacquisition[1])
+                if not shows_restart:  # Any of these lines may be the first of the new process.
+                    continue
+                if not is_cautious:
+                    if last := self._last_certain_line(at, starts[rank]):
+                        yield OutlivedCrash(crash, lines[at], last)
+                    continue
+            if following and at not in start_set:
+                yield OutlivedCrash(crash, following, None if other_logs else ends()[following.place])
+            elif is_report(crash) and (sign := self._line_elsewhere(elsewhere, crash, following)):
+                yield OutlivedCrash(crash, sign, None)
+
+    def _crashes_before_restarts(self, starts: set[int]) -> Iterator[tuple[Event, int]]:
+        """Yield each crash with the position of the next line, unless a supervisor has already restarted the node."""
+        with_state = {event.place for event in self._events if event.holds or event.role}
+        latest = None  # the latest line that takes any role or a lock
+        has_restarted = False
+        for crash, before in self._crashes:
+            for at in before:
+                line = self._lines[at]
+                if line.place in with_state:
+                    latest = line
+                    has_restarted = False
+                elif at in starts and latest is not None:
+                    has_restarted |= not follows_election(line, latest, self._output)
+            if not has_restarted:
+                yield crash, before.stop
+
+    def _last_certain_line(self, start: int, restart: int) -> Line | None:
+        """Return the last line between two positions that is no beginning of the restart."""
+        rank = bisect_left(self._of_running_processes, restart)
+        if rank and (at := self._of_running_processes[rank - 1]) >= start:
+            return self._lines[at]
+        return None
+
+    @cached_property
+    def _of_running_processes(self) -> list[int]:
+        """The positions of the lines that may show a running process.
+
+        If the log lacks the first start, an unfamiliar `replaying the WAL` may be the banner, however early it is.
+        """
+        after_crashes = {before.stop for _, before in self._crashes}
+        of_claimants = set()
+        claim = None
+        is_killed = False
+        positions = []
+        for at, line in enumerate(self._lines):
+            is_killed |= at in after_crashes
+            if line.place in self._claims:
+                claim = line
+                is_killed = False
+            if claim is None or line.place in self._crash_places:
+                continue
+            if not is_killed:
+                of_claimants.add(line.shape)
+            has_same_id = line.process == claim.process and line.process not in ("", _ID_IN_CONTAINER)
+            if self._usual_start_ups or has_same_id or line.shape in of_claimants:
+                positions.append(at)
+        return positions
+
+    def _line_elsewhere(self, logs: Sequence[deque[Line]], crash: Event, restart: Line | None) -> Line | None:
+        """Return a line of `n1/orders.log` after `n1/election.log` has ended. Drop the lines before the crash."""
+        for log in logs:
+            while log and not is_later(self._trace, log[0], crash):
+                log.popleft()
+            if log and not (restart and self._output.is_soon_after(restart, log[0])):
+                return log[0]
+        return None
+
+    @cached_property
+    def _reacquisitions(self) -> dict[int, tuple[Event, Event]]:
+        """By the `seq` of a crash, two acquires of one lock around it. A paused holder would not acquire it again."""
+        found = {}
+        held: dict[str | None, Event] = {}
+        crashes: list[int] = []
+        for event in self._events:
+            if event.action == CRASH:
+                crashes.append(event.seq)
+            elif event.holds:
+                earlier = held.get(event.lock)
+                while earlier and crashes and crashes[-1] > earlier.seq:
+                    found[crashes.pop()] = (earlier, event)
+                held[event.lock] = event
+            elif event.holds is False:
+                held.pop(event.lock, None)
+        return found
+
+    def doubtful_start(self, outlived: OutlivedCrash) -> Place:
+        """Return the line that only the cautious reading of a crash takes for no restart."""
+        lines = self._lines
+        if outlived.last_line is None:
+            return outlived.next_line.place
+        following = lines.index(outlived.next_line)
+        claim = max((at for at in range(following) if lines[at].place in self._claims), default=0)
+        end = lines.index(outlived.last_line)
+        doubtful = (place for place, at in self._doubtful_starts.items() if claim < at <= end)
+        return next(doubtful, outlived.next_line.place)
+
+    def survivors(self) -> Iterator[Survivor]:
+        """Yield the killed claimants whose ids appear again, if the node shows a newer id as well."""
+        lines = self._lines
+        if len({line.process for line in lines} - {""}) < 2:
+            return
+        processes = self._processes()
+        newest = max((own[0] for own in processes.values()), default=0)
+        ids = {line.place: line.process for line in lines}
+        pairs = ((ids.get(one.place), ids.get(other.place)) for one, other in self._reacquisitions.values())
+        reused = {_ID_IN_CONTAINER, *(one for one, other in pairs if one == other)}
+        found = set()
+        for crash, before in self._crashes:
+            claim = next((at for at in reversed(before) if lines[at].place in self._claims), None)
+            if claim is None or claim not in processes or lines[claim].process in reused:
+                continue
+            own = processes[claim]
+            if newest > claim and own[-1] >= before.stop and own[0] not in found:
+                found.add(own[0])
+                places = [lines[at].place for at in (*range(before.start, claim), *own)]
+                yield Survivor(crash, lines[own[-1]], places)
+
+    def _processes(self) -> dict[int, list[int]]:
+        """Map the position of each line with an id to those of all lines of its process.
+
+        A restarted container counts its ids from 1 again. It shows by a start-up line with the id of an older process.
+        """
+        lines = self._lines
+        processes = {}
+        by_id: dict[str, list[int]] = {}
+        claim = -1
+        for start, stop in pairwise((0, *self._starts(is_cautious=False), len(lines))):
+            start_up = next((line for line in lines[start:stop] if line.start_up or line.is_recovery), None)
+            if start_up and start_up.place not in self._doubtful_starts:
+                has_old_id = start_up.process in by_id and by_id[start_up.process][0] <= claim
+                if has_old_id:
+                    by_id = {}
+            for at in range(start, stop):
+                line = lines[at]
+                if line.place in self._claims:
+                    claim = at
+                if line.process and line.place not in self._crash_places:
+                    processes[at] = by_id.setdefault(line.process, [])
+                    processes[at].append(at)
+        return processes
