@@ -148,12 +148,16 @@ def compare_on_suite(folder: Path, options: argparse.Namespace) -> None:
             if options.suite == "subtests":
                 test = f"Test{part // 4}" + (f"/step{part % 4}" if part % 4 else "")
             line = f"2025/03/14 10:00:01 server {number % 5} {'polls queue' if number % 4 else 'ships order'} {number}"
+            if options.t_log:
+                line = f"    shop_test.go:41: {line[20:]}"
             if position == 0:
                 if file.tell() >= options.megabytes * 1e6:
                     break
                 line = f"=== RUN   {test}"
             if options.layout == "json":
-                line = json.dumps({"Action": "output", "Package": "shop", "Test": test, "Output": f"{line}\n"})
+                time = f"2025-03-14T10:00:01.{number:09}Z"
+                record = {"Time": time, "Action": "output", "Package": "shop", "Test": test, "Output": f"{line}\n"}
+                line = json.dumps(record, separators=(",", ":"))
             print(line, file=file)
     rules = folder / "suite.dsc"
     rules.write_text('event e = "ships order {id}"\nrule r: forall a, b in e: a.id == b.id implies a == b\n', "utf-8")
@@ -171,6 +175,7 @@ def main() -> None:
     parser.add_argument("--lines", type=int, default=100_000, help="of an export")
     parser.add_argument("--cluster", choices=(*CLUSTERS, "all"))
     parser.add_argument("--suite", choices=("tests", "subtests"), help="split the output of `go test`")
+    parser.add_argument("--t-log", action="store_true", help="the suite prints with `t.Log`, which indents")
     parser.add_argument("--per-node", action="store_true", help="give each node of the cluster a file")
     parser.add_argument("--violated", action="store_true", help="end the log of the cluster with a violation")
     options = parser.parse_args()

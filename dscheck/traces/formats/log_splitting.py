@@ -10,6 +10,7 @@ from dataclasses import field
 from itertools import groupby
 
 from dscheck.base.record import mutable
+from dscheck.traces.formats.go_records import OUTPUT, go_record, split_status
 from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, split_prefix
 from dscheck.traces.formats.sources import LineBlock
@@ -17,7 +18,6 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import message_text
 from dscheck.traces.reading.word_queries import required_text
 
-GO_OUTPUT = "Output"  # the key under which `go test -json` has a printed line
 _TITLE = lazy_pattern(r"[\s:=-]++(\w\S{0,200}?)[\s=-]*")  # ` TestSizes/n=3` after `=== RUN`
 _GO_STATUS = lazy_pattern(r"\s*+(?:===|---) (RUN|PAUSE|CONT|NAME|PASS|FAIL|SKIP):?(?: ++|\Z)(\S*)")
 _GO_PACKAGE = lazy_pattern(r'"Action": ?"(?:start|run|pause|cont|pass|bench|fail|output|skip)", ?"Package": ?"([^"]*)"')
@@ -109,9 +109,10 @@ def _unwrapped(line: str) -> tuple[str, str]:
     prefix, text = split_prefix(line)
     if prefix and CONTAINER not in prefix:  # A CI dates the output of Compose.
         prefix, text = split_prefix(text)
-    if text.startswith("{") and (record := object_or_none(text)) is not None:
-        is_of_go = GO_OUTPUT in record or {"Action", "Test"} <= record.keys()
-        text = str(record.get(GO_OUTPUT, "")) if is_of_go else message_text(record) or text
+    if of_go := go_record(text):
+        text = of_go.members.get(OUTPUT, "")
+    elif text.startswith("{") and (record := object_or_none(text)) is not None:
+        text = message_text(record) or text
     return prefix.get(CONTAINER, ""), text.rstrip("\r\n")
 
 
@@ -172,11 +173,19 @@ class _Output:
         start = 0  # of the lines that no part has yet
         for at in self._significant(lines):
             container, text = _unwrapped(lines[at])
+            printed, appended = split_status(text) if self._of_tests else (text, "")
+            if appended:  # `done=== RUN   TestB` is the last line of the test before it.
+                self._current.add(lines[start:at], first_line + start)
+                yield from self._resume()
+                self._current.add(lines[at : at + 1], first_line + at)
+                self._note_print(printed)
+                start = at + 1
+                text = appended
             of_go = _GO_STATUS.match(text)
             status, test = of_go.groups() if of_go and self._delimiter.is_of_harness(container) else ("", "")
             is_printed = of_go is None and bool(text.strip())
             match = self._delimiter.search(lines[at], container, text)
-            if match or self._resuming:
+            if (match or self._resuming) and not appended:
                 self._current.add(lines[start:at], first_line + start)
                 start = at
             if self._resuming and (is_printed or status == "RUN"):
@@ -187,10 +196,14 @@ class _Output:
                     self._delimiter.harness = container
                 yield from self._begin(self._delimiter.new_title(match, first_line + at), test)
                 if not self._delimiter.is_kept:
-                    start += 1
-            elif is_printed and not self._current.opening:
-                self._current.opening = _DIGITS.sub("0", text.strip())
+                    start = at + 1
+            elif is_printed:
+                self._note_print(text)
         self._current.add(lines[start:], first_line + start)
+
+    def _note_print(self, text: str) -> None:
+        if not self._current.opening:
+            self._current.opening = _DIGITS.sub("0", text.strip())
 
     def open_parts(self) -> Iterator[Part]:
         """Yield the remaining parts at the end of the output."""

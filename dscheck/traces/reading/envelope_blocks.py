@@ -10,6 +10,7 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import native_record
 from dscheck.traces.reading.detection.writers import Writer
 from dscheck.traces.reading.entry_blocks import EntryBlock
+from dscheck.traces.reading.go_output import GoOutput
 from dscheck.traces.reading.skipped_lines import SkippedLines
 
 _DIGITS_AS_ONES = bytes.maketrans(b"023456789", b"1" * 9)
@@ -116,6 +117,49 @@ class EnvelopeBlock(EntryBlock):
         names = map(self._containers.__getitem__, indices)
         pairs = zip(self._payloads.writers(indices), names, strict=True)
         return [(*writer, (CONTAINER, name)) if name else writer for writer, name in pairs]
+
+
+class GoBlock(EnvelopeBlock):
+    """A block of lines that `go test -json` has wrapped in records."""
+
+    def __init__(self, payloads: EntryBlock, go: GoOutput, skipped: SkippedLines) -> None:
+        self._go = go
+        self._record_times = [go.time_at(number) for number in payloads.numbers(range(len(payloads.lines)))]
+        super().__init__(payloads, (), (), skipped)
+
+    def _unusual(self) -> Iterator[int]:
+        """Yield the lines without any time."""
+        undated = self.regular([at for at, time in enumerate(self._record_times) if not time])
+        return (at for at, time in zip(undated, self._payloads.times(undated), strict=True) if not time)
+
+    def times(self, indices: Sequence[int]) -> list[Any]:
+        """Return the `Time` of each record, or without one the logger's."""
+        return [self._record_times[at] or own for at, own in zip(indices, self._payloads.times(indices), strict=True)]
+
+    def time_key(self, index: int) -> str:
+        """Return where a line has its timestamp."""
+        return TIME if self._record_times[index] else self._payloads.time_key(index)
+
+    def writers(self, indices: Sequence[int]) -> list[Writer]:
+        """Return the writers of the payloads."""
+        return self._payloads.writers(indices)
+
+    def with_fields(self, indices: Sequence[int]) -> list[int]:
+        """Return the lines that have a field, as all do if a rule reads a member of the records."""
+        return list(indices) if self._go.exposed else super().with_fields(indices)
+
+    def fields(self, indices: Sequence[int]) -> Sequence[Mapping[str, Any]]:
+        """Return the records of the payloads, with the members of Go's."""
+        pairs = zip(self.numbers(indices), self.records(indices), strict=True)
+        return [{**self._go.members_at(number), **record} for number, record in pairs]
+
+    def values(self, indices: Sequence[int], name: str, member: Callable[[Any, str], Any]) -> list[Any]:
+        """Return a value of the payloads, or else a member of Go's records."""
+        values = super().values(indices, name, member)
+        if name not in self._go.exposed:
+            return values
+        pairs = zip(self.numbers(indices), values, strict=True)
+        return [self._go.members_at(number).get(name) if own is None else own for number, own in pairs]
 
 
 def _outranks_collector(key: str, time: Any) -> bool:

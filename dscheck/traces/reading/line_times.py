@@ -30,6 +30,14 @@ def leading_time_key(record: Mapping[str, Any]) -> str | None:
     return first if first != "ts" and resembles_time(record[first]) else None
 
 
+def replace_logger_time(record: LogRecord, time: str) -> None:
+    """Overwrite a field such as slog's `time`, so that all lines of a log are dated by the clock of their envelopes."""
+    if TIME not in record and not record.keys().isdisjoint(LEVEL_KEYS):
+        key = next(filter(is_time_key, record), None)
+        if key is not None and resembles_time(record[key]):
+            record[key] = time
+
+
 class LineTimes:
     """Chooses the time of the events of one file.
 

@@ -14,8 +14,6 @@ from dscheck.language.rules.matches import Match
 from dscheck.language.rules.templates import Template, problem_of, template_of
 from dscheck.traces.events.packed_events import Numbering
 from dscheck.traces.events.suites import LineNumbers
-from dscheck.traces.formats.log_splitting import GO_OUTPUT
-from dscheck.traces.formats.service_logs.log_lines import leading_time
 from dscheck.traces.reading.detection.log_fields import message_text
 from dscheck.traces.reading.detection.writers import Writer
 from dscheck.traces.reading.entries import LocatedMessage, LogEntry, Selection
@@ -119,10 +117,6 @@ class PrintedLines:
         body = message_text(entry.record)
         text = entry.texts[0]
         message = entry.located_message()
-        if message.text is None and GO_OUTPUT in entry.record:
-            text = str(entry.record[GO_OUTPUT]).strip()
-            message = LocatedMessage(text, has_preamble=True, time=leading_time(text))
-            body = message.read() or ""
         if "=" not in body:
             for key in sorted(entry.record.keys() & _WORKER_KEYS):  # {"msg": "Starting worker", "worker": 2}
                 body += f" {key}={entry.record[key]}"

@@ -141,7 +141,7 @@ def _message(entry: LogEntry, witness: Witness, keys: Collection[str], *, of_rul
         return line
     pairs = _pairs(entry, witness.node, words)
     sentences = [key for key, value in pairs.items() if " " in value]
-    has_unknown_key = not message and len(sentences) == 1  # such as `Output`, of `go test -json`
+    has_unknown_key = not message and len(sentences) == 1  # as in `{"line": "wins term 2"}`
     if has_unknown_key:
         message = pairs.pop(sentences[0]).strip()
     text = " ".join((message, *(f"{key}={value}" for key, value in pairs.items())))

@@ -13,6 +13,9 @@ ONCE = 'event e = "ships {id}"\nrule once: forall a, b in e: a.id == b.id implie
 PAID = 'event p = "pays {id}"\nevent s = "ships {id}"\nrule paid: forall x in s: exists y in p: x.id == y.id\n'
 ELECTED = 'optional event won = "{node} wins"\nrule elected: count(w in won) >= 1\n'
 CRASHES = 'event w = "node {node} wins" as "role=leader"\nevent k = "killed {node}" as "action=crash"\n'
+SMALL = 'event e = "ships {id}"\nrule small: forall a in e: a.id < 5\n'
+FEW = 'event e = "ships {id}"\nrule few: len(e) <= 1\n'
+TERMS = 'event w = "{node} wins {t}" as "role=leader term={t}"\n'
 PAUSED = "RUN A, PAUSE A, RUN B, PAUSE B"
 CALM = "RUN A, n1 is up, n1 wins, PASS A"
 
@@ -40,8 +43,8 @@ CASES = {
     "openings with ids": (ELECTED, "RUN A, cluster 8e9a, n1 wins, RUN B, cluster f03c", "A accepted, B unknown"),
     "resumed in turn": (ONCE, f"{PAUSED}, CONT A, ships 1, PASS A, CONT B, ships 1", "A accepted, B accepted"),
     "late result line": (ONCE, f"{PAUSED}, CONT A, ships 1, CONT B, PASS A, ships 1", "A accepted, B accepted"),
-    "parallel": (ONCE, f"{PAUSED}, CONT A, ships 1, CONT B, ships 1", "A rejected"),
-    "subtest beside a parallel test": (ONCE, f"{PAUSED}, CONT A, ships 1, CONT B, RUN B/x, ships 1", "A rejected"),
+    "parallel": (ONCE, f"{PAUSED}, CONT A, ships 1, CONT B, ships 1", "A unknown"),
+    "subtest beside a parallel test": (ONCE, f"{PAUSED}, CONT A, ships 1, CONT B, RUN B/x, ships 1", "A unknown"),
     "events before the pause": (
         ONCE,
         "RUN A, ships 1, PAUSE A, RUN B, ships 1, CONT A, ships 1",
@@ -50,13 +53,17 @@ CASES = {
     "events before a parallel start": (
         ONCE,
         "RUN A, PAUSE A, RUN B, ships 1, PAUSE B, CONT A, CONT B, ships 1",
-        "A rejected",
+        "A unknown",
     ),
+    "parallel, one line": (SMALL, f"{PAUSED}, CONT A, ships 1, CONT B, ships 9", "A rejected"),
+    "parallel, missing in all": (PAID, f"{PAUSED}, CONT A, pays 1, CONT B, ships 2", "A rejected"),
+    "parallel, total": (FEW, f"{PAUSED}, CONT A, ships 1, CONT B, ships 2", "A unknown"),
+    "parallel leaders": (TERMS, f"{PAUSED}, CONT A, n1 wins 1, CONT B, n2 wins 1", "A unknown"),
     "never resumed": (ONCE, "RUN A, ships 1, ships 1, PAUSE A, RUN B, ships 1", "A rejected, B accepted"),
     "parallel siblings": (
         ONCE,
         "RUN A, RUN A/x, PAUSE A/x, RUN A/y, PAUSE A/y, CONT A/x, ships 1, CONT A/y, ships 1",
-        "A/x rejected",
+        "A/x unknown",
     ),
     "after a parallel group": (
         ONCE,

@@ -10,6 +10,7 @@ from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.exports.journald import IS_OMITTED, OMITTED
+from dscheck.traces.formats.go_records import OUTPUT
 from dscheck.traces.formats.header_fields import FORMAT_FAMILY
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
 from dscheck.traces.formats.readers.json_lines import decoded, states_requirements, watch_for_header
@@ -43,11 +44,13 @@ from dscheck.traces.reading.detection.log_fields import (
     other_spellings,
 )
 from dscheck.traces.reading.entries import EntryReader, LogEntry
+from dscheck.traces.reading.go_output import RECORD_TIME
 from dscheck.traces.reading.inner_lines import HOST_OBJECTS, add_nested_host
+from dscheck.traces.reading.line_times import replace_logger_time
 from dscheck.traces.reading.mapping.expressions import ABSENT
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.prefilter import Prefilter
-from dscheck.traces.reading.relevance import relevance_under
+from dscheck.traces.reading.relevance import Relevance, relevance_under
 from dscheck.traces.reading.signals import (
     ASSIGNED,
     STEP_KEY,
@@ -96,6 +99,7 @@ def read(
     """Read the single execution in a service log."""
     events = MappedReader(source.name, options, native_record, has_chatter=True, point=".")
     entries = EntryReader(source, lines, options, events.skipped)
+    entries.decodes_go = OUTPUT not in events.mapping.source_keys
     return (events.trace(_GuardedRecords(source, entries, events), format_name, why),)
 
 
@@ -231,7 +235,7 @@ class _GuardedRecords:
         skipped = self._skipped
         asks_reader = self._mapping.header_rules or self._events.needs_last_lines
         prefilter = Prefilter(
-            lambda: relevance_under(self._mapping, has_spec=skipped.has_spec),
+            self._relevance,
             skipped,
             self._needs_next_line if asks_reader else entries.needs_next_line,
         )
@@ -244,6 +248,8 @@ class _GuardedRecords:
                     continue
                 text = NO_MESSAGE
             entry = entries.parse(number, envelope, text)
+            if RECORD_TIME in envelope and entry and "ts" not in self._mapping.fields:
+                replace_logger_time(entry.record, envelope[RECORD_TIME])
             if entry and self._follows_plan(entry):
                 skipped.remember(text, container)
                 if envelope:
@@ -258,6 +264,13 @@ class _GuardedRecords:
                 entries.skip_damaged(number, text)
             else:
                 yield number, self._record(entry, envelope)
+
+    def _relevance(self) -> Relevance | None:
+        go = self._entries.go
+        may_have_records = go.times or go.mapped & {"Test", "Package"}
+        if go.mapped and may_have_records and self._entries.decodes_go:  # A printed line lacks the word of `keep Test`.
+            return None
+        return relevance_under(self._mapping, has_spec=self._skipped.has_spec)
 
     def _needs_next_line(self) -> bool:
         return self._entries.needs_next_line() or self._events.needs_next_line()

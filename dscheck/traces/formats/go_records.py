@@ -1,0 +1,126 @@
+"""The records of `go test -json`, and the joining of those that hold parts of one printed line.
+
+Go splits a line of over 1,024 bytes, and also ends a record before each of its own status lines.
+See https://pkg.go.dev/cmd/test2json.
+"""
+
+import json
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+from dscheck.traces.formats.json_text import object_or_none
+from dscheck.traces.lazy_pattern import lazy_pattern
+
+OUTPUT = "Output"
+KEYS = frozenset(
+    {"Time", "Action", "Package", "Test", "Elapsed", OUTPUT, "OutputType", "ImportPath", "FailedBuild"}
+    | {"Key", "Value", "Path"}  # of `t.Attr` and `t.ArtifactDir`
+)
+# Under -v, one of these directly follows a print without a newline.
+STATUS = lazy_pattern(r'(?:=== (?:RUN  |PAUSE|CONT |NAME ) [^\s"]*+|--- (?:PASS|FAIL|SKIP): \S++ \([\d.]++s\))$')
+_OWN_LINE = lazy_pattern(r" *+(?:=== [A-Z]++ |--- [A-Z]++: )|(?:PASS|FAIL|exit status \d++)$|(?:ok  |FAIL)\t")
+_ACTIONS = "start|run|pause|cont|pass|bench|fail|output|skip|attr|artifacts|build-output|build-fail"
+_ACTION = lazy_pattern(rf'"Action": ?"(?:{_ACTIONS})"')
+_WHOLE_END = '\\n"}'
+_QUOTED_END = '\\\\n"}'  # The part of a line may end in the two characters `\n`, as `%q` prints them.
+
+
+class GoRecord(NamedTuple):
+    """The members of a record, and what a container runtime or a CI has put before it."""
+
+    prefix: str
+    members: dict[str, Any]
+
+
+def go_record(line: str) -> GoRecord | None:
+    """Parse a line, or return None if it is no complete record of Go."""
+    start = line.find('{"')
+    members = object_or_none(line[start:]) if start >= 0 and _ACTION.search(line) else None
+    if members is None or not members.keys() <= KEYS or not isinstance(members.get(OUTPUT, ""), str):
+        return None
+    names_no_test = members.keys().isdisjoint((OUTPUT, "Package", "Test", "ImportPath"))
+    if names_no_test and not members.keys() <= {"Time", "Action", "Elapsed"}:  # `go tool test2json` has no package.
+        return None
+    return GoRecord(line[:start], members)
+
+
+def may_have_records(data: bytes) -> bool:
+    """Return whether some lines may include a record of Go. This is cheap for other logs."""
+    return b"{" in data and b'"Action"' in data and _ACTION.search(data.decode()) is not None
+
+
+def split_status(text: str) -> tuple[str, str]:
+    """Separate a print without a newline from the status line that follows it. The second part is empty without one.
+
+    >>> split_status("sent 1--- PASS: TestA (0.00s)")
+    ('sent 1', '--- PASS: TestA (0.00s)')
+    """
+    status = STATUS.search(text) if "=== " in text or "--- " in text else None
+    printed = text[: status.start()] if status else ""
+    is_prefix = printed.endswith(("\t", ": ", "| ", "] ", "> ", "Z "))  # `a_test.go:9: ` before a child's output
+    if is_prefix or not printed.strip():
+        return text, ""
+    return printed, text[len(printed) :]
+
+
+class _OpenLine(NamedTuple):
+    """A printed line whose end is still to come, and the position of its first record among the lines of a block."""
+
+    first: GoRecord
+    block: list[str]
+    position: int
+    parts: list[str]
+
+
+class RecordJoiner:
+    """Puts each printed line into the first of its records. The others become blank, so all keep their numbers."""
+
+    def __init__(self) -> None:
+        self._open: dict[str, _OpenLine] = {}  # by package
+        self._held: list[list[str]] = []  # the blocks since the oldest of those began
+
+    def add(self, data: bytes) -> Iterator[bytes]:
+        """Take the next block of whole lines, and yield each block that is complete."""
+        if not self._open and not (may_have_records(data) and _may_have_parts(data)):
+            yield data
+            return
+        lines = data.decode().split("\n")
+        self._held.append(lines)
+        for at, line in enumerate(lines):
+            may_be_part = self._open or not line.endswith(_WHOLE_END) or line.endswith(_QUOTED_END)
+            if may_be_part and (record := go_record(line)):
+                self._add_record(record, lines, at)
+        yield from self._complete_blocks()
+
+    def finish(self) -> Iterator[bytes]:
+        """End the open lines, and yield the remaining blocks."""
+        for package in list(self._open):
+            self._close(package)
+        yield from self._complete_blocks()
+
+    def _add_record(self, record: GoRecord, lines: list[str], at: int) -> None:
+        package = str(record.members.get("Package"))
+        text = record.members.get(OUTPUT, "")
+        if package in self._open and (OUTPUT not in record.members or _OWN_LINE.match(text)):
+            self._close(package)
+        if package in self._open:
+            self._open[package].parts.append(text)
+            lines[at] = ""
+            if text.endswith("\n"):
+                self._close(package)
+        elif text and not text.endswith("\n") and not STATUS.match(text):
+            self._open[package] = _OpenLine(record, lines, at, [text])
+
+    def _close(self, package: str) -> None:
+        first, block, position, parts = self._open.pop(package)
+        if len(parts) > 1:
+            members = first.members | {OUTPUT: "".join(parts)}
+            block[position] = first.prefix + json.dumps(members, separators=(",", ":"), ensure_ascii=False)
+
+    def _complete_blocks(self) -> Iterator[bytes]:
+        while self._held and all(line.block is not self._held[0] for line in self._open.values()):
+            yield "\n".join(self._held.pop(0)).encode(errors="backslashreplace")
+
+
+def _may_have_parts(data: bytes) -> bool:
+    return data.count(b'"Output"') != data.count(f"{_WHOLE_END}\n".encode()) or _QUOTED_END.encode() in data
