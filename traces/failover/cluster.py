@@ -38,8 +38,8 @@ class Node:
     def run(self, log):
         """Handle messages and timeouts until the process is killed."""
         _log_to(log)
-        logging.info("ready")
         self._await_leader()
+        logging.info("ready")
         status = time.monotonic() + STATUS
         while True:
             for peer in wait(self.peers, min(self.due, status) - time.monotonic()):

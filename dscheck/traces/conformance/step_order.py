@@ -80,6 +80,14 @@ class StepOrder:
                 return (entry,)
         return enabled
 
+    def without_needs(self, indices: Collection[int]) -> "StepOrder":
+        """Return the order in which some steps wait for no other lane. There must be a lane for each node."""
+        lanes = []
+        for lane in self.lanes:
+            pairs = zip(lane.indices, lane.needs, strict=True)
+            lanes.append(replace(lane, needs=[self.start if index in indices else cut for index, cut in pairs]))
+        return replace(self, lanes=tuple(lanes))
+
     def heads(self, cut: Cut) -> list[int]:
         """Return the position in the trace of the next step of each lane."""
         return [lane.indices[at] for lane, at in zip(self.lanes, cut, strict=True) if at < len(lane.steps)]

@@ -19,6 +19,7 @@ from dscheck.traces.conformance.timed.timestamps import ORIGIN
 _MAX_SOURCES = 3_000  # states before the refusal in which a bound may be relaxed
 _MAX_SOURCES_PER_LINE = 60
 _MAX_STATES = 1_500  # of one attempt
+_MAX_BRIEF_STATES = 100  # besides the roots
 _MAX_ADDED_INTERVALS = 16  # besides one message for each link
 _LINES_BEYOND = 30  # The relaxation that explains more of these is the likelier cause.
 
@@ -37,7 +38,7 @@ class Culprit(NamedTuple):
     passing: int
 
 
-def culprits(search: TimedSearch, states: Mapping[int, Sequence[TimedExplanation]]) -> list[Culprit]:
+def culprits(search: TimedSearch, states: Mapping[int, Sequence[TimedExplanation]], *, is_brief: bool) -> list[Culprit]:
     """Return the culprits of a failed search, the likeliest first, from its states by their progress."""
     reached = max(states)
     roots: dict[_Bound, list[TimedExplanation]] = {}
@@ -45,10 +46,11 @@ def culprits(search: TimedSearch, states: Mapping[int, Sequence[TimedExplanation
         for interval, relaxed in _relaxations(search, source):
             roots.setdefault(_bound_of(interval), []).append(relaxed)
     bounds = sorted(roots, key=lambda bound: get_args(Kind).index(bound[0]))
-    ends = [end for bound in bounds if (end := _Attempt(search, reached).run(roots[bound]))]
+    ends = [end for bound in bounds if (end := _Attempt(search, reached).run(roots[bound], is_brief=is_brief))]
     if bounds and not ends:  # All followers may be late, or all copies of a broadcast. Different bounds come last.
         for group in [*([bound] for bound in bounds), bounds]:
-            if end := _Attempt(search, reached, group).run(root for bound in group for root in roots[bound]):
+            of_group = (root for bound in group for root in roots[bound])
+            if end := _Attempt(search, reached, group).run(of_group, is_brief=is_brief):
                 ends = [end]
                 break
     found = (_culprit(Execution(search, end), reached) for end in ends)
@@ -125,15 +127,16 @@ class _Attempt:
         self._max_intervals = 0
         self.length = min(search.length, reached + _LINES_BEYOND)
 
-    def run(self, roots: Iterable[TimedExplanation]) -> TimedExplanation | None:
+    def run(self, roots: Iterable[TimedExplanation], *, is_brief: bool) -> TimedExplanation | None:
         """Return the best state beyond the refusal, if there is one."""
         roots = list(roots)
         # A heartbeat without its lower bound would fill the channels in no time, and each message enlarges the zone.
         links = sum(self._search.system.processes.values()) ** 2
         self._max_intervals = max(len(root.intervals) for root in roots) + links + _MAX_ADDED_INTERVALS
         visited = VisitedZones(self._search.system)
+        limit = len(roots) + _MAX_BRIEF_STATES if is_brief else _MAX_STATES
         with suppress(SearchLimitExceeded):
-            best_first(self, roots, visited, _MAX_STATES, dives=True)
+            best_first(self, roots, visited, limit, dives=True)
         beyond = (states[0] for progress, states in visited.by_progress.items() if progress > self._reached)
         return min(beyond, key=_rank, default=None)
 

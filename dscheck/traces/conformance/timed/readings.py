@@ -9,25 +9,23 @@ from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property, partial
 from itertools import pairwise
-from math import inf
+from math import ceil, inf
 from shlex import quote
 from typing import Any, NamedTuple
 
 from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.conformance.timed.blame import Culprit, culprits
-from dscheck.traces.conformance.timed.execution import Execution
+from dscheck.traces.conformance.timed.excuse_lengths import MAX_ORDINARY, Lengths, lag_of_report
+from dscheck.traces.conformance.timed.execution import Execution, length_text
 from dscheck.traces.conformance.timed.intervals import NOW, Interval, Subject
 from dscheck.traces.conformance.timed.measured import is_measured
 from dscheck.traces.conformance.timed.search import Excuses, TimedExplanation, TimedSearch
 from dscheck.traces.conformance.timed.strategy import Outcome, prompt_search, run_searches
+from dscheck.traces.finding import Omission
 
 _MAX_LISTED = 6
-_SLOW_BOOT = Doubt(
-    Cause.INCOMPLETE,
-    "The durations fit only if a timer of `on start` begins long after its node's first line, or never.",
-    "Declare a line that each node prints once it runs, or omit the lines of its boot.",
-)
+LONG_EXCUSE = "long excuse"  # a kind of warning
 _EARLY_STOP = Doubt(
     Cause.INCOMPLETE,
     "The durations fit only if a node stopped some time before the line that reports its crash.",
@@ -83,9 +81,12 @@ class Reading:
             if plain.found.steps == proved:
                 searches.insert(0, plain)
         for failed in searches:
-            found = culprits(failed.search, failed.visited.by_progress)
-            if passing := [one for one in found if one.execution.path[-1].progress > proved]:
-                return passing
+            # Where even prompt deliveries stall, an attempt succeeds by its first dives or spends its whole budget.
+            efforts = (True, False) if failed.stalled else (False,)
+            for is_brief in efforts:
+                found = culprits(failed.search, failed.visited.by_progress, is_brief=is_brief)
+                if passing := [one for one in found if one.execution.path[-1].progress > proved]:
+                    return passing
         return []
 
 
@@ -114,6 +115,13 @@ class Readings:
         if plain.first_outcome.fits:
             return Decision(plain)
         widest = self._read(self._possible_excuses())
+        first = widest.first_outcome
+        if first.violates_after_stop and not first.fits and widest.search.excuses.late_reports:
+            return self._with_moved_crashes(widest)
+        return self._decided(widest)
+
+    def _decided(self, widest: Reading) -> Decision:
+        plain = self._plain
         if widest.fits:
             return self._with_supported_excuses(widest)
         if not widest.outcome.is_decided:
@@ -124,6 +132,46 @@ class Readings:
         if cut.fits or not cut.outcome.is_decided:
             return Decision(widest, _CUT)
         return Decision(max(widest, cut, key=lambda one: one.outcome.found.steps))
+
+    def _with_moved_crashes(self, widest: Reading) -> Decision:
+        """Move each crash back by as much as the durations prove it late, so that `suspects implies crashed` holds.
+
+        The lags are found without the properties. Otherwise any two leaders would be excused by a later kill.
+        """
+        timing = Readings(self._plain.search.variant(ignores_properties=True), self._limit)
+        decision = timing.decide()
+        fitting = decision.reading
+        if not fitting.fits:
+            return decision
+        lags = timing._proved_lags(fitting)
+        moved = self._changed(fitting, moved_crashes=frozenset(lags.items()))
+        if moved.first_outcome.fits:
+            return Decision(moved)
+        # A hidden timeout may suspect the node well before any line shows that.
+        brackets = {crash: lag_of_report(fitting.search, crash, lag) for crash, lag in lags.items()}
+        crashes = frozenset((crash, bracket.low) for crash, bracket in brackets.items())
+        if (moved := self._changed(fitting, moved_crashes=crashes)).fits:
+            return Decision(moved)
+        reading, doubt = self._decided(self._changed(widest, moved_crashes=crashes))
+        if not all(bracket.is_decided for bracket in brackets.values()):
+            doubt = doubt or _EARLY_STOP
+        return Decision(reading, doubt)
+
+    def _proved_lags(self, fitting: Reading) -> dict[int, int]:
+        """Return for each report that must be late the time since the first line that otherwise does not fit."""
+        search = fitting.search
+        late = search.excuses.late_reports
+        lags = {}
+        for crash in late:
+            punctual = self._changed(fitting, late_reports=late - {crash}).outcome
+            if punctual.matches:
+                continue
+            lags[crash] = 0
+            if punctual.is_decided:
+                horizons = (search.timestamps.horizon(state.read, state.unread) for state in punctual.frontier)
+                refusal = max(min(horizon.values()) for horizon in horizons)
+                lags[crash] = max(int(search.timestamps.windows[crash].latest - refusal), 0)
+        return lags
 
     def _read(self, excuses: Excuses) -> Reading:
         if excuses not in self._readings:
@@ -151,7 +199,7 @@ class Readings:
         if not reading.fits:
             return Decision(reading, doubt)
         reading = self._changed(reading, slow_timers=frozenset(_timers_shown_to_run(reading)))
-        return Decision(reading, None if reading.fits else _SLOW_BOOT)
+        return Decision(reading, None if reading.fits else _slow_boot(reading.search))
 
     def _with_supported_stops(self, fitting: Reading) -> Decision:
         """Let a node stop before a crash line if the trace otherwise fails before that line.
@@ -184,8 +232,7 @@ def _timers_shown_to_run(fitting: Reading) -> Iterator[Subject]:
     slow = fitting.search
     path = Execution(slow, fitting.outcome.frontier[0]).path
     timestamps = slow.timestamps
-    windows = (*timestamps.windows.values(), *(line.window for line in timestamps.last_lines))
-    times = sorted(window.logged for window in windows)
+    times = sorted(window.logged for window in timestamps.all_windows())
     crashes = [timestamps.windows[at].logged for at in timestamps.crashes]
     for timer in sorted(slow.excuses.slow_timers, key=lambda one: one.number):
         first = timestamps.first_lines.get(timer.owner)
@@ -225,6 +272,18 @@ def _may_be_cut(failed: Reading) -> bool:
     return False
 
 
+def _slow_boot(search: TimedSearch) -> Doubt:
+    problem = "The durations fit only if a timer of `on start` begins long after its node's first line, or never."
+    return Doubt(Cause.INCOMPLETE, problem, _boot_remedy(search))
+
+
+def _boot_remedy(search: TimedSearch) -> str:
+    line = "a line that each node prints after it has started its timers"
+    if search.settings.declarations:
+        return f'Declare {line}:\n  event up = "…" as "observes=true"'
+    return f"Add `observes=true` to {line}."
+
+
 def _wrong_guess(search: TimedSearch) -> Doubt:
     guessed = search.timestamps.writers.guessed
     if not guessed:
@@ -235,16 +294,37 @@ def _wrong_guess(search: TimedSearch) -> Doubt:
     return Doubt(Cause.AMBIGUOUS, problem, f"Pass {options}, or omit those logs.")
 
 
-def excuses_in(execution: Execution) -> Iterator[str]:
+def long_excuses(search: TimedSearch, lengths: Lengths) -> Iterator[Omission]:
+    """Yield a warning for each excuse that is more likely to hide a bug, such as the suspicion of a live node."""
+    if lengths.boot > MAX_ORDINARY:
+        reason = f"The durations fit only if a node boots for over a minute: up to {_rounded_up(lengths.boot)}."
+        yield Omission(LONG_EXCUSE, reason, _boot_remedy(search))
+    if lengths.lag > MAX_ORDINARY:
+        reason = f"The durations fit only if a crash is logged over a minute late: up to {_rounded_up(lengths.lag)}."
+        yield Omission(
+            LONG_EXCUSE, reason, "If the node still ran, this is a bug. Otherwise log the kill when it happens."
+        )
+
+
+def _rounded_up(nanoseconds: int) -> str:
+    """Format a length with two significant digits."""
+    step = 10 ** max(len(str(nanoseconds)) - 2, 0)
+    return length_text(ceil(nanoseconds / step) * step)
+
+
+def excuses_in(execution: Execution, lengths: Lengths) -> Iterator[str]:
     """Describe, in sentences, how an execution departs from the plain reading, and which writers it has guessed."""
     search = execution.search
     if slow := sorted({f"`{timer.name}`" for timer in search.excuses.slow_timers}):
-        yield f"A slow boot is assumed: {listed(slow, _MAX_LISTED)} may start some time after a node's first line."
+        delay = _rounded_up(lengths.boot)
+        yield f"A slow boot is assumed: {listed(slow, _MAX_LISTED)} may start up to {delay} after a node's first line."
+    moved = dict(search.excuses.moved_crashes)
     for before, state in pairwise(execution.path):
         actor = search.timestamps.crash_reports.get(state.line)
-        if actor in before.stopped:
+        if actor in before.stopped or state.line in moved:
             place = search.trace.events[state.line].place
-            yield f"It is assumed that {execution.name(actor)} stopped some time before {place} reports its crash."
+            lag = _rounded_up(min(lengths.lag, search.timestamps.silence_before(state.line)))
+            yield f"It is assumed that {execution.name(actor)} stopped up to {lag} before {place} reports its crash."
     for node in sorted(map(execution.name, execution.path[-1].stopped)):
         yield f"It is assumed that {node} stopped at some time after its last line; `action=crash` would date that."
     writers = search.timestamps.writers

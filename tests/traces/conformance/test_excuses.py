@@ -1,0 +1,150 @@
+"""`--durations`: the length of an excuse, crashes that are reported late, and the guards of the acceleration."""
+
+import pytest
+
+from tests.traces.conformance.test_heartbeats import of_files
+
+pytestmark = pytest.mark.second_tier
+
+PULSE = """
+protocol Pulse
+message Beat, Job
+process Worker[1] ordered:
+    timer beat = 1s
+    on start:
+        start beat
+    on timeout beat:
+        send Beat to Monitor
+        start beat
+    on Job:
+        pass
+process Monitor:
+    var lost: bool = false
+    var serves: bool = false
+    timer watch = 3s
+    on start:
+        start watch
+    on Beat:
+        lost = false
+        start watch
+    on timeout watch:
+        lost = true
+    action serve:
+        serves = true
+network:
+    delay 0..10ms
+faults:
+    crash up to 2 of Worker
+"""
+ACCURATE = "invariant accurate: Monitor.lost implies crashed(Worker[0])\n"
+ALONE = "invariant alone: Monitor.serves implies crashed(Worker[0])\n"
+OTHERS = """
+optional event kill = "killed {node}" as "action=crash"
+optional event serves = "serving" as "action=serve"
+optional event back = "is back" as "observes=true vars.lost=false"
+"""
+LOST = 'event lost = "is lost" as "action=watch"\n'
+UP = 'event up = "ready" as "observes=true"\n'
+
+
+def result(finding) -> str:
+    return finding.warnings[0].kind if finding.warnings else finding.outcome
+
+
+@pytest.mark.parametrize(("time", "expected"), [(55_000, "accepted"), (70_000, "long excuse")])
+def test_boot_of_over_a_minute_warns(tmp_path, time, expected):
+    logs = {"monitor": f"0 ready, {time} is lost, {time + 400} is back", "worker0": "0 ready, 900000 idles"}
+    assert result(of_files(tmp_path, PULSE, LOST + OTHERS, logs)) == expected
+
+
+@pytest.mark.parametrize("invariant", ["", ACCURATE])
+@pytest.mark.parametrize(("lag", "expected"), [(50_000, "accepted"), (59_500, "long excuse")])
+def test_lag_counts_from_the_missing_heartbeat(tmp_path, invariant, lag, expected):
+    logs = {"monitor": "0 ready, 300000 is lost", "worker0": "0 ready", "script": f"{300_000 + lag} killed worker0"}
+    assert result(of_files(tmp_path, PULSE + invariant, LOST + UP + OTHERS, logs)) == expected
+
+
+@pytest.mark.parametrize(
+    ("monitor", "worker", "expected"),
+    [
+        ("30000 is lost, 31000 serving", "", "accepted"),
+        ("29000 serving, 30000 is lost", "", "accepted"),
+        ("20000 serving, 30000 is lost", "", "rejected"),
+        ("31000 serving, 38000 is lost", "", "rejected"),
+        ("30000 is lost", ", 32000 idles", "rejected"),
+    ],
+)
+def test_crash_moves_only_as_far_as_the_durations_need(tmp_path, monitor, worker, expected):
+    logs = {"monitor": f"0 ready, {monitor}", "worker0": f"0 ready{worker}", "script": "35000 killed worker0"}
+    finding = of_files(tmp_path, PULSE + ACCURATE + ALONE, LOST + UP + OTHERS, logs, skew="0ms")
+    assert result(finding) == expected, finding.reason
+
+
+def test_stopped_node_finds_its_messages_after_a_recovery(tmp_path):
+    spec = PULSE.replace("        lost = true\n", "        lost = true\n        send Job to Worker[0]\n")
+    spec += "    recover up to 1 of Worker\n"
+    events = """
+event seen = "has lost it" as "observes=true vars.lost=true"
+event job = "got a job" as "kind=recv message=Job"
+event again = "rejoins" as "action=recover"
+"""
+    logs = {
+        "monitor": "0 ready, 10000 has lost it",
+        "worker0": "0 ready, 13000 rejoins, 13005 got a job",
+        "script": "12000 killed worker0",
+    }
+    finding = of_files(tmp_path, spec, events + UP + OTHERS, logs)
+    assert finding.outcome == "accepted", finding.reason
+
+
+PHASES = """
+protocol Phases
+message Call
+enum Phase = Idle | Open | Closed | Asleep
+process Desk:
+    var phase: Phase = Idle
+    timer tick = 1s
+    timer open = 1s..2s
+    timer nap = 40s
+    timer rest = 1s
+    action begin:
+        start tick
+        send Call to Desk
+    on timeout tick:
+        phase = Open
+        start open
+    on timeout open:
+        phase = Closed
+        start rest
+    on timeout nap:
+        phase = Closed
+        start rest
+    on timeout rest:
+        phase = Idle
+        start tick
+    on Call when phase == Open:
+        pass
+    action report when phase == Closed:
+        pass
+network:
+    delay 0..20s
+"""
+NAPS = PHASES.replace(
+    "    action report", "    on timeout tick:\n        phase = Asleep\n        start nap\n    action report"
+)
+STEPS = """
+event begin = "begins" as "action=begin"
+optional event report = "reports" as "action=report"
+optional event call = "answers" as "kind=recv message=Call"
+"""
+
+
+@pytest.mark.parametrize(("time", "expected"), [(15_000, "accepted"), (60_000, "rejected")])
+def test_deadline_in_one_phase_of_a_cycle_limits_its_rounds(tmp_path, time, expected):
+    assert of_files(tmp_path, PHASES, STEPS, {"desk": f"0 begins, {time} answers"}).outcome == expected
+
+
+@pytest.mark.parametrize(("time", "expected"), [(430_000, "accepted"), (452_000, "rejected")])
+def test_outer_cycle_keeps_the_deadlines_of_an_inner_one(tmp_path, time, expected):
+    finding = of_files(tmp_path, NAPS, STEPS, {"desk": f"0 begins, {time} reports"}, slack="0ms")
+    assert finding.outcome == expected, finding.reason
