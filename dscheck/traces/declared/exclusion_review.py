@@ -5,6 +5,7 @@ from functools import partial
 from typing import NamedTuple
 
 from dscheck.traces.declared.crashes import crashes_in
+from dscheck.traces.declared.killed_processes import killed_processes
 from dscheck.traces.declared.node_output import NodeOutput
 from dscheck.traces.declared.rivals import has_several_processes, unless_nodes_hide_rivals, unless_process_survives
 from dscheck.traces.declared.silences import unless_leader_was_killed, unless_node_was_paused
@@ -51,11 +52,12 @@ def reviewed_exclusion(
         check_instead = partial(run.check_instead, run.reported)
         without_crashes = without_crashes or check_instead(crashes, ())
         needs_crashes = without_crashes.outcome is not TraceOutcome.ACCEPTED
-        if needs_crashes:
-            finding = unless_node_was_paused(finding, run.reported, run.output, check_instead)
         # The `role=follower` of a replacement ends the leadership of its node even without a crash.
         if needs_crashes or has_several_processes(run.reported):
-            finding = unless_process_survives(finding, run.checked, run.output, run.check)
+            killed = killed_processes(run.reported, run.output)
+            if needs_crashes:
+                finding = unless_node_was_paused(finding, run.reported, killed, check_instead)
+            finding = unless_process_survives(finding, run.checked, killed, run.check)
     return unless_nodes_hide_rivals(
         finding, run.checked, run.other_nodes, run.output, run.check, captures_pid=run.captures_pid
     )

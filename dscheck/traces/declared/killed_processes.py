@@ -3,15 +3,20 @@
 A *claim* is a line that takes a lock or a leader's role. Each method takes time linear in the lines of the node.
 """
 
-from bisect import bisect_left
+from array import array
+from bisect import bisect_left, bisect_right
 from collections import deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from functools import cache, cached_property, partial
 from itertools import accumulate, pairwise
+from pathlib import Path
 from typing import NamedTuple
 
+from dscheck.traces.declared.crashes import events_of_crashed_nodes
 from dscheck.traces.declared.node_output import NodeOutput, is_later, is_report
 from dscheck.traces.declared.restarts import Line, first_start
+from dscheck.traces.declared.subjects import writers_in
 from dscheck.traces.events.event import CRASH, Event, Place, Trace
 from dscheck.traces.events.role_names import is_leader
 
@@ -53,22 +58,56 @@ def follows_election(start: Line, previous: Line, output: NodeOutput) -> bool:
     return not is_certain and previous.is_declared and output.is_soon_after(start, previous)
 
 
+def killed_processes(trace: Trace, output: NodeOutput) -> dict[str, "KilledProcesses"]:
+    """Read what each node with a crash prints from its first crash on."""
+    of_node = events_of_crashed_nodes(trace)
+    other_logs = {node: _other_logs(trace, own, output) for node, own in of_node.items()}
+    first_crashes = [next(event for event in own if event.action == CRASH) for own in of_node.values()]
+    output = output.after(
+        [replace(crash, node=name) for crash in first_crashes for name in (crash.node, *other_logs[crash.node])]
+    )
+    return {node: KilledProcesses(trace, own, output, other_logs[node]) for node, own in of_node.items()}
+
+
+def _other_logs(trace: Trace, events: Sequence[Event], output: NodeOutput) -> list[str]:
+    """Return the further logs of a node that has its own folder: `n1/orders.log` beside `n1/election.log`.
+
+    If one of them has events, the folder holds several nodes, and the result is empty.
+    """
+    node = events[0].node
+    folders = {Path(file).parent for file in {event.place.file for event in events if not is_report(event)}}
+    folders = {folder for folder in folders if folder.name == node.partition("/")[0]}
+    if not folders:
+        return []
+    read = output.already_read
+    others = (name for name in read.names() if name != node)
+    names = [name for name in others if all(Path(line.place.file).parent in folders for line in read.lines_of(name))]
+    return names if writers_in(trace).isdisjoint(names) else []
+
+
 class KilledProcesses:
     """Compares the lines of a node with its crashes.
 
     Args:
         events: those of the node, in order.
+        other_logs: the names of the further logs in the node's own folder.
     """
 
-    def __init__(self, trace: Trace, events: Sequence[Event], output: NodeOutput) -> None:
+    def __init__(self, trace: Trace, events: Sequence[Event], output: NodeOutput, other_logs: Sequence[str]) -> None:
+        self._other_logs = other_logs
+        self._known_starts: dict[bool, list[int]] = {}
         self._trace = trace
         self._events = events
         self._output = output
         self._node = events[0].node
         self._lines = output.lines_of(self._node)
-        self._claims = {event.place for event in events if is_claim(event)}
-        self._crash_places = {event.place for event in events if event.action == CRASH}
+        self._claims = self._positions(filter(is_claim, events))
+        self._crash_lines = self._positions(event for event in events if event.action == CRASH)
         self._crashes = list(self._crashes_among_lines())
+
+    def _positions(self, events: Iterable[Event]) -> set[int]:
+        places = {event.place for event in events}
+        return {at for at, line in enumerate(self._lines) if line.is_declared and line.place in places}
 
     def _crashes_among_lines(self) -> Iterator[tuple[Event, range]]:
         """Yield each crash with the positions of the lines between the previous crash and it."""
@@ -79,7 +118,7 @@ class KilledProcesses:
             start = at
             while at < len(self._lines):
                 line = self._lines[at]
-                if line.place not in self._crash_places and is_later(self._trace, line, crash):
+                if at not in self._crash_lines and is_later(self._trace, line, crash):
                     break
                 at += 1
             yield crash, range(start, at)
@@ -102,21 +141,22 @@ class KilledProcesses:
                 is_expected = is_killed and (not usual or "restart" in line.start_up or line.shape in usual)
                 if not is_expected and line.shape not in usual[:1]:
                     doubtful[line.place] = at
-            if line.place in self._claims:
+            if at in self._claims:
                 is_killed = False
         return doubtful
 
     def _starts(self, *, is_cautious: bool) -> list[int]:
         """Return the positions at which the node restarts."""
-        ignored = self._doubtful_starts if is_cautious else ()
-        lives = self._output.lives_of(self._node, strict=True, same_banner=is_cautious, ignored=ignored)
-        return list(accumulate(map(len, lives[:-1])))
+        if is_cautious not in self._known_starts:
+            ignored = self._doubtful_starts if is_cautious else ()
+            lives = self._output.lives_of(self._node, strict=True, same_banner=is_cautious, ignored=ignored)
+            self._known_starts[is_cautious] = list(accumulate(map(len, lives[:-1])))
+        return self._known_starts[is_cautious]
 
-    def outlived_crashes(self, other_logs: Sequence[str], *, is_cautious: bool) -> Iterator[OutlivedCrash]:
+    def outlived_crashes(self, *, is_cautious: bool) -> Iterator[OutlivedCrash]:
         """Yield each crash after which the node prints again before it restarts.
 
         Args:
-            other_logs: the names of the further logs in the node's own folder.
             is_cautious: an unfamiliar line is no part of a restart. Healthy logs have those too.
         """
         lines = self._lines
@@ -124,7 +164,7 @@ class KilledProcesses:
         starts = self._starts(is_cautious=is_cautious)
         start_set = set(starts)
         ends = cache(partial(output.ends_of_lives, self._node, self._doubtful_starts if is_cautious else ()))
-        elsewhere = [deque(output.lines_of(name)) for name in other_logs]
+        elsewhere = [deque(output.lines_of(name)) for name in self._other_logs]
         for crash, at in self._crashes_before_restarts(start_set):
             following = lines[at] if at < len(lines) else None
             if reacquisition := self._reacquisitions.get(crash.seq):
@@ -137,19 +177,19 @@ class KilledProcesses:
                         yield OutlivedCrash(crash, lines[at], last)
                     continue
             if following and at not in start_set:
-                yield OutlivedCrash(crash, following, None if other_logs else ends()[following.place])
+                yield OutlivedCrash(crash, following, None if elsewhere else ends()[at])
             elif is_report(crash) and (sign := self._line_elsewhere(elsewhere, crash, following)):
                 yield OutlivedCrash(crash, sign, None)
 
     def _crashes_before_restarts(self, starts: set[int]) -> Iterator[tuple[Event, int]]:
         """Yield each crash with the position of the next line, unless a supervisor has already restarted the node."""
-        with_state = {event.place for event in self._events if event.holds or event.role}
+        with_state = self._positions(event for event in self._events if event.holds or event.role)
         latest = None  # the latest line that takes any role or a lock
         has_restarted = False
         for crash, before in self._crashes:
             for at in before:
                 line = self._lines[at]
-                if line.place in with_state:
+                if at in with_state:
                     latest = line
                     has_restarted = False
                 elif at in starts and latest is not None:
@@ -159,13 +199,15 @@ class KilledProcesses:
 
     def _last_certain_line(self, start: int, restart: int) -> Line | None:
         """Return the last line between two positions that is no beginning of the restart."""
+        if start == restart:
+            return None
         rank = bisect_left(self._of_running_processes, restart)
         if rank and (at := self._of_running_processes[rank - 1]) >= start:
             return self._lines[at]
         return None
 
     @cached_property
-    def _of_running_processes(self) -> list[int]:
+    def _of_running_processes(self) -> Sequence[int]:
         """The positions of the lines that may show a running process.
 
         If the log lacks the first start, an unfamiliar `replaying the WAL` may be the banner, however early it is.
@@ -174,13 +216,13 @@ class KilledProcesses:
         of_claimants = set()
         claim = None
         is_killed = False
-        positions = []
+        positions = array("q")
         for at, line in enumerate(self._lines):
             is_killed |= at in after_crashes
-            if line.place in self._claims:
+            if at in self._claims:
                 claim = line
                 is_killed = False
-            if claim is None or line.place in self._crash_places:
+            if claim is None or at in self._crash_lines:
                 continue
             if not is_killed:
                 of_claimants.add(line.shape)
@@ -222,7 +264,7 @@ class KilledProcesses:
         if outlived.last_line is None:
             return outlived.next_line.place
         following = lines.index(outlived.next_line)
-        claim = max((at for at in range(following) if lines[at].place in self._claims), default=0)
+        claim = max((at for at in range(following) if at in self._claims), default=0)
         end = lines.index(outlived.last_line)
         doubtful = (place for place, at in self._doubtful_starts.items() if claim < at <= end)
         return next(doubtful, outlived.next_line.place)
@@ -230,23 +272,35 @@ class KilledProcesses:
     def survivors(self) -> Iterator[Survivor]:
         """Yield the killed claimants whose ids appear again, if the node shows a newer id as well."""
         lines = self._lines
-        if len({line.process for line in lines} - {""}) < 2:
+        if not self._may_have_survivors():
             return
         processes = self._processes()
         newest = max((own[0] for own in processes.values()), default=0)
-        ids = {line.place: line.process for line in lines}
+        changes = {at for previous, at in pairwise(processes) if processes[at] is not processes[previous]}
+        interruptions = sorted(changes.union(self._starts(is_cautious=False)))
+        ids = {line.place: line.process for line in lines if line.is_declared}
         pairs = ((ids.get(one.place), ids.get(other.place)) for one, other in self._reacquisitions.values())
         reused = {_ID_IN_CONTAINER, *(one for one, other in pairs if one == other)}
         found = set()
         for crash, before in self._crashes:
-            claim = next((at for at in reversed(before) if lines[at].place in self._claims), None)
+            claim = next((at for at in reversed(before) if at in self._claims), None)
             if claim is None or claim not in processes or lines[claim].process in reused:
                 continue
             own = processes[claim]
-            if newest > claim and own[-1] >= before.stop and own[0] not in found:
+            # Up to the next start-up line or other id, `outlived_crashes` has seen its lines.
+            is_interrupted = bisect_right(interruptions, claim) < bisect_right(interruptions, own[-1])
+            if is_interrupted and newest > claim and own[-1] >= before.stop and own[0] not in found:
                 found.add(own[0])
                 places = [lines[at].place for at in (*range(before.start, claim), *own)]
                 yield Survivor(crash, lines[own[-1]], places)
+
+    def _may_have_survivors(self) -> bool:
+        """Return whether the node has several ids, and not simply one for each life."""
+        ids = [line.process for line in self._lines]
+        distinct = set(ids) - {""}
+        bounds = pairwise((0, *self._starts(is_cautious=False), len(ids)))
+        counts = [len(set(ids[start:stop]) - {""}) for start, stop in bounds]
+        return len(distinct) > 1 and (max(counts) > 1 or sum(counts) > len(distinct))
 
     def _processes(self) -> dict[int, list[int]]:
         """Map the position of each line with an id to those of all lines of its process.
@@ -265,9 +319,9 @@ class KilledProcesses:
                     by_id = {}
             for at in range(start, stop):
                 line = lines[at]
-                if line.place in self._claims:
+                if at in self._claims:
                     claim = at
-                if line.process and line.place not in self._crash_places:
+                if line.process and at not in self._crash_lines:
                     processes[at] = by_id.setdefault(line.process, [])
                     processes[at].append(at)
         return processes

@@ -8,7 +8,7 @@ from functools import partial
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.checks.other_readings import OtherReading, unless_readings_differ
-from dscheck.traces.declared.crashes import crashes_in, events_of_crashed_nodes, with_crash_effects
+from dscheck.traces.declared.crashes import with_crash_effects
 from dscheck.traces.declared.killed_processes import KilledProcesses, Survivor
 from dscheck.traces.declared.node_output import NodeOutput
 from dscheck.traces.declared.restarts import Line, successions
@@ -63,19 +63,18 @@ def has_several_processes(trace: Trace) -> bool:
 
 
 def unless_process_survives(
-    acceptance: TraceFinding, trace: Trace, output: NodeOutput, check: Callable[[Trace], TraceFinding]
+    acceptance: TraceFinding,
+    trace: Trace,
+    killed: Mapping[str, KilledProcesses],
+    check: Callable[[Trace], TraceFinding],
 ) -> TraceFinding:
     """Doubt an acceptance that is lost if each killed process is a node of its own, up to the last line with its id."""
     if acceptance.outcome is not TraceOutcome.ACCEPTED:
         return acceptance
-    first_crashes = {crash.node: crash for crash in sorted(crashes_in(trace), key=lambda crash: -crash.seq)}
-    output = output.after(list(first_crashes.values()))
-    if not any(line.process for node in first_crashes for line in output.lines_of(node)):
-        return acceptance
     survivors: dict[str, Survivor] = {}
     names: dict[tuple[str, Place], str] = {}
-    for node, events in events_of_crashed_nodes(trace).items():
-        for survivor in KilledProcesses(trace, events, output).survivors():
+    for node, processes in killed.items():
+        for survivor in processes.survivors():
             name = f"{node}/{survivor.last_line.process}"
             if name in survivors:
                 name += f"/{len(survivors)}"

@@ -16,10 +16,12 @@ from dscheck.traces.reading.skipped_lines import SkippedLines
 
 RECORD_TIME = "@record time"  # in an envelope; unlike a collector's, it outranks the logger's time
 ESCAPED_RECORD = '\\"Action\\":\\"output\\"'  # within the JSON of Docker or a collector
+# `t.Log` indents `a_test.go:9: sent`. In a record, that line needs no time from an entry before it.
+_INDENTATION = lazy_pattern(r" {4,}+(?=[\w.-]++:\d++: )")
 # A usual record, which is much faster to match than to parse. The groups are its time and its line, with escapes.
 _USUAL_RECORD = lazy_pattern(
     r'\{(?:"Time": ?"([^"]*+)", ?)?"Action": ?"output", ?(?:"Package": ?"[^"]*+", ?)?(?:"Test": ?"[^"]*+", ?)?'
-    r'"Output": ?"(.*)\\n"\}'
+    rf'"Output": ?"(?(1)(?:{_INDENTATION.pattern})?)(.*)\\n"\}}'
 )
 _QUOTED_KEY = lazy_pattern(rf"""(?:{"|".join(sorted(KEYS))})\\?["']""")
 _KEYS_OF_RESULTS = KEYS - {"Time", "Package", "Test", OUTPUT}
@@ -91,7 +93,10 @@ class GoOutput:
             return None, line
         prefix, members = record
         if OUTPUT in members:
-            return members.get("Time"), prefix + members[OUTPUT].removesuffix("\n")
+            text = members[OUTPUT].removesuffix("\n")
+            if "Time" in members and _INDENTATION.match(text):
+                text = text.lstrip()
+            return members.get("Time"), prefix + text
         is_read = not _KEYS_OF_RESULTS.isdisjoint(self.mapped | self.exposed)  # `e.Action != "fail"`
         return None, line if is_read else ""
 

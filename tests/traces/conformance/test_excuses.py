@@ -82,7 +82,7 @@ def test_crash_moves_only_as_far_as_the_durations_need(tmp_path, monitor, worker
 
 def test_stopped_node_finds_its_messages_after_a_recovery(tmp_path):
     spec = PULSE.replace("        lost = true\n", "        lost = true\n        send Job to Worker[0]\n")
-    spec += "    recover up to 1 of Worker\n"
+    spec = spec.replace("0..10ms", "0..500ms") + "    recover up to 1 of Worker\n"
     events = """
 event seen = "has lost it" as "observes=true vars.lost=true"
 event job = "got a job" as "kind=recv message=Job"
@@ -90,8 +90,8 @@ event again = "rejoins" as "action=recover"
 """
     logs = {
         "monitor": "0 ready, 10000 has lost it",
-        "worker0": "0 ready, 13000 rejoins, 13005 got a job",
-        "script": "12000 killed worker0",
+        "worker0": "0 ready, 6000 idles, 10350 rejoins, 10400 got a job",
+        "script": "10300 killed worker0",
     }
     finding = of_files(tmp_path, spec, events + UP + OTHERS, logs)
     assert finding.outcome == "accepted", finding.reason
