@@ -6,12 +6,12 @@ from dataclasses import replace
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import once_per_trace
-from dscheck.traces.declared.crashes import writers_by_fields
 from dscheck.traces.declared.node_names import nodes_by_folder, nodes_by_number, possible_nodes
 from dscheck.traces.declared.node_output import is_later, is_report
 from dscheck.traces.declared.translation import origins_of
 from dscheck.traces.events.event import CRASH, Event, Fact, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
+from dscheck.traces.events.reported_faults import writers_by_fields
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
 
 
@@ -20,7 +20,7 @@ def writers_in(trace: Trace) -> set[str]:
     """Return the nodes of the events that have a meaning for the checks, and are no reports."""
     events = packed(trace.events)
     if Fact.LOGGED_CRASHES in trace.edges.facts:
-        return set(writers_by_fields(trace))
+        return writers_by_fields(trace)
     pairs = zip(events.column("node"), origins_of(trace), strict=True)
     return {node for node, origin in pairs if origin.declared and not origin.match.is_report}
 

@@ -26,10 +26,10 @@ from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.messages import BROADCAST_PEERS, matched_messages
 from dscheck.traces.causality.versions.records import VERSION_FIELDS
-from dscheck.traces.declared.crashes import writers_by_fields
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Place, QuietSource, Trace
 from dscheck.traces.events.packed_events import column_of, kinds_of, nodes_in, packed
+from dscheck.traces.events.reported_faults import writers_by_fields
 from dscheck.traces.formats.clock_parsing import names_of_entries, renamed, with_names
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import STANDARD_INPUT, can_read_again, open_source
@@ -349,7 +349,7 @@ def _own_nodes(trace: Trace) -> Sequence[str]:
     nodes = nodes_in(trace.events)
     if not trace.node_logs:
         return nodes
-    writers = set(writers_by_fields(trace))
+    writers = writers_by_fields(trace)
     return [node for node in nodes if node in writers]
 
 
