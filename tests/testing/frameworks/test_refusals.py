@@ -269,20 +269,20 @@ MUTANTS = [SHOP[: guard.start()] + SHOP[guard.end() :] for guard in re.finditer(
 @pytest.mark.second_tier
 @pytest.mark.parametrize("code", [SHOP, *MUTANTS], ids=["healthy", "hold", "buy twice", "buy as another", "cancel"])
 def test_both_tests_of_the_manual_find_each_missing_guard(code, tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
+    cases = str(tmp_path / "cases.py")
     shop = SimpleNamespace(__name__="shop")
     exec(code, vars(shop))
     monkeypatch.setitem(sys.modules, "shop", shop)
     adapter = runpy.run_path(str(EXAMPLES / "shop_adapter.py"))["ShopAdapter"]
     spec = EXAMPLES / "shop.dsc"
-    assert command_line(["generate", str(spec), "--walks", "30", "-o", "cases.py"]) == 0
+    assert command_line(["generate", str(spec), "--walks", "30", "-o", cases]) == 0
 
     def generated():
-        for steps in runpy.run_path("cases.py")["RUNS"].values():
+        for steps in runpy.run_path(cases)["RUNS"].values():
             dscheck.drive(adapter(), spec, steps)
 
     def random():
-        machine = dscheck.machine_for(spec, adapter)
+        machine = dscheck.machine_for(spec, adapter, save_to=tmp_path / "run.jsonl")
         brief = settings(machine.TestCase.settings, max_examples=10, database=None, phases=[Phase.generate])
         run_state_machine_as_test(machine, settings=brief)
 
