@@ -240,6 +240,7 @@ def test_the_plugin_imports_only_pytest():
         "dscheck.base",
         "dscheck.testing",
         "dscheck.testing.assumption_log",
+        "dscheck.testing.uncaptured",
         PLUGIN,
         "dscheck.testing.pytest_support",
         "dscheck.testing.pytest_support.selection",
