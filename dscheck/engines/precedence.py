@@ -11,19 +11,23 @@ Instance = tuple[int, tuple[Value, ...]]  # the number of a rule, and values of 
 
 
 class Move(NamedTuple):
-    """An action with all its parameters and choices, or the delivery of one message.
+    """An action with all its parameters and choices, or the delivery of one message or of any from one sender.
 
     Attributes:
         rules: the indices of the rules that implement it.
-        channel: the slot of the message's channel, or -1 for an action.
+        channel: the slot of the message's channel, or -1 if the move names no message.
+        sender: the index of the sender, if the move delivers any of its messages.
     """
 
     rules: tuple[int, ...]
     channel: int = -1
     message: Value = None
+    sender: int | None = None
 
     def instances(self, system: System, process: int) -> list[Instance]:
         """Return the rule instances of this move for the process with the given index."""
+        if self.sender is not None:
+            return [(rule, (process, self.sender)) for rule in self.rules]
         arriving = () if self.channel < 0 else (layout_of(system).slots[self.channel][1][0], self.message)
         return [(rule, (process, *arriving)) for rule in self.rules]
 

@@ -17,7 +17,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from dscheck.engines.relabelling import marked, renamed
-from dscheck.model.domains import Domain, Id, Int, List, Record, Stamp
+from dscheck.model.domains import Domain, Id, Int, List, Record, Stamp, holds_stamps
 from dscheck.model.expressions import Read
 from dscheck.model.layout import Layout, State, layout_of
 from dscheck.model.system import System
@@ -25,6 +25,7 @@ from dscheck.semantics.normalise import normalise
 
 MAX_STORED = 31  # as in ranks.c
 POSITIONS = Read("positions·", (), List(Int(1, 2 * MAX_STORED + 1), None))  # 1 to 2k + 1
+NOW = "now!"  # names the choice of a position
 CARRIED_FIELD = "@clock"
 STORED = Id("stored timestamp·", 0)
 CARRIED = Id("carried clock·", 0)
@@ -33,6 +34,11 @@ CARRIED = Id("carried clock·", 0)
 def retired_variable(clock: str) -> str:
     """Return the name of the variable which says that a process never reads its clock again."""
     return f"{clock} is retired·"
+
+
+def carries_bound(kind: Record) -> bool:
+    """Return whether a kind of message keeps its carried clock when bounds are coarse; see `eager_deliveries`."""
+    return any(holds_stamps(domain) for _, domain in kind.declared_fields)
 
 
 def is_ranked(system: System) -> bool:

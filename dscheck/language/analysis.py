@@ -67,7 +67,9 @@ def _read_referenced(source: SourceFile) -> CheckedSpec:
 
 
 @deep_recursion(RECURSION_LIMIT)
-def analyse(source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = False) -> CheckedSpec:
+def analyse(
+    source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = False, tie_breaker: str = ""
+) -> CheckedSpec:
     """Resolve every name and infer the type of every expression.
 
     Args:
@@ -75,6 +77,7 @@ def analyse(source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = Fals
         spec: The syntax tree. The result has it with its units, compound constants and named message fields
             converted, and tables keyed by the identity of nodes.
         is_referenced: Whether another spec names this one, so that its own properties will not be checked.
+        tie_breaker: See `CheckedSpec`.
 
     Raises:
         SpecError: The spec is invalid. Holds up to twenty independent errors in source order.
@@ -94,6 +97,7 @@ def analyse(source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = Fals
     spec = with_constants_as_functions(spec, compound_constants(_context(source, spec, Findings()), decimals))
     declared = _context(source, spec, findings)
     symbols = declared.declarations
+    symbols.tie_breaker = tie_breaker
     constants = type_constants(declared, decimals)
     type_declarations(declared)
     if not is_referenced:
@@ -169,6 +173,7 @@ def analyse(source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = Fals
         referenced=symbols.referenced,
         operations=ctx.usage.operations,
         time_unit=time_unit,
+        tie_breaker=tie_breaker,
     )
     if time_unit:
         _check_units(checked)

@@ -286,6 +286,8 @@ class CheckedSpec:
         variable_types: Keyed by (process, name). The process of a shared variable is `""`.
         referenced: The specs that `refines` and `linearizable` name, by property.
         time_unit: The unit in which durations are counted, such as `ms`, or empty if they have no units.
+        tie_breaker: An unordered process set whose IDs may be compared where they follow a timestamp in a tuple or
+            record. No spec can declare one; see `order_of_ids`.
     """
 
     source: SourceFile
@@ -319,6 +321,7 @@ class CheckedSpec:
     referenced: Mapping[str, "CheckedSpec"] = field(default_factory=dict)
     operations: OperationUses = field(default_factory=OperationUses)
     time_unit: str = ""
+    tie_breaker: str = ""
 
     def linked_sets(self) -> set[tuple[str, str]]:
         """Return the pairs of process sets that have links: they exchange messages, or `linked` mentions them."""

@@ -28,9 +28,11 @@ class Declarations:
         process_functions: The functions that are declared inside a process, by process and name.
         inline_enums: The enums without a name.
         referenced: The valid specs that `refines` and `linearizable` name, by property.
+        tie_breaker: See `CheckedSpec`.
     """
 
     protocol: str = ""
+    tie_breaker: str = ""
     named: dict[str, tuple[str, Span]] = field(default_factory=dict)
     constants: dict[str, syntax.Constant] = field(default_factory=dict)
     compound_constants: set[str] = field(default_factory=set)

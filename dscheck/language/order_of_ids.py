@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Severity, SpecError
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.analysis import analyse
 from dscheck.language.checked import CheckedSpec
@@ -10,24 +11,32 @@ from dscheck.language.checked import CheckedSpec
 
 def why_ordered(checked: CheckedSpec, process: str) -> str:
     """Name the first expression that requires a process set to be `ordered`."""
-    source = checked.source
-    spec = checked.spec
+    result = without_order(checked, process)
+    if isinstance(result, CheckedSpec):
+        return ", but nothing needs the order: remove `ordered`"
+    return (
+        f": `{checked.source.words(result)}` in line {checked.source.line_of(result)} needs the order. "
+        f"`one p in {process}` and `choose` single out a process without an order"
+    )
+
+
+def without_order(checked: CheckedSpec, process: str, *, breaks_ties: bool = False) -> CheckedSpec | Span:
+    """Return the spec in which a process set is not `ordered`, or the location of its first error.
+
+    With `breaks_ties`, an ID that follows a timestamp may still be compared, as in `(s, p) < (t, q)`.
+    """
     declarations = tuple(
         replace(declaration, modifiers=tuple(word for word in declaration.modifiers if word != "ordered"))
         if isinstance(declaration, syntax.Process) and declaration.name.name == process
         else declaration
-        for declaration in spec.declarations
+        for declaration in checked.spec.declarations
     )
+    spec = replace(checked.spec, declarations=declarations)
     try:
-        analyse(source, replace(spec, declarations=declarations))
+        return analyse(checked.source, spec, tie_breaker=process if breaks_ties else "")
     except SpecError as error:
-        span = next(
+        return next(
             diagnostic.span
             for diagnostic in error.diagnostics
             if diagnostic.span and diagnostic.severity is Severity.ERROR
         )
-        return (
-            f": `{source.words(span)}` in line {source.line_of(span)} needs the order. "
-            f"`one p in {process}` and `choose` single out a process without an order"
-        )
-    return ", but nothing needs the order: remove `ordered`"

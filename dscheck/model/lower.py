@@ -63,7 +63,7 @@ from dscheck.model.physical_time import TIME, reading_variable
 from dscheck.model.quorum_handlers import quorum_handlers
 from dscheck.model.range_checks import fit
 from dscheck.model.settings import Configuration, referenced_configuration
-from dscheck.model.system import Rule, System, Variable
+from dscheck.model.system import LoweringInput, Rule, System, Variable
 from dscheck.model.timer_entries import stopping_all
 
 
@@ -166,6 +166,7 @@ def lower(
         receipts=tuple(tally_only_deliveries(lowering)),
         has_exact_guards=not lowering.inexact_guards,
         timing=timing,
+        lowered_from=LoweringInput(checked, configuration),
         mailboxes=tuple(mail.summary() for mail in all_mailboxes(lowering)),
         tallies={mail.tally.variable.name: tuple(box.variable for box in mail.boxes) for mail in all_tallies(lowering)},
         effect_tests=tuple(lowering.effect_tests),

@@ -28,4 +28,4 @@ def starting_in(system: System, states: Sequence[State]) -> System:
 
     over = Literal(frozenset(range(len(states))), Set(numbers))
     choice = Choose(chosen.name, over, select(0, len(states)), Failure("choice", "there is no initial state"))
-    return replace(system, initial=(choice,), symmetric=frozenset(), rings=frozenset(), starts_midway=True)
+    return replace(system.without_symmetry(), initial=(choice,), starts_midway=True)

@@ -40,10 +40,11 @@ def require_unlimited_depth(system: System, limits: Limits) -> None:
         raise Refused("liveness is checked only up to a depth")
 
 
-def require_local_analysis(system: System, reduction: str, *, only_proves: bool = False) -> None:
+def require_local_analysis(system: System, reduction: str, *, only_proves: bool = False, allows_clocks: bool = False) -> None:
     """Like `require_preserved`, and each process must be analysable in isolation, one message at a time.
 
     A timed search that `only_proves` preserves what the hull does.
+    Timestamps make the local states infinite, so only a symbolic analysis `allows_clocks`.
     """
     if any(prop.instances for prop in system.properties):  # That reason is given before the others.
         require_preserved(system, reduction)
@@ -56,7 +57,7 @@ def require_local_analysis(system: System, reduction: str, *, only_proves: bool 
     elif any(mailbox.is_queued for mailbox in system.mailboxes):
         raise Refused("the spec has persistent messages in a FIFO network")
     for variable in system.variables:
-        if holds_stamps(variable.domain):
+        if holds_stamps(variable.domain) and not allows_clocks:
             raise Prevented(f"{variable.description} depends on the number and order of deliveries", variable.span)
         if variable.role == "knowledge":
             raise Refused("messages carry happens-before information")

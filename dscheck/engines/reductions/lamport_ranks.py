@@ -17,7 +17,7 @@ from functools import partial
 
 from dscheck.base.diagnostics import Refused
 from dscheck.engines.errors import Prevented
-from dscheck.engines.ranking import CARRIED_FIELD, MAX_STORED, POSITIONS, as_stored, retired_variable
+from dscheck.engines.ranking import CARRIED_FIELD, MAX_STORED, NOW, POSITIONS, as_stored, retired_variable
 from dscheck.engines.reductions.clock_reads import ClockReads
 from dscheck.engines.reductions.dead_variables import never_read_again
 from dscheck.model.analysis.read_sets import read_by, written_by
@@ -97,7 +97,7 @@ def _with_choice(block: Effects, operator: str, reads: ClockReads) -> Effects:
 
 
 def _choice(clock: Read, operator: str) -> Choose:
-    now = Bound("now!", Stamp())
+    now = Bound(NOW, Stamp())
     possible = Collected("list", now.name, POSITIONS, Apply(operator, (now, clock), BOOL), now, List(Stamp(), None))
     never = Failure("choice", "the last position is above every clock")
     return Choose(now.name, possible, (Write(clock.variable, clock.indices, now),), never)

@@ -14,6 +14,7 @@ from math import inf, prod
 
 from dscheck.base.diagnostics import Refused
 from dscheck.engines.effort import STEPS_PER_TRY, report_effort
+from dscheck.engines.errors import Prevented
 from dscheck.engines.interpreter import PythonStepper
 from dscheck.engines.local_steps import (
     Batch,
@@ -54,6 +55,14 @@ def local_guard(system: System, guard: Expression) -> Expression:
         return replace(guard, left=local_guard(system, guard.left), right=local_guard(system, guard.right))
     budgets = {variable.name for variable in system.variables if variable.role == "budget"}
     return guard if foreign_reads(system, guard) <= budgets else Literal(True, Bool())
+
+
+def with_local_guards(system: System) -> System:
+    """Give each rule that delivers no message its `local_guard`."""
+    rules = (
+        rule if _is_delivery(rule) else replace(rule, guard=local_guard(system, rule.guard)) for rule in system.rules
+    )
+    return replace(system, rules=tuple(rules))
 
 
 def _observed_parts(effects: Effects) -> Iterator[Expression]:
@@ -123,16 +132,16 @@ class Process:
         seen: set[str] = set()
         for rule in rules:
             if monitors and written_by(rule.body) & monitors:  # The over-approximation would try every history.
-                raise Refused(f"{rule.name} records an operation for `linearizable`")
+                raise Prevented(f"{rule.name} records an operation for `linearizable`", rule.span)
             for write in writes_in(rule.body):
                 if len(write.indices) == 1 and not is_own(write.indices):
-                    raise Refused(f"{rule.name} writes {write.variable} of other processes")
+                    raise Prevented(f"{rule.name} writes {write.variable} of other processes", rule.span)
             ranges = () if _is_delivery(rule) else tuple(parameter.over for parameter in rule.parameters)
             observed = [*parts_of((ranges, rule.guard)), *_observed_parts(rule.body)]
             names = {part.variable for part in observed if isinstance(part, Read) and not is_own(part.indices)}
             names |= {name for part in observed if isinstance(part, Invoke) for name in foreign_reads(system, part)}
             if names & channels:
-                raise Refused(f"{rule.name} reads the network state")
+                raise Prevented(f"{rule.name} reads the network state", rule.span)
             # Whether a write to a shared variable has an effect depends on the value that it replaces.
             seen |= names | (written_by(rule.body) & shared)
         slots = layout_of(system).slots
@@ -234,11 +243,7 @@ class LocalAnalysis:
         initial, _ = PythonStepper(system, Formulas()).initial()
         if not initial:
             raise Refused("there is no initial state")
-        rules = (
-            rule if _is_delivery(rule) else replace(rule, guard=local_guard(system, rule.guard))
-            for rule in system.rules
-        )
-        weakened = replace(system, rules=tuple(rules))
+        weakened = with_local_guards(system)
         self.processes = [
             Process(weakened, name, number) for name, size in system.processes.items() for number in range(size)
         ]

@@ -127,12 +127,12 @@ def attempt_for(system: System, context: ReductionContext) -> ProofAttempt:
     return attempt
 
 
-def new_attempt(system: System) -> ProofAttempt:
-    """Like `attempt_for`, before any search."""
+def new_attempt(system: System, *, allows_clocks: bool = False) -> ProofAttempt:
+    """Like `attempt_for`, before any search. For `allows_clocks`, see `require_local_analysis`."""
     liveness = _liveness(system)
     others = tuple(prop for prop in system.properties if prop.claim is not Claim.LIVENESS)
     safety = replace(system, properties=others)
-    require_local_analysis(safety, DeadMessageElimination.name)
+    require_local_analysis(safety, DeadMessageElimination.name, allows_clocks=allows_clocks)
     require_ordinary_messages(safety)
     if not liveness:
         raise Refused("there is no liveness property")

@@ -178,7 +178,7 @@ def check_ordered(ctx: Context, node: syntax.Expression, actual: Type, does: str
 
     `does` starts the message, as in "`<` compares".
     """
-    if has_order(actual, ctx.declarations.ordered_types):
+    if has_order(actual, ctx.declarations.ordered_types, ctx.declarations.tie_breaker):
         return True
     value = plain(actual)
     process = process_within(value, ctx.declarations.unordered, ctx.types.records)

@@ -119,7 +119,12 @@ def plain(a_type: Type) -> Type:
     return a_type.inner if isinstance(a_type, Optional) else a_type
 
 
-def has_order(a_type: Type, ordered: frozenset[str]) -> bool:
+def breaks_tie(items: tuple[Type, ...], position: int, tie_breaker: str) -> bool:
+    """Return whether an item of a tuple or record is an ID of the set `tie_breaker` that follows a timestamp."""
+    return position > 0 and plain(items[position]) == Id(tie_breaker) and plain(items[position - 1]) == Stamp()
+
+
+def has_order(a_type: Type, ordered: frozenset[str], tie_breaker: str = "") -> bool:
     """Return whether the type supports `<`. `ordered` has the names of the ordered process sets and records."""
     match plain(a_type):
         case Int() | Stamp() | Time() | Vector() | Unknown():
@@ -127,7 +132,10 @@ def has_order(a_type: Type, ordered: frozenset[str]) -> bool:
         case Id(name) | Record(name):
             return name in ordered
         case Tuple(items):
-            return all(has_order(item, ordered) for item in items)
+            return all(
+                has_order(item, ordered, tie_breaker) or breaks_tie(items, position, tie_breaker)
+                for position, item in enumerate(items)
+            )
         case _:
             return False
 

@@ -14,7 +14,7 @@ from dscheck.base.source import Span
 from dscheck.language import syntax, types
 from dscheck.language.checked import BuiltinMeaning, EndMeaning, Tables
 from dscheck.language.syntax.traversal import walk
-from dscheck.language.typechecking.type_rules import plain
+from dscheck.language.typechecking.type_rules import breaks_tie, plain
 from dscheck.model.analysis.read_sets import reads_in, writes_in
 from dscheck.model.analysis.traversal import children_of, effects_in, mentions
 from dscheck.model.domains import element_of, holds_ids, iteration_order_depends_on
@@ -57,10 +57,36 @@ def audit_expression(lowering: Lowering, node: syntax.Expression, tables: Tables
     if not lowering.unordered:
         return
     for operand in _order_sensitive_operands(node, tables):
-        domain = lowering.domain_of_static(tables.type_of.get(id(operand), types.Unknown()))
+        observed = tables.type_of.get(id(operand), types.Unknown())
+        if lowering.checked.tie_breaker and _only_compares(node, tables):
+            observed = _without_tie_breaks(lowering, observed)
+        domain = lowering.domain_of_static(observed)
         for process in lowering.unordered:
             if holds_ids(domain, {process}):
                 lowering.asymmetric.setdefault(process, node.span)
+
+
+def _only_compares(node: syntax.Expression, tables: Tables) -> bool:
+    """Return whether a node is a comparison, a minimum or a maximum."""
+    if isinstance(node, syntax.Call):
+        meaning = tables.call[id(node)]
+        return isinstance(meaning, BuiltinMeaning) and meaning.name in {"min", "max"}
+    if isinstance(node, syntax.Aggregate):
+        return node.kind in {"min", "max"}
+    return isinstance(node, syntax.Comparison)
+
+
+def _without_tie_breaks(lowering: Lowering, compared: types.Type) -> types.Type:
+    """Omit the IDs that follow timestamps. `engines.reductions.tie_breaks` ensures that they decide no comparison."""
+    match plain(compared):
+        case types.Set(element) | types.List(element) | types.Map(element):
+            return _without_tie_breaks(lowering, element)
+        case types.Record(name):
+            return _without_tie_breaks(lowering, types.Tuple(lowering.checked.record_types[name]))
+        case types.Tuple(items):
+            kept = (item for at, item in enumerate(items) if not breaks_tie(items, at, lowering.checked.tie_breaker))
+            return types.Tuple(tuple(_without_tie_breaks(lowering, item) for item in kept))
+    return compared
 
 
 def _order_sensitive_operands(node: syntax.Expression, tables: Tables) -> Iterable[object]:

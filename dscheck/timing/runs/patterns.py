@@ -100,7 +100,7 @@ def excluding(system: System, patterns: Sequence[Pattern]) -> System:
     """Return the system without the runs that contain a pattern. The variables of the observers come last."""
     for number, pattern in enumerate(patterns):
         system = _Observer(system, pattern, number).added()
-    return replace(system, symmetric=frozenset(), rings=frozenset())  # Keys single out processes.
+    return system.without_symmetry()  # Keys single out processes.
 
 
 class _Observer:

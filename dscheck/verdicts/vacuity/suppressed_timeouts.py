@@ -95,6 +95,7 @@ def _with_watched_delay(system: System, name: str, timers: Sequence[_Timer]) -> 
         rules=(*(replace(rule, guard=conjunction(goes_on, rule.guard)) for rule in system.rules), *picks),
         properties=(Property(name, "invariant", negation(disjunction(*is_released))),),
         symmetric=frozenset(),
+        lowered_from=None,
         rings=frozenset(),
     )
 
