@@ -11,6 +11,7 @@ from dscheck.search.queries import queries_of
 
 # A search that ends so has done all that was asked of it, and a restart would add nothing.
 FINISHED = frozenset({SearchEnd.EXHAUSTED, SearchEnd.FOUND, SearchEnd.MAX_DEPTH})
+NOT_SHORTEST = "not all interleavings were explored, so shorter runs may exist"
 
 
 def merge(earlier: Exploration | None, later: Exploration) -> Exploration:

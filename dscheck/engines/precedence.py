@@ -1,6 +1,6 @@
 """The ample-set tables that partial-order reduction passes to the engines."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from dscheck.model.domains import Value
@@ -44,3 +44,12 @@ class Precedence(NamedTuple):
     number: int
     slots: Sequence[int]
     moves: Mapping[tuple[Value, ...], Sequence[Move]]
+
+
+def immediate_delivery(system: System) -> Iterator[Precedence]:
+    """Prioritise all deliveries. That loses runs, but those that remain reach the late phases in few states."""
+    deliveries = [(at, rule) for at, rule in enumerate(system.rules) if rule.kind == "arrival" and not rule.is_fault]
+    for name, size in system.processes.items():
+        moves = [Move((at,)) for at, rule in deliveries if rule.process == name]
+        if moves:
+            yield from (Precedence(number, (), {(): moves}) for number in range(size))

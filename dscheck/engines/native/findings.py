@@ -58,6 +58,14 @@ def coverage_of(queries: Queries, search: NativeSearch) -> Coverage:
     )
 
 
+def failures_of(queries: Queries, search: NativeSearch) -> frozenset[str]:
+    """Return the implicit properties that a step or a formula has violated."""
+    at = FindingNumbers(queries)
+    findings = search.findings()
+    found = zip(FAILURES, findings[at.failed :], findings[at.by_failure :], strict=False)
+    return frozenset(name for name, in_step, in_formula in found if in_step or in_formula)
+
+
 def _is_tight(run: BoundQuery, number: int, search: NativeSearch) -> bool:
     return run.property.claim is Claim.WITNESS and search.bound_status(number) is BoundStatus.RUN_FOUND
 

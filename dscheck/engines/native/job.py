@@ -10,7 +10,14 @@ from dscheck.base.record import mutable, record
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.bytecode.compiler import Compiled
 from dscheck.engines.native.ffi import Overflow, ReportStruct, SearchOptions, Store
-from dscheck.engines.native.findings import FindingNumbers, coverage_of, has_only_goals, results_of, sort_violations
+from dscheck.engines.native.findings import (
+    FindingNumbers,
+    coverage_of,
+    failures_of,
+    has_only_goals,
+    results_of,
+    sort_violations,
+)
 from dscheck.engines.native.library import NativeSearch, Runtime
 from dscheck.engines.native.model import ModelStepper, NativeModel
 from dscheck.engines.native.queries import native_queries
@@ -116,6 +123,7 @@ class SearchJob:
             branches=bytes(search.branches()),
             unexercised=tuple(key for key in queries.antecedents if key not in seen.premises),
             only_abstract=seen,
+            failed_in_abstraction=failures_of(queries, search),
         )
 
     def _cycle_watch(

@@ -40,7 +40,9 @@ def require_unlimited_depth(system: System, limits: Limits) -> None:
         raise Refused("liveness is checked only up to a depth")
 
 
-def require_local_analysis(system: System, reduction: str, *, only_proves: bool = False, allows_clocks: bool = False) -> None:
+def require_local_analysis(
+    system: System, reduction: str, *, only_proves: bool = False, allows_clocks: bool = False
+) -> None:
     """Like `require_preserved`, and each process must be analysable in isolation, one message at a time.
 
     A timed search that `only_proves` preserves what the hull does.

@@ -41,6 +41,8 @@ class Attempt:
             can run, so none follows its proof.
         restore: turns its proof into a result of the exact system, whose `only_abstract` has all that an exact run
             may exercise. None if both have the same rules, properties and coverage.
+        omits_orders: whether it prioritises steps, so that it cannot show that anything never runs.
+        tries_immediate_delivery: whether witnesses are also sought among the runs that delay no message.
         pause_after: the states after which the order continues. If that lists the attempt again, its search resumes.
         pauses_only_if_wide: whether that pause waits, at most for one turn, until the levels grow quickly.
         result: that of its last turn; None before the first, and if the engine has refused it.
@@ -54,6 +56,8 @@ class Attempt:
     budgets: Sequence[int]
     is_basic: bool = False
     restore: Callable[[Exploration], Exploration] | None = None
+    omits_orders: bool = False
+    tries_immediate_delivery: bool = False
     pause_after: int | None = None
     pauses_only_if_wide: bool = False
     result: Exploration | None = None

@@ -9,6 +9,7 @@ from dscheck.engines.reductions import dead_messages, dead_variables, lamport_ra
 from dscheck.engines.reductions.applicability import has_lamport_clocks, require_preserved
 from dscheck.engines.reductions.dead_guesses import Guesses
 from dscheck.engines.reductions.progress_proofs import new_attempt
+from dscheck.engines.reductions.ranked_abstractions import RankedAbstractions
 from dscheck.engines.reductions.timed_pruning import Walks, timed_guesses
 from dscheck.model.system import System
 from dscheck.search.exploration import Coverage
@@ -72,6 +73,7 @@ def describe_reductions(
         require_preserved(system, "ranks")
         lamport_ranks.ranked_system(smaller)
         yield "applies to all selected properties"
+        yield from RankedAbstractions(smaller).describe()
 
     sections = {"dead variables": values, "dead messages": messages, "symmetry": sets, "partial order": orders}
     if has_lamport_clocks(system):

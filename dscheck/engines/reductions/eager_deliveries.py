@@ -22,8 +22,8 @@ from dscheck.base.diagnostics import Refused
 from dscheck.engines.errors import Prevented
 from dscheck.engines.precedence import Move, Precedence
 from dscheck.engines.ranking import CARRIED_FIELD, POSITIONS, carries_bound, retired_variable
-from dscheck.engines.reductions.dead_messages import stuttering_invariants
 from dscheck.engines.reductions.local_states import Process, with_local_guards
+from dscheck.engines.reductions.message_removal import stuttering_invariants
 from dscheck.engines.reductions.partial_order import check_applicable, is_isolated, waits_for_others
 from dscheck.engines.reductions.visibility import Observation
 from dscheck.model.analysis.rewriting import map_effects, rewritten_in
@@ -36,9 +36,10 @@ from dscheck.model.system import Rule, System
 from dscheck.search.components import on_cycles
 
 _NO_BOUND = Literal(0, Stamp())
-_OWN_MESSAGE = Failure("assertion", "the guess that no process sends to itself is wrong")
-_KNOWN_SENDER = Failure("assertion", "the guess that a sender is added to a set only once is wrong")
-GUESSES = (_OWN_MESSAGE, _KNOWN_SENDER)  # Each is identified by its failure.
+# Like `tie_breaks.UNBROKEN_TIE`, each guess is recognised by a rare kind of failure.
+_OWN_MESSAGE = Failure("capacity", "the guess that no process sends to itself is wrong")
+_KNOWN_SENDER = Failure("choice", "the guess that a sender is added to a set only once is wrong")
+GUESSES: tuple[Failure, ...] = (_OWN_MESSAGE, _KNOWN_SENDER)
 
 
 class EagerDeliveries(NamedTuple):

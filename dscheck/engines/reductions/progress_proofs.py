@@ -108,7 +108,7 @@ class ProgressProof:
                 name: replace(one, schedule=_uncounted(one.schedule)) for name, one in result.violations.items()
             },
             witnesses={name: _uncounted(run) for name, run in result.witnesses.items()},
-            unexercised=tuple((name.removesuffix(_AT_REST), text) for name, text in result.unexercised),
+            unexercised=tuple(map(declared_premise, result.unexercised)),
         )
         if is_proved:
             return with_notes(result, f"{', '.join(names)}: every run is finite, and no fair one ends before the goal")
@@ -116,6 +116,12 @@ class ProgressProof:
             return result
         exact = explore(self.problem)  # A lasso may lie within the same limits.
         return exact if exact.end in FINISHED else merge(result, exact)
+
+
+def declared_premise(premise: tuple[str, str]) -> tuple[str, str]:
+    """Attribute the premise of a fact to its liveness property. See `Coverage.premises`."""
+    name, text = premise
+    return name.removesuffix(_AT_REST), text
 
 
 def attempt_for(system: System, context: ReductionContext) -> ProofAttempt:

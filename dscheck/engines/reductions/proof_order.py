@@ -1,10 +1,10 @@
 """The order of all searches that only prove. Each attempt takes turns with the exact search until it ends."""
 
-from collections.abc import Generator, Sequence
+from collections.abc import Callable, Generator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import OutOfMemory, guarded
@@ -14,15 +14,23 @@ from dscheck.engines.reductions.applicability import require_lamport_clocks, req
 from dscheck.engines.reductions.attempts import Attempt, HeadStart, Order, TurnSizes
 from dscheck.engines.reductions.interface import ReductionContext, SearchProblem
 from dscheck.engines.zone_merging import ZoneMerging
-from dscheck.search.exploration import Coverage
+from dscheck.search.exploration import Coverage, Exploration
 
 if TYPE_CHECKING:
     from dscheck.engines.reductions.timed_pruning import Pruning
+
+_Result = TypeVar("_Result")
 
 # --- Lamport clocks ---------------------------------------------------------------------------------------------------
 
 RANK_TURNS = TurnSizes(trial=50_000, first=500_000, growth=16)  # Where processes seldom communicate, exact clocks win.
 RANK_BUDGETS = (5_000, 5_000_000)
+REDUCED_RANK_TURNS = TurnSizes(trial=50_000, first=250_000, growth=16)
+EAGER_BUDGETS = (5_000, 100_000)
+STATES_BEFORE_ANALYSIS = 20_000  # of an attempt; they take about as long as the analysis for the next one
+FIRST_ROUND = 2_000_000  # states of a reduced attempt, before ranks alone resume
+ROUND_GROWTH = 8  # also the ratio between the states of the two
+_RANKS = "timestamp ranks: one state stands for all whose Lamport timestamps are in the same order"
 
 
 def ranked_order(problem: SearchProblem, context: ReductionContext) -> Order:
@@ -33,8 +41,134 @@ def ranked_order(problem: SearchProblem, context: ReductionContext) -> Order:
     require_lamport_clocks(system, has_plain_store=context.walks is not None)
     ranked = context.cache.get(("ranks", system), partial(ranked_system, system), context.limits())
     _require_unlimited_depth(context)
-    note = "timestamp ranks: one state stands for all whose Lamport timestamps are in the same order"
-    return iter([Attempt(["ranks"], replace(problem, system=ranked), note, RANK_TURNS, RANK_BUDGETS, is_basic=True)])
+    basic = Attempt(["ranks"], replace(problem, system=ranked), _RANKS, RANK_TURNS, RANK_BUDGETS, is_basic=True)
+    return _ranked_attempts(basic, problem, context)
+
+
+def _ranked_attempts(basic: Attempt, problem: SearchProblem, context: ReductionContext) -> Order:
+    """Try ranks alone and then with tie-breaks, both briefly. Add eager deliveries, and then go back the same way."""
+    yield from _continued(basic, STATES_BEFORE_ANALYSIS)
+    if basic.has_violation:  # The others have all its runs.
+        return
+    reduced = _ReducedRanks(problem, context)
+    symmetric = reduced.symmetric()
+    if symmetric is not None:
+        yield from _continued(symmetric, STATES_BEFORE_ANALYSIS)
+    needs_eager = (
+        symmetric is None or reduced.drop_refuted(symmetric) or not (symmetric.has_proved or symmetric.has_violation)
+    )
+    while needs_eager and (eager := reduced.eager()):
+        yield from _in_rounds(eager, basic)
+        needs_eager = reduced.drop_refuted(eager)
+    if symmetric is not None and symmetric.is_paused:
+        yield from _in_rounds(symmetric, basic)
+    if basic.is_paused:
+        yield from _continued(basic, None)
+
+
+def _continued(attempt: Attempt, pause_after: int | None) -> Order:
+    attempt.pause_after = pause_after
+    yield attempt
+
+
+def _in_rounds(attempt: Attempt, basic: Attempt) -> Order:
+    """Run an attempt to its end. It has more runs than ranks alone, and may be far larger, so those keep a share."""
+    states = FIRST_ROUND
+    while not basic.has_violation:
+        yield from _continued(attempt, states)
+        if not attempt.is_paused:
+            return
+        if basic.is_paused:
+            yield from _continued(basic, states // ROUND_GROWTH)
+        states *= ROUND_GROWTH
+
+
+class _ReducedRanks:
+    """Builds the attempts of `RankedAbstractions`, without what a search has refuted."""
+
+    def __init__(self, problem: SearchProblem, context: ReductionContext) -> None:
+        from dscheck.engines.reductions.eager_deliveries import GUESSES
+        from dscheck.engines.reductions.ranked_abstractions import RankedAbstractions
+
+        self._problem = problem
+        self._context = context
+        self._abstractions = RankedAbstractions(problem.system)
+        self._guesses = GUESSES
+        self._breaks_ties = False
+
+    def symmetric(self) -> Attempt | None:
+        """Return the attempt with tie-breaks, if they apply."""
+        if "symmetry" not in self._context.wanted:
+            return None
+        system = self._analysed("tie-breaks", self._abstractions.symmetric, self._context.min_permutations or 2)
+        self._breaks_ties = system is not None
+        return None if system is None else self._attempt(replace(self._problem, system=system))
+
+    def eager(self) -> Attempt | None:
+        """Return the attempt with eager deliveries, if there are any. It keeps the tie-breaks."""
+        eager = self._analysed("eager deliveries", self._abstractions.eager, self._guesses)
+        if eager is None:
+            return None
+        if not eager.precedences:
+            self._context.log.decisions.append("eager deliveries do not apply: no delivery commutes")
+            return None
+        system = eager.system
+        if self._breaks_ties:
+            symmetric = self._analysed("tie-breaks", self._abstractions.symmetric_and_eager, eager)
+            self._breaks_ties = symmetric is not None
+            system = symmetric or system
+        return self._attempt(replace(self._problem, system=system, precedences=eager.precedences))
+
+    def drop_refuted(self, attempt: Attempt) -> bool:
+        """Omit from later attempts the assertions that this one has violated. Return whether there are any."""
+        from dscheck.engines.reductions.tie_breaks import UNBROKEN_TIE
+
+        if attempt.result is None:
+            return False
+        asserted = list(self._guesses) if attempt.omits_orders else []
+        if self._breaks_ties:
+            asserted.append(UNBROKEN_TIE)
+        refuted = [failure for failure in asserted if failure.property in attempt.result.failed_in_abstraction]
+        self._guesses = tuple(guess for guess in self._guesses if guess not in refuted)
+        self._breaks_ties &= UNBROKEN_TIE not in refuted
+        self._context.log.decisions += (failure.message for failure in refuted)
+        return bool(refuted)
+
+    def _analysed(self, name: str, analyse: Callable[..., _Result], argument: object) -> _Result | None:
+        context = self._context
+        key = (name, argument, self._problem.system)
+        try:
+            return context.cache.get(key, partial(analyse, argument), context.limits())
+        except Refused as reason:
+            context.log.decisions.append(f"{name} do not apply: {reason}")
+        except OutOfMemory:
+            context.log.decisions.append(f"{name} do not apply: the analysis ran out of memory")
+        return None
+
+    def _attempt(self, abstract: SearchProblem) -> Attempt:
+        is_eager = bool(abstract.precedences)
+        breaks_ties = self._breaks_ties
+        parts = ["tie-breaks"] if breaks_ties else []
+        if is_eager:
+            parts.append("eager deliveries")
+
+        def restore(proof: Exploration) -> Exploration:
+            if breaks_ties:
+                self._context.log.refusals["symmetry"] = None
+            return self._abstractions.restored(proof, is_eager=is_eager)
+
+        note = f"{_RANKS}, with {' and '.join(parts)}"
+        budgets = EAGER_BUDGETS if is_eager else RANK_BUDGETS
+        return Attempt(
+            ["ranks", *parts],
+            abstract,
+            note,
+            REDUCED_RANK_TURNS,
+            budgets,
+            restore=restore,
+            omits_orders=is_eager,
+            tries_immediate_delivery=True,
+        )
 
 
 def _require_unlimited_depth(context: ReductionContext) -> None:

@@ -2,7 +2,8 @@
 
 Counterexamples, witnesses and the evidence against vacuity come from exact runs. After a proof:
 
-1. Exact searches within its budgets, and random runs, look for all that the abstraction may exercise.
+1. Exact searches within its budgets, and random runs, look for all that the abstraction may exercise. If it omits
+   orders, the remaining attempts take turns with the last of these searches, to show that the rest never runs.
 2. If a goal lacks its witness, or anything is missing under `--strict`, the remaining attempts and the exact search
    continue, since either may settle it. After a basic attempt only the search for witnesses does.
 3. What is still missing stays in `only_abstract`, and becomes the warning `unconfirmed`.
@@ -14,7 +15,8 @@ from contextlib import closing, suppress
 from dataclasses import replace
 
 from dscheck.base.limits import LimitReached, SearchEnd, guarded, memory_limit
-from dscheck.engines.merging import FINISHED, merge, with_notes
+from dscheck.engines.merging import FINISHED, NOT_SHORTEST, merge, with_notes
+from dscheck.engines.precedence import immediate_delivery
 from dscheck.engines.reductions.attempts import Attempt, Order
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
 from dscheck.engines.reductions.race import Race
@@ -25,6 +27,7 @@ from dscheck.search.exploration import Coverage, Exploration
 from dscheck.semantics.replay import Schedule
 
 WALK_LENGTH = 4  # times the depth of the abstraction, whose merging shortens the runs
+IMMEDIATE_STATES = 1_000_000  # the budget of the search for witnesses that delays no message
 
 
 def prove_or_search(order: Order, problem: SearchProblem, context: ReductionContext, explore: Explore) -> Exploration:
@@ -39,7 +42,7 @@ def prove_or_search(order: Order, problem: SearchProblem, context: ReductionCont
             runs.add(exact)
         runs.search_within_budgets()
         while attempt is not None and runs.needs_more():
-            attempt, exact = race.run(runs.search_for_required())
+            attempt, exact = race.run(runs.next_search())
             if attempt is None:
                 assert exact is not None
                 runs.add_last(exact)
@@ -69,6 +72,7 @@ class _ExactRuns:
         self._explore = explore
         self._covered = Coverage()
         self._witnesses: dict[str, Schedule] = {}
+        self._prioritised: set[str] = set()  # the goals whose witnesses may not be shortest
         self._states = 0  # of the largest exact search
         self._limit: SearchEnd | None = None  # what has ended the last one early
         self._decided: Exploration | None = None  # an exact result that needs no proof
@@ -87,6 +91,7 @@ class _ExactRuns:
         """Take the evidence of an exact search."""
         self._states = max(self._states, exact.statistics.states)
         self._witnesses |= exact.witnesses
+        self._prioritised -= exact.witnesses.keys()
         self._covered = self._covered.union(_coverage_in(exact, self._wanted))
         if exact.violations:
             # Zones with clocks are widened, and those of a pruned or permuted system in another way.
@@ -109,7 +114,10 @@ class _ExactRuns:
     def search_within_budgets(self) -> None:
         """Carry out step 1. After a basic attempt, the same searches continue until they have all witnesses."""
         is_basic = self._attempt.is_basic
-        for number, budget in enumerate(self._attempt.budgets):
+        budgets = self._attempt.budgets
+        if self._attempt.omits_orders:  # `next_search` has the last one.
+            budgets = budgets[:-1]
+        for number, budget in enumerate(budgets):
             if self._decided is not None or (self._states and not self._missing()):
                 return
             if budget > self._states or (is_basic and self._missing().goals):
@@ -123,15 +131,21 @@ class _ExactRuns:
                     return
             if number == 0:
                 self._walk()
+                self._deliver_immediately()
 
     def needs_more(self) -> bool:
-        """Return whether step 2 applies."""
+        """Return whether the remaining attempts continue."""
         if self._decided is not None or self._limit in {SearchEnd.INTERRUPTED, SearchEnd.TIMEOUT}:
             return False
+        if self._attempt.omits_orders:
+            return bool(self._missing())
         return not self._attempt.is_basic and bool(self._required())
 
-    def search_for_required(self) -> SearchProblem:
-        """Return the exact search of step 2, which has no budget."""
+    def next_search(self) -> SearchProblem:
+        """Return the exact search that takes turns with them. That of step 2 has no budget."""
+        if self._attempt.omits_orders and not self._context.is_strict:
+            confirmation = Confirmation(self._missing(), self._attempt.budgets[-1], awaits_goals=True)
+            return replace(self._problem, confirmation=confirmation)
         return replace(self._problem, confirmation=Confirmation(self._required(), sys.maxsize))
 
     def result(self) -> Exploration:
@@ -171,9 +185,24 @@ class _ExactRuns:
             for covered in self._context.walks(self._problem.system, self._missing(), depth, memory):
                 self._covered = self._covered.union(covered)
 
+    def _deliver_immediately(self) -> None:
+        """Add the witnesses among the runs that delay no message. Finding none there proves nothing."""
+        goals = self._missing().goals
+        system = self._problem.system
+        precedences = tuple(immediate_delivery(system))
+        if not (goals and precedences and self._attempt.tries_immediate_delivery):
+            return
+        system = system.without_checking([prop.name for prop in system.properties])  # Fairness needs all steps.
+        confirmation = Confirmation(Coverage(goals=goals), IMMEDIATE_STATES)
+        exact = self._explore(replace(self._problem, system=system, precedences=precedences, confirmation=confirmation))
+        self._prioritised |= goals & exact.witnesses.keys()
+        self._witnesses = {**exact.witnesses, **self._witnesses}
+        self._covered = self._covered.union(_coverage_in(exact, self._wanted))
+
     def _notes(self) -> tuple[str, ...]:
         confirmation = f"a separate search of {self._states:,} exact states looked for witnesses and vacuity"
-        return (*self._proof.notes, f"{self._attempt.note}; {confirmation}")
+        notes = (*self._proof.notes, f"{self._attempt.note}; {confirmation}")
+        return (*notes, NOT_SHORTEST) if self._prioritised else notes
 
 
 def _written_branches(system: System) -> set[int]:

@@ -57,7 +57,8 @@ from dscheck.model.lower import lower
 from dscheck.model.lowering.context import BOOL, conjunction, disjunction
 from dscheck.model.system import Definition, Parameter, Property, Rule, System, Variable
 
-UNBROKEN_TIE = Failure("absent", "a tie between timestamps is not broken by the IDs of their issuers")
+# A proof reports only the kind of a failure, so this has a rare one. Mistaking another for it only wastes an attempt.
+UNBROKEN_TIE = Failure("division", "a tie between timestamps is not broken by the IDs of their issuers")
 
 _ADVICE = "compare pairs of a timestamp and the process that issued it, as in `(s, p) < (t, q)`"
 _TIMESTAMPS = (Stamp(), Optional(Stamp()))
