@@ -8,8 +8,9 @@ The argument of `commuting.py` applies, over all local states instead of the rea
 delivery which fails may be prioritised, because any failure ends a proof.
 """
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
+from typing import TypeVar
 
 import z3
 
@@ -28,9 +29,9 @@ from dscheck.model.analysis.read_sets import foreign_reads, read_by, written_by
 from dscheck.model.analysis.traversal import effects_in, free_names
 from dscheck.model.domains import Bag, Int, Map, Message, Set, element_of
 from dscheck.model.effects import If
-from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Expression, Literal, Read
+from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Expression, Read
 from dscheck.model.layout import layout_of
-from dscheck.model.lowering.context import BOOL
+from dscheck.model.lowering.context import BOOL, FALSE, TRUE
 from dscheck.model.lowering.failure_conditions import true_or_failing
 from dscheck.model.system import Rule, System, Variable
 
@@ -38,8 +39,10 @@ MAX_TESTS = 10
 # In z3's `rlimit` units. A limit on time would make the result depend on the machine.
 QUERY_BUDGET = 3_000_000
 HANDLER_BUDGET = 10_000_000
+_ROWS_PER_MEASUREMENT = 4  # Reading the statistics takes as long as an easy query.
 
-Row = tuple[bool, ...]  # the value of each test
+Row = int  # Bit i is the value of test i.
+_Node = TypeVar("_Node")
 
 
 def delivery_condition(system: System, handler: Rule, seen: Sequence[Observation], terms: Terms) -> Expression:
@@ -71,7 +74,7 @@ def delivery_condition(system: System, handler: Rule, seen: Sequence[Observation
         for rule, postpones, truths in postponements:
             leaves = terms.all_of(postpones, table.is_among(truths, new_rows))
             table.strike(leaves, f"it does not commute with a step that may follow `{rule.name}`")
-    return _formula(tests, table.struck)
+    return _decision_tree(tests, frozenset(table.struck), FALSE, TRUE, _conditional)
 
 
 def _rivals(system: System, handler: Rule) -> list[Rule]:
@@ -110,13 +113,28 @@ def _atoms(formula: Expression) -> list[Expression]:
     return [formula]
 
 
-def _formula(tests: Sequence[Expression], struck: Collection[Row]) -> Expression:
-    """Return the decision tree that is false in exactly these rows."""
-    if not struck or not tests:
-        return Literal(not struck, BOOL)
-    then = _formula(tests[1:], [row[1:] for row in struck if row[0]])
-    otherwise = _formula(tests[1:], [row[1:] for row in struck if not row[0]])
-    return then if then == otherwise else Conditional(tests[0], then, otherwise, BOOL)
+def _decision_tree(
+    tests: Sequence[_Node],
+    rows: frozenset[Row],
+    inside: _Node,
+    outside: _Node,
+    branch: Callable[[_Node, _Node, _Node], _Node],
+) -> _Node:
+    """Return the tree of `branch(test, then, otherwise)` that leads to `inside` in exactly these rows."""
+    if not rows:
+        return outside
+    if not tests:
+        return inside
+    if_true = frozenset(row >> 1 for row in rows if row & 1)
+    if_false = frozenset(row >> 1 for row in rows if not row & 1)
+    then = _decision_tree(tests[1:], if_true, inside, outside, branch)
+    if if_true == if_false:
+        return then
+    return branch(tests[0], then, _decision_tree(tests[1:], if_false, inside, outside, branch))
+
+
+def _conditional(test: Expression, then: Expression, otherwise: Expression) -> Expression:
+    return Conditional(test, then, otherwise, BOOL)
 
 
 class _Table:
@@ -125,37 +143,46 @@ class _Table:
     def __init__(self, terms: Terms, assumptions: Sequence[Term], truths: Sequence[Term]) -> None:
         self.struck: list[Row] = []
         self._terms = terms
-        self._columns = [terms.unknown(("test", number), BOOL) for number in range(len(truths))]
+        self._row = z3.BitVec("row", len(truths) + 1, terms.context)  # A vector cannot be empty.
         self._solver = smt.new_core_solver(terms.context, rlimit=QUERY_BUDGET)
-        self._solver.add(*assumptions, *map(terms.equal, self._columns, truths))
+        self._solver.add(*assumptions, self._row == self._row_of(truths))
         self._limit = self._resources_used() + HANDLER_BUDGET
 
-    def is_among(self, truths: Sequence[Term], rows: Sequence[Row]) -> Term:
+    def is_among(self, truths: Sequence[Term], rows: Collection[Row]) -> Term:
         """Return the formula that the values of the tests are one of the rows."""
         terms = self._terms
-        sides = [(terms.negated(truth), truth) for truth in truths]
-        matches = ([side[value] for side, value in zip(sides, row, strict=True)] for row in rows)
-        return terms.any_of(*(terms.all_of(*match) for match in matches))
+        return _decision_tree(truths, frozenset(rows), terms.true, terms.false, terms.choice)
 
     def strike(self, formula: Term, reason: str) -> None:
         """Strike out the rows in which a formula can be true. Raise `Refused` with the reason if none remains."""
+        terms = self._terms
+        formula = z3.simplify(formula)
+        if z3.is_false(formula):
+            return
         exclusions = []
         self._solver.push()
-        self._solver.add(z3.simplify(formula))
+        self._solver.add(formula)
         while self._is_satisfiable():
-            model = self._solver.model()
-            row = tuple(z3.is_true(model.eval(column, model_completion=True)) for column in self._columns)
-            self.struck.append(row)
-            exclusions.append(self._terms.negated(self.is_among(self._columns, [row])))
+            row = self._solver.model().eval(self._row, model_completion=True)
+            self.struck.append(row.as_long())
+            exclusions.append(terms.negated(terms.equal(self._row, row)))
             self._solver.add(exclusions[-1])
         self._solver.pop()
-        self._solver.add(*exclusions)
+        self._solver.add(terms.all_of(*exclusions))
         if exclusions and not self._is_satisfiable():
             raise Refused(reason)
 
+    def _row_of(self, truths: Sequence[Term]) -> Term:
+        zero, one = (z3.BitVecVal(bit, 1, self._terms.context) for bit in (0, 1))
+        row = zero
+        for truth in reversed(truths):
+            row = z3.Concat(row, self._terms.choice(truth, one, zero))
+        return row
+
     def _is_satisfiable(self) -> bool:
         report_effort()
-        if self._resources_used() <= self._limit:
+        is_measured = len(self.struck) % _ROWS_PER_MEASUREMENT == 0
+        if not is_measured or self._resources_used() <= self._limit:
             with suppress(smt.GaveUp):
                 return smt.check(self._solver)
         raise Refused("it would take too long to determine whether it commutes")

@@ -110,7 +110,12 @@ def _observations(system: System) -> list[Observation]:
     """Like `check_applicable`, and refuse the rules that `local_states` does, such as a send with a `capacity`."""
     weakened = with_local_guards(system)
     for name in system.processes:
-        Process(weakened, name, 0)
+        try:
+            Process(weakened, name, 0)
+        except Prevented as cause:
+            if "network.capacity" in system.settings:
+                raise Prevented("a send depends on the `capacity` of its channel", cause.span) from None
+            raise
     return check_applicable(system, allows_clocks=True)
 
 

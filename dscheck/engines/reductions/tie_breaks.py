@@ -114,7 +114,12 @@ def _require_symmetric_spec(system: System, process: str) -> None:
         raise Prevented(f"{process} is a ring", declaration)
     # Derived guards predict failures, and for an ordered set they do so in the order of its IDs.
     ordered = lower(checked, configuration)
-    if ordered != replace(unordered, symmetric=ordered.symmetric):
+    definitions = dict(unordered.definitions)
+    if ordered.constraint is None:
+        # These two differ only where a guard fails in some order. Then that step fails the proof, unless a delivery
+        # is prioritised over it, in which case they are false in any order.
+        definitions |= {name: ordered.definitions[name] for name in ("silence", "quiet")}
+    if ordered != replace(unordered, symmetric=ordered.symmetric, definitions=definitions):
         raise Prevented("whether a step is enabled may depend on the order in which IDs are tested", declaration)
 
 

@@ -37,7 +37,10 @@ _MAX_UNROLLED = 16  # possible elements of a collection
 
 
 class Terms:
-    """Builds the terms of one z3 context. The connectives fold `true` and `false`, which `is` can test for."""
+    """Builds the terms of one z3 context. The connectives fold `true` and `false`, which `is` can test for.
+
+    They call the C interface, because `z3.And` and the like spend most of their time on coercing sorts.
+    """
 
     def __init__(self, context: Any) -> None:
         self.context = context
@@ -64,7 +67,6 @@ class Terms:
             return deciding
         if len(operands) < 2:
             return operands[0] if operands else neutral
-        # `z3.And` and `z3.Or` spend most of their time on coercing sorts.
         handles = (z3.Ast * len(operands))(*(operand.as_ast() for operand in operands))
         return z3.BoolRef(connect(self.context.ref(), len(operands), handles), self.context)
 
@@ -88,7 +90,8 @@ class Terms:
             return then
         if test is self.false:
             return otherwise
-        return z3.If(test, then, otherwise, self.context)
+        handle = z3.Z3_mk_ite(self.context.ref(), test.as_ast(), then.as_ast(), otherwise.as_ast())
+        return _general_class(then)(handle, self.context)
 
     # --- values ---
 
@@ -209,6 +212,11 @@ class Terms:
             case Message():
                 return self.message(domain, value[0], map(self.literal, value[1:], domain.kind(value[0]).items))
         return self.unknown(("sequence", tuple(value)), domain)
+
+
+def _general_class(term: Term) -> Any:
+    """Return the Python class of the terms that have the sort of this one, which may be a numeral."""
+    return {z3.IntNumRef: z3.ArithRef, z3.BitVecNumRef: z3.BitVecRef}.get(type(term), type(term))
 
 
 def is_small(domain: Domain) -> bool:

@@ -1,0 +1,117 @@
+"""Specs in which a tie or the order of IDs matters. The proof with tie-breaks must be refused, or fail by itself."""
+
+import pytest
+
+from dscheck.base.diagnostics import Refused
+from dscheck.engines.errors import Prevented
+from dscheck.engines.reductions.ranked_abstractions import RankedAbstractions
+from dscheck.model.start_states import starting_in
+from dscheck.semantics.step import initial_states
+from tests.support.oracles.agreement import system_of
+from tests.support.oracles.ranked_proofs import attempts_alone, exact_search, proofs_among
+
+TEMPLATE = """protocol Ties
+record Tag(ts: stamp, node: Node) ordered
+record Entry(ts: stamp, node: Node, done: bool)
+process Node[3] ordered:
+    clock lamport
+    var mine: stamp? = none
+    action pick when mine == none:
+        mine = now
+    {members}
+def claim(s, p, t, q) = {claim}
+invariant i: forall p in Node, q in Node: p != q and p.mine != none and q.mine != none implies claim(max(p.mine, p.mine), p, max(q.mine, q.mine), q)
+"""
+TAGGING = """var tags: map[Node, Entry] = {{}}
+    action tag(k in Node) when tags == {{}}:
+        tags[self] = Entry(now, self, false)
+        {}"""
+DISTINCT_TAGS = "p.tags == {} or q.tags == {} or p.tags[p] != q.tags[q]"
+
+
+def system_with(claim, members=""):
+    return system_of(TEMPLATE.format(claim=claim, members=members))
+
+
+@pytest.mark.parametrize(
+    ("claim", "members"),
+    [
+        ("(s, p) < (t, q) or (t, q) < (s, p)", ""),
+        ("(p.mine, p) != (q.mine, q)", ""),
+        ("s <= s and Tag(s, p) not in [Tag(t, q)]", ""),
+        ("min({Tag(s, p), Tag(t, q)}) < max(x for x in [Tag(s, p), Tag(t, q)])", ""),
+        (DISTINCT_TAGS, TAGGING.format("tags[self].done = true")),
+        ("true", "\ncheck c: constraint (exists p in Node: p.mine == none) expect holds"),
+    ],
+)
+def test_pairs_with_their_issuers_are_symmetric(claim, members):
+    assert proofs_among(attempts_alone(system_with(claim, members))) == {"ties"}
+
+
+@pytest.mark.parametrize(
+    "claim",
+    [
+        "p.mine != q.mine",
+        "s < t or t < s",
+        "(s, p) < (t, p) or (t, p) < (s, p)",
+        "(p.mine, p) != (q.mine, p)",
+        "Tag(s, p) != Tag(t, p)",
+    ],
+)
+def test_observing_a_tie_fails_the_proof(claim):
+    system = system_with(claim)
+    assert exact_search(system).violations
+    assert attempts_alone(system)["ties"].failed_in_abstraction
+
+
+@pytest.mark.parametrize(
+    ("claim", "members", "line"),
+    [
+        ("p < q", "", 10),
+        ("p != 1", "", 10),
+        ("(p, s) < (q, t)", "", 10),
+        ("len({k.mine for k in {p, q}}) == 2", "", 10),
+        ("len({s: 1, t: 2}) == 2", "", 10),
+        ("s not in [t]", "", 10),
+        ("[s] != [t]", "", 10),
+        ("(s, 1) != (t, 1)", "", 10),
+        ("min(x for x in [s, t]) != max(x for x in [s, t])", "", 10),
+        ("{0: k for k in {p, q}}[0] == p", "", 10),
+        (DISTINCT_TAGS, TAGGING.format("tags[self].node = k"), 12),
+        ("p.again != s", "ghost var again: stamp? = none\n    action look when mine != none:\n        again = now", 10),
+        ("s != t", "on start:\n        mine = now", 10),
+        ("s != t", "\nprocess Other:\n    clock lamport", 11),
+    ],
+)
+def test_unsafe_construct_is_refused_with_its_location(claim, members, line):
+    system = system_with(claim, members)
+    assert exact_search(system).violations
+    with pytest.raises(Prevented) as refusal:
+        RankedAbstractions(system).symmetric()
+    assert system.source.line_of(refusal.value.span) == line
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        TEMPLATE.replace("3] ordered", "3] ordered ring"),
+        TEMPLATE.replace("mine = now", "mine = now\n        event picked")
+        + "invariant causal: forall p in Node, q in Node: not (picked(p) -> picked(q))",
+        TEMPLATE + "check c: constraint Node[1].mine == none expect holds",
+        TEMPLATE.replace(
+            "{members}",
+            "var m: map[Node, bool] = {{}}\n    fair action a when (exists k in Node: m[k]):\n        m = {{}}",
+        )
+        + "invariant calm: forall p in Node: enabled(p.a)",
+    ],
+    ids=["ring", "happens-before", "constraint", "failing guard"],
+)
+def test_spec_that_may_be_asymmetric_is_refused(text):
+    system = system_of(text.format(claim="true", members=""))
+    with pytest.raises(Refused):
+        RankedAbstractions(system).symmetric()
+
+
+def test_start_from_a_scenario_is_refused():
+    system = system_with("true")
+    assert not attempts_alone(starting_in(system, initial_states(system)[0]))
