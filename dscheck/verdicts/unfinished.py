@@ -29,8 +29,7 @@ def reduction_notes(checked: CheckedSpec, plan: Plan, system: System) -> Iterato
     """Yield a note for each part of the spec that prevents reductions, and for each cheaper way to check it."""
     for name, info in checked.processes.items():
         if info.ordered and system.processes[name] > 1:
-            place = f"line {checked.source.line_of(info.declaration.name.span)}"
-            yield f"{place} prevents the reduction `symmetry`, as {name} is `ordered`{why_ordered(checked, name)}"
+            yield from _notes_on_order(checked, system, name)
     for (line, reason), names in _prevented(system).items():
         place = "the spec" if line is None else f"line {line}"
         yield f"{place} prevents the reduction{'s' * (len(names) > 1)} {' and '.join(names)}: {reason}"
@@ -51,6 +50,24 @@ def next_step(options: CheckOptions, end: SearchEnd) -> str:
     if options.search.kind == "guided":
         return f"try `--seed {options.search.seed + 1}`, or a smaller instance without `--search guided`"
     return "check a smaller instance, or look for a counterexample with `--search guided`"
+
+
+def _notes_on_order(checked: CheckedSpec, system: System, process: str) -> Iterator[str]:
+    """Yield why an `ordered` set prevents symmetry reduction, unless its order only breaks ties between timestamps."""
+    info = checked.processes[process]
+    reason = why_ordered(checked, process)
+    if info.clock == "lamport" and has_lamport_clocks(system):
+        from dscheck.engines.reductions.ranked_abstractions import RankedAbstractions, located
+
+        try:
+            require_preserved(system, "ranks")
+            RankedAbstractions(system).symmetric()
+        except Refused as cause:
+            reason = f": {located(system, cause)}"
+        else:
+            return
+    line = checked.source.line_of(info.declaration.name.span)
+    yield f"line {line} prevents the reduction `symmetry`, as {process} is `ordered`{reason}"
 
 
 def _prevented(system: System) -> dict[tuple[int | None, str], list[str]]:

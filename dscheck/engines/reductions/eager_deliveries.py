@@ -4,8 +4,8 @@ Every delivery may raise a Lamport clock, so few commute as they are. Three chan
 
 - Bounds become *coarse*: only a kind of message that declares a timestamp carries one, and a retired clock is 0.
   Lower bounds only add runs.
-- The search asserts *guesses*, which the analysis may then assume: a process gets no message from itself, and
-  `x += {sender}` adds a new element.
+- The search asserts *guesses*, which the analysis may then assume: a process gets no message from itself,
+  `x += {sender}` adds a new element, and a handler does not count beyond the `x == N - 1` that an action waits for.
 - `delivery_conditions` finds when a handler commutes. That guards a copy of the handler, which the engine tries first.
 
 Give an exact run coarse bounds, but keep its timestamps. `commuting.py` reorders it into a run that takes the eager
@@ -26,20 +26,22 @@ from dscheck.engines.reductions.local_states import Process, with_local_guards
 from dscheck.engines.reductions.message_removal import stuttering_invariants
 from dscheck.engines.reductions.partial_order import check_applicable, is_isolated, waits_for_others
 from dscheck.engines.reductions.visibility import Observation
+from dscheck.model.analysis.read_sets import reads_in
 from dscheck.model.analysis.rewriting import map_effects, rewritten_in
-from dscheck.model.analysis.traversal import parts_of, splits
+from dscheck.model.analysis.traversal import conjuncts, free_names, parts_of, splits
 from dscheck.model.domains import Id, Int, Message, Stamp
 from dscheck.model.effects import Assert, Effect, Effects, If, Write
-from dscheck.model.expressions import Apply, Bound, Expression, Failure, Literal, Read
+from dscheck.model.expressions import Apply, Bound, Expression, Failure, Literal, Narrow, Read
 from dscheck.model.lowering.context import BOOL, conjunction, negation
 from dscheck.model.system import Rule, System
 from dscheck.search.components import on_cycles
 
 _NO_BOUND = Literal(0, Stamp())
-# Like `tie_breaks.UNBROKEN_TIE`, each guess is recognised by a rare kind of failure.
+# Like `tie_breaks.UNBROKEN_TIE`, each guess is recognised by its kind of failure.
 _OWN_MESSAGE = Failure("capacity", "the guess that no process sends to itself is wrong")
 _KNOWN_SENDER = Failure("choice", "the guess that a sender is added to a set only once is wrong")
-GUESSES: tuple[Failure, ...] = (_OWN_MESSAGE, _KNOWN_SENDER)
+_OVERSHOOT = Failure("range", "the guess that a counter never passes its awaited value is wrong")
+GUESSES: tuple[Failure, ...] = (_OWN_MESSAGE, _KNOWN_SENDER, _OVERSHOOT)
 
 
 class EagerDeliveries(NamedTuple):
@@ -62,7 +64,7 @@ def eager_deliveries(ranked: System, guesses: Collection[Failure] = GUESSES) -> 
     Raises:
         Refused: Partial-order reduction would not apply even without clocks.
     """
-    rules = tuple(_with_guesses(rule, guesses) for rule in rewritten_in(ranked.rules, _with_coarse_bound))
+    rules = tuple(_with_guesses(ranked, rule, guesses) for rule in rewritten_in(ranked.rules, _with_coarse_bound))
     coarse = replace(ranked, rules=rules, initial=rewritten_in(ranked.initial, _with_coarse_bound))
     conditions, refusals = _conditions(_without_bookkeeping(coarse))
     budgets = (Read(one.name, (), one.domain) for one in ranked.variables if one.role == "budget")
@@ -175,11 +177,17 @@ def _with_reset(system: System, rule: Rule) -> Rule:
     return rule
 
 
-def _with_guesses(rule: Rule, guesses: Collection[Failure]) -> Rule:
+def _with_guesses(system: System, rule: Rule, guesses: Collection[Failure]) -> Rule:
     def checking_insertion(effect: Effect) -> Effects | None:
         match effect:
             case Write(_, _, Apply("union", (Read() as old, Apply("set", (Bound("sender") as added,))))):
                 return Assert(negation(Apply("in", (added, old), BOOL)), _KNOWN_SENDER), effect
+        return None
+
+    def checking_count(effect: Effect) -> Effects | None:
+        match effect:
+            case Write(_, _, Narrow(Apply("+" | "-", (Read() as counter, Literal(1))))):
+                return *(Assert(negation(test), _OVERSHOOT) for test in _awaited_values(system, counter)), effect
         return None
 
     if rule.kind != "arrival":
@@ -187,10 +195,21 @@ def _with_guesses(rule: Rule, guesses: Collection[Failure]) -> Rule:
     body = rule.body[1:]  # The first effect takes the message.
     if _KNOWN_SENDER in guesses:
         body = map_effects(body, checking_insertion)
+    if _OVERSHOOT in guesses:
+        body = map_effects(body, checking_count)
     own, sender = (Bound(parameter.name, parameter.domain) for parameter in rule.parameters[:2])
     if _OWN_MESSAGE in guesses and own.domain == sender.domain:
         body = (Assert(Apply("!=", (own, sender), BOOL), _OWN_MESSAGE), *body)
     return replace(rule, body=(*rule.body[:1], *body))
+
+
+def _awaited_values(system: System, counter: Read) -> Iterator[Expression]:
+    """Yield the parts of the guards of actions that equate a counter with a constant."""
+    guards = (rule.guard for rule in system.rules if rule.kind == "action")
+    for test in dict.fromkeys(part for guard in guards for part in conjuncts(guard)):
+        match test:
+            case Apply("==", (left, right)) if left == counter and not (reads_in(right) or free_names(right)):
+                yield test
 
 
 def _without_bookkeeping(system: System) -> System:

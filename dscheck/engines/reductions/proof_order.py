@@ -26,8 +26,8 @@ _Result = TypeVar("_Result")
 RANK_TURNS = TurnSizes(trial=50_000, first=500_000, growth=16)  # Where processes seldom communicate, exact clocks win.
 RANK_BUDGETS = (5_000, 5_000_000)
 REDUCED_RANK_TURNS = TurnSizes(trial=50_000, first=250_000, growth=16)
-EAGER_BUDGETS = (5_000, 100_000)
-STATES_BEFORE_ANALYSIS = 20_000  # of an attempt; they take about as long as the analysis for the next one
+EAGER_BUDGETS = (5_000, 50_000)  # The last one lets the next attempt have its first turn.
+STATES_BEFORE_ANALYSIS = 15_000  # of an attempt; if its levels are still wide, it will cost more than an analysis
 FIRST_ROUND = 2_000_000  # states of a reduced attempt, before ranks alone resume
 ROUND_GROWTH = 8  # also the ratio between the states of the two
 _RANKS = "timestamp ranks: one state stands for all whose Lamport timestamps are in the same order"
@@ -47,13 +47,13 @@ def ranked_order(problem: SearchProblem, context: ReductionContext) -> Order:
 
 def _ranked_attempts(basic: Attempt, problem: SearchProblem, context: ReductionContext) -> Order:
     """Try ranks alone and then with tie-breaks, both briefly. Add eager deliveries, and then go back the same way."""
-    yield from _continued(basic, STATES_BEFORE_ANALYSIS)
+    yield from _briefly(basic)
     if basic.has_violation:  # The others have all its runs.
         return
     reduced = _ReducedRanks(problem, context)
     symmetric = reduced.symmetric()
     if symmetric is not None:
-        yield from _continued(symmetric, STATES_BEFORE_ANALYSIS)
+        yield from _briefly(symmetric)
     needs_eager = (
         symmetric is None or reduced.drop_refuted(symmetric) or not (symmetric.has_proved or symmetric.has_violation)
     )
@@ -69,6 +69,13 @@ def _ranked_attempts(basic: Attempt, problem: SearchProblem, context: ReductionC
 def _continued(attempt: Attempt, pause_after: int | None) -> Order:
     attempt.pause_after = pause_after
     yield attempt
+
+
+def _briefly(attempt: Attempt) -> Order:
+    """Run an attempt until it is clear that it costs more than an analysis."""
+    attempt.pauses_only_if_wide = True
+    yield from _continued(attempt, STATES_BEFORE_ANALYSIS)
+    attempt.pauses_only_if_wide = False
 
 
 def _in_rounds(attempt: Attempt, basic: Attempt) -> Order:

@@ -77,21 +77,16 @@ class RankedAbstractions:
             process = self._clock.indices[0].process
             yield f"tie-breaks: {process} is symmetric, provided that it compares `(ts, p)` pairs where p issued ts"
         except Refused as reason:
-            yield f"tie-breaks are not applied: {self._located(reason)}"
+            yield f"tie-breaks are not applied: {located(self._system, reason)}"
         try:
             for handler, refusal in self.eager().handlers:
                 subject = f"{handler.about} to {handler.process}"
                 if refusal is None:
                     yield f"eager deliveries: {subject} is prioritised where it commutes"
                 else:
-                    yield f"eager deliveries omit {subject}: {self._located(refusal)}"
+                    yield f"eager deliveries omit {subject}: {located(self._system, refusal)}"
         except Refused as reason:
-            yield f"eager deliveries are not applied: {self._located(reason)}"
-
-    def _located(self, reason: Refused) -> str:
-        if isinstance(reason, Prevented) and reason.span is not None:
-            return f"in line {self._system.source.line_of(reason.span)}, {reason}"
-        return str(reason)
+            yield f"eager deliveries are not applied: {located(self._system, reason)}"
 
     @cached_property
     def _clock(self) -> Variable:
@@ -108,6 +103,13 @@ class RankedAbstractions:
                 text = f"liveness cannot be proved by safety properties, as {reason}; omit it with `only`"
                 raise Prevented(text, liveness.span) from None
         return ranked_system(system)
+
+
+def located(system: System, reason: Refused) -> str:
+    """Return the text of a refusal, with its line if that is known."""
+    if isinstance(reason, Prevented) and reason.span is not None:
+        return f"in line {system.source.line_of(reason.span)}, {reason}"
+    return str(reason)
 
 
 def _without_goals(system: System) -> Iterator[Property]:

@@ -46,7 +46,8 @@ TRAPS = {
     "fails if late": {"ping": "assert phase == 0"},
     "repairs a failure": {"go": "assert seen"},
     "late conflict": {
-        "sink": "action a when phase == 1:\n        phase = 2\n    action b when phase == 2 and not seen:\n        phase = 3"
+        "sink": "action a when phase == 1:\n        phase = 2\n"
+        "    action b when phase == 2 and not seen:\n        phase = 3"
     },
     "second handler": {
         "guard": " when phase != 3",

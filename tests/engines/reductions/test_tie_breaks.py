@@ -20,7 +20,9 @@ process Node[3] ordered:
         mine = now
     {members}
 def claim(s, p, t, q) = {claim}
-invariant i: forall p in Node, q in Node: p != q and p.mine != none and q.mine != none implies claim(max(p.mine, p.mine), p, max(q.mine, q.mine), q)
+def picked_by(p) = max(p.mine, p.mine)  # Unlike the variable, this is not optional.
+def are_ready(p, q) = p != q and p.mine != none and q.mine != none
+invariant i: forall p in Node, q in Node: are_ready(p, q) implies claim(picked_by(p), p, picked_by(q), q)
 """
 TAGGING = """var tags: map[Node, Entry] = {{}}
     action tag(k in Node) when tags == {{}}:
@@ -100,7 +102,7 @@ def test_unsafe_construct_is_refused_with_its_location(claim, members, line):
         TEMPLATE + "check c: constraint Node[1].mine == none expect holds",
         TEMPLATE.replace(
             "{members}",
-            "var m: map[Node, bool] = {{}}\n    fair action a when (exists k in Node: m[k]):\n        m = {{}}",
+            "var m: map[Node, bool] = {{}}\n    fair action a when (forall k in Node: m[k]):\n        m = {{}}",
         )
         + "invariant calm: forall p in Node: enabled(p.a)",
     ],

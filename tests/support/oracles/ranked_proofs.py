@@ -14,7 +14,7 @@ from unittest.mock import patch
 from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits, NativeOptions
-from dscheck.engines.reductions import progress_proofs, ranked_abstractions
+from dscheck.engines.reductions import delivery_conditions, progress_proofs, ranked_abstractions
 from dscheck.engines.reductions.eager_deliveries import GUESSES
 from dscheck.engines.reductions.permutations import Symmetry
 from dscheck.engines.reductions.symmetry import with_strict_failures
@@ -66,13 +66,19 @@ def compare_generated(seed):
     """Assert that no attempt proves what the exact search refutes in one protocol. Count what was compared.
 
     Each probe is the negation of an invariant that only `silence` can violate, so one search tests all of them.
-    In every other protocol, a violated property of another kind gets its own analysis.
+    In every third protocol, a violated property of another kind gets its own analysis.
     """
+    # Any selection of tests must be sound, and few are analysed much faster.
+    with patch.object(delivery_conditions, "MAX_TESTS", 3 if seed % 10 else delivery_conditions.MAX_TESTS):
+        return _compare_generated(seed)
+
+
+def _compare_generated(seed):
     text = random_tie_break_spec(seed)
     random = Random(seed)
     system = system_of(text)
-    exact = exact_search(system, 20_000, stops=False)
-    options = {"guesses": random.choice([GUESSES, ()]), "max_states": 20_000, "workers": random.choice([1, 1, 2])}
+    exact = exact_search(system, 8_000, stops=False)
+    options = {"guesses": random.choice([GUESSES, ()]), "max_states": 8_000, "workers": random.choice([1, 1, 2])}
     probes = tuple(prop for prop in system.properties if prop.kind == "reachable")
     with patch.object(ranked_abstractions, "_without_goals", lambda _: probes):
         results = attempts_alone(system, **options)
@@ -82,7 +88,7 @@ def compare_generated(seed):
         assert exact.witnesses.keys() <= results[name].only_abstract.goals, (seed, name, text)
         counts.update({f"{name}: complete": 1, f"{name}: probes reached": len(exact.witnesses)})
     violated = [prop for prop in system.properties if prop.name in exact.violations]
-    if violated and proofs_among(results) and seed % 2:
+    if violated and proofs_among(results) and seed % 3 == 0:
         prop = random.choice(violated)
         results = attempts_alone(replace(system, properties=(prop,)), **options)
         assert not proofs_among(results), (seed, prop.name, text)

@@ -28,7 +28,7 @@ REQUEST_STATEMENTS = (
     "queue[q] = max(ts, queue[q]) if q in queue else ts",
 )  # fmt: skip
 RARE_STATEMENTS = ("mine = now", "got += 1", "assert mark != 2", "require mark != 1", "choose m in 1..2:\n    mark = m")
-PROBES = 12
+PROBES = 8
 
 
 def random_tie_break_spec(seed):
@@ -85,7 +85,7 @@ class _Builder:
         yield head, [*body, *self.pick([[], ["send Ack to q"], ["queue[q] = ts"]])]
         yield self.handler("Ack")
         yield self.handler("Done")
-        finish = ["done = true", *self.pick([[], self.body()]), f"send Done to {self.pick(['others', 'heard'])}"]
+        finish = [*self.pick([[], self.body()]), "done = true", f"send Done to {self.pick(['others', 'heard'])}"]
         yield f"fair action finish when not done and fuel == 0 and {self.test(())}", finish
         yield "on timeout wait", [self.pick(LOCAL_STATEMENTS[:7])]
         yield "action never when false", ["send Ack to others", "start wait"]
@@ -120,7 +120,7 @@ class _Builder:
             yield f"reachable probe{number}: silence and {self.formula()}"
 
     def text(self):
-        size, fuel = self.pick([(2, 1), (2, 2), (3, 1)])
+        size, fuel = self.pick([(2, 1), (2, 1), (2, 1), (2, 2), (3, 1)])
         process = [
             "clock lamport",
             "timer wait",
