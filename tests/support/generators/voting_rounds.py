@@ -48,9 +48,9 @@ def voting_rounds(seed: int) -> str:
     """Return a spec with one check. Bit 0 of the seed adds a Byzantine voter, and bit 1 a liveness property."""
     random = Random(seed)
     is_byzantine = bool(seed & 1)
-    is_one_set = random.random() < 0.2
     faults = random.choice(_FAULTS)
     network = [] if faults and random.random() < 0.8 else random.choice(_NETWORKS)
+    is_one_set = not (faults or network) and random.random() < 0.3
     is_large = is_one_set or bool(faults or network)
     voters = 1 if len(faults + network) > 1 and not is_byzantine else 2
     reply = "" if is_one_set else random.choice(["", "", "Ack(t: 0..1) kept", "Ack(t: 0..1)"])

@@ -1,4 +1,4 @@
-"""Compares whole checks of generated voting protocols with and without dead-message elimination.
+"""Compares generated voting protocols with and without dead-message elimination.
 
 `python -m tests.support.oracles.unreduced_votes 1000` compares that many, and counts those in which a vote was removed.
 """
@@ -38,7 +38,7 @@ def removes_votes(result):
 
 
 def compare_seed(seed, folder):
-    """Assert that one protocol has the same results on one and two workers as unreduced. Return labels to count."""
+    """Assert that one protocol has its unreduced results. Bit 2 of the seed selects the workers. Return labels."""
     path = folder / "rounds.dsc"
     path.write_text(voting_rounds(seed), "utf-8")
 
@@ -49,14 +49,13 @@ def compare_seed(seed, folder):
 
     (system,) = systems(path.read_text("utf-8"))
     workers = 1 + seed // 4 % 2
-    expected = result("none", 1)
     with few_samples(), unfiltered_guesses() if seed % 5 == 0 else nullcontext():
-        found = result("values,dead,symmetry", workers)
-        # A check ends at its first violation. These searches go on, and also compare the coverage.
-        whole, reduced = compared(constrained(system), "dead", native=NativeOptions(workers=3 - workers))
-    assert summary(found) == summary(expected), f"seed {seed}: {summary(found)} != {summary(expected)}"
-    assert whole.statistics.complete
-    labels = [str(expected.outcome)]
+        # These searches go on after a violation, and also compare the coverage from which warnings are derived.
+        whole, reduced = compared(constrained(system), "dead", native=NativeOptions(workers=workers))
+        assert whole.statistics.complete
+        if not whole.violations:  # Otherwise a check ends early, and what else it has decided depends on its states.
+            assert summary(result("values,dead,symmetry", 3 - workers)) == summary(result("none", 1)), seed
+    labels = ["has a counterexample" if whole.violations else "has none"]
     if removes_votes(reduced):
         labels.append("removes votes")
         if reduced.statistics.states < whole.statistics.states:
