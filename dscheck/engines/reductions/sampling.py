@@ -40,15 +40,22 @@ class Sampler:
             random.uniform(0.01, 1) ** 3 * (_DELIVERY_WEIGHT if rule.kind == "arrival" and not rule.torn else 1)
             for rule in self._rules
         ]
+        steps = self._steps(state)
         while True:
-            steps = [(rule, after) for rule, after, _, _ in self._stepper.edges(state) if after is not None]
-            report_effort(len(steps))
             for rule, after in steps:
                 self._successors[rule].append(after)
             yield state, steps
             if not steps:
                 return
-            ((_, state),) = random.choices(steps, [weights[rule] for rule, _ in steps])
+            ((_, successor),) = random.choices(steps, [weights[rule] for rule, _ in steps])
+            if successor != state:  # Most deliveries of persistent messages change nothing.
+                state = successor
+                steps = self._steps(state)
+
+    def _steps(self, state: State) -> list[tuple[int, State]]:
+        steps = [(rule, after) for rule, after, _, _ in self._stepper.edges(state) if after is not None]
+        report_effort(len(steps))
+        return steps
 
     def after_rare_step(self) -> State | None:
         """Return a state that a seldom enabled rule has led to, if any. Runs from there reach the later phases."""
