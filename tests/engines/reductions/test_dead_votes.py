@@ -194,3 +194,23 @@ def test_each_side_condition_is_needed(function, old, new, detector, name, monke
     monkeypatch.setattr(function, "__code__", names[function.__name__].__code__)
     with pytest.raises(AssertionError):
         detector(name)
+
+
+@pytest.mark.second_tier
+def test_many_evaluations_of_a_literal_are_charged_by_its_size(fast):
+    def tries(test):
+        text = f"""protocol Large
+message M(a: 0..29, b: 0..29) kept
+process P:
+    on start:
+        send M(1, 1) to P
+    on M(a, b) when {test} < 1:
+        assert false
+"""
+        (system,) = systems(text)
+        charged = []
+        with listening(lambda now, _: charged.append(now)):
+            Guesses(system, inboxes_of(system))
+        return sum(charged)
+
+    assert tries(" + ".join(["a * b"] * 4)) > 1.5 * tries("a * b")
