@@ -1,14 +1,16 @@
 """The largest number of nodes at which each lock, election, replication and consensus spec finishes in a minute.
 
-    python bench/largest_sizes.py [SPEC ...] [--seconds 60]
+    python bench/largest_sizes.py [SPEC ...] [--seconds 60] [--nodes 5]
 
 Each size is one command with default options, one thread and a filled cache. The budget is CPU time, which the kernel
 enforces. The next size is always tried, because a reduction that only it earns may leave it with fewer states.
+With `--nodes`, only that size is measured.
 """
 
 import argparse
 import sys
 import tempfile
+from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
@@ -84,11 +86,11 @@ def finished(spec: str, nodes: int, seconds: int) -> Finished | str:
     return Finished(nodes, report["states"], cost.cpu, cost.peak)
 
 
-def row_of(spec: str, seconds: int) -> str:
+def row_of(spec: str, seconds: int, tried: Iterable[int]) -> str:
     """Return the line of the table for one spec."""
     sizes: list[Finished] = []
     next_size = "not tried"
-    for nodes in sizes_of(spec):
+    for nodes in tried:
         result = finished(spec, nodes, seconds)
         print(spec, nodes, result, file=sys.stderr)
         if isinstance(result, str):
@@ -106,11 +108,12 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("specs", nargs="*", default=SPECS)
     parser.add_argument("--seconds", type=int, default=60)
+    parser.add_argument("--nodes", type=int, nargs=1)
     arguments = parser.parse_args()
     finished(SPECS[0], 2, 600)  # This fills the cache.
     print("| spec | nodes | states | seconds | MB | next size |\n|---|--:|--:|--:|--:|---|")
     for spec in arguments.specs:
-        print(row_of(spec, arguments.seconds), flush=True)
+        print(row_of(spec, arguments.seconds, arguments.nodes or sizes_of(spec)), flush=True)
 
 
 if __name__ == "__main__":

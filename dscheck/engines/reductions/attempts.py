@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dscheck.base.limits import SearchEnd
 from dscheck.base.record import mutable, record
 from dscheck.engines.reductions.interface import SearchProblem
+from dscheck.engines.turns import Extent
 from dscheck.search.exploration import Exploration
 
 
@@ -47,6 +48,7 @@ class Attempt:
         pauses_only_if_wide: whether that pause waits, at most for one turn, until the levels grow quickly.
         result: that of its last turn; None before the first, and if the engine has refused it.
         is_paused: whether its search can resume.
+        extent: its counts at the last pause between two levels.
     """
 
     reductions: Sequence[str]
@@ -62,6 +64,7 @@ class Attempt:
     pauses_only_if_wide: bool = False
     result: Exploration | None = None
     is_paused: bool = False
+    extent: Extent = Extent(0, 0, 0)
 
     @property
     def has_proved(self) -> bool:

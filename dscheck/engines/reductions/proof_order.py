@@ -27,7 +27,9 @@ RANK_TURNS = TurnSizes(trial=50_000, first=500_000, growth=16)  # Where processe
 RANK_BUDGETS = (5_000, 5_000_000)
 REDUCED_RANK_TURNS = TurnSizes(trial=50_000, first=250_000, growth=16)
 EAGER_BUDGETS = (5_000, 50_000)  # The last one lets the next attempt have its first turn.
-STATES_BEFORE_ANALYSIS = 15_000  # of an attempt; if its levels are still wide, it will cost more than an analysis
+STATES_BEFORE_ANALYSIS = 15_000  # of an attempt; if it still grows steeply, it will cost more than an analysis
+STEEP_LEVEL = 1 / 4  # of all states so far
+STATES_IF_GRADUAL = 150_000  # They take about as long as an analysis.
 FIRST_ROUND = 2_000_000  # states of a reduced attempt, before ranks alone resume
 ROUND_GROWTH = 8  # also the ratio between the states of the two
 _RANKS = "timestamp ranks: one state stands for all whose Lamport timestamps are in the same order"
@@ -73,9 +75,9 @@ def _continued(attempt: Attempt, pause_after: int | None) -> Order:
 
 def _briefly(attempt: Attempt) -> Order:
     """Run an attempt until it is clear that it costs more than an analysis."""
-    attempt.pauses_only_if_wide = True
     yield from _continued(attempt, STATES_BEFORE_ANALYSIS)
-    attempt.pauses_only_if_wide = False
+    if attempt.is_paused and attempt.extent.queue < STEEP_LEVEL * attempt.extent.states:
+        yield from _continued(attempt, STATES_IF_GRADUAL)
 
 
 def _in_rounds(attempt: Attempt, basic: Attempt) -> Order:

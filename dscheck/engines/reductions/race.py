@@ -195,6 +195,7 @@ class _AbstractSearch:
 
     def _at_level(self, extent: Extent) -> None:
         self._levels.append(extent)
+        self.attempt.extent = extent
         if self.gives_way or self._is_turn_over:
             raise TurnOver
 

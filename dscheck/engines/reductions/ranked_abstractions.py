@@ -15,6 +15,7 @@ from dscheck.engines.reductions.lamport_ranks import ranked_system
 from dscheck.engines.reductions.progress_proofs import declared_premise, new_attempt
 from dscheck.engines.reductions.symmetry import symmetric_sets, with_strict_failures
 from dscheck.engines.reductions.tie_breaks import tie_breaking_clock, without_ties
+from dscheck.model.analysis.branches import hidden_outcomes
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.expressions import Apply, Failure, Invoke
@@ -54,7 +55,9 @@ class RankedAbstractions:
         queries = queries_of(system)
         if is_eager:
             fired = (1,) * len(system.rules)
-            proof = replace(proof, fired=fired, branches=b"\1" * len(proof.branches), unexercised=())
+            hidden = hidden_outcomes(system)  # No exact run would confirm them. They get searches of their own.
+            branches = bytes(is_taken or at not in hidden for at, is_taken in enumerate(proof.branches))
+            proof = replace(proof, fired=fired, branches=branches, unexercised=())
         unexercised = tuple(map(declared_premise, proof.unexercised))
         goals = frozenset(prop.name for prop in system.properties if prop.claim is Claim.WITNESS)
         return replace(

@@ -1,19 +1,18 @@
 """Additional searches for facts that the transitions of the main search cannot show."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import replace
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.property_kinds import Method
+from dscheck.model.analysis.branches import hidden_outcomes
 from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.analysis.intervals import arithmetic
-from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Int
-from dscheck.model.effects import Effects, If, Require
 from dscheck.model.expressions import Apply, Expression, Literal
 from dscheck.model.lower import lower
 from dscheck.model.lowering.antecedents import antecedents_of
-from dscheck.model.lowering.context import FALSE, conjunction, disjunction, negation
+from dscheck.model.lowering.context import conjunction, disjunction, negation
 from dscheck.model.lowering.failure_conditions import compare
 from dscheck.model.lowering.timers import timeout_obligations, with_starts_discharging
 from dscheck.model.system import Instance, Property, Refinement, System
@@ -178,14 +177,7 @@ def with_hidden_branches(check: RunningCheck, exploration: Exploration) -> Explo
         return exploration
     system = check.system
     covered = bytearray(exploration.branches)
-    in_start = {outcome for outcome, _ in _branch_outcomes(system.initial)}
-    deferring = {
-        outcome
-        for rule in system.rules
-        for outcome, block in _branch_outcomes(rule.body)
-        if Require(FALSE) in effects_in(block)
-    }
-    for outcome in sorted(in_start | deferring):
+    for outcome in sorted(hidden_outcomes(system)):
         branch, side = divmod(outcome, 2)
         spans, opposite = system.branches[branch], 2 * branch + (1 - side)
         if covered[outcome] or not covered[opposite] or spans is None or spans[side] is None:
@@ -200,13 +192,6 @@ def with_hidden_branches(check: RunningCheck, exploration: Exploration) -> Explo
             note = f"not checked: vacuity, as a limit stopped the search for a run of the branch in line {line}"
             exploration = replace(exploration, notes=(*exploration.notes, note))
     return replace(exploration, branches=bytes(covered))
-
-
-def _branch_outcomes(effects: Effects) -> Iterator[tuple[int, Effects]]:
-    for effect in effects_in(effects):
-        if isinstance(effect, If) and effect.branch is not None:
-            yield 2 * effect.branch, effect.then
-            yield 2 * effect.branch + 1, effect.otherwise
 
 
 def with_restart_assumptions(check: RunningCheck, exploration: Exploration) -> Exploration:

@@ -131,6 +131,7 @@ BOTH = {"tie-breaks", "eager"}
     ("old", "new", "outcome", "parts"),
     [
         ("", "", "holds", BOTH),
+        ("deferred += {q}", "defer", "holds", BOTH),
         (INSERTION, f"{INSERTION}, {INSERTION}", "holds", BOTH),
         ("(s, p) < (t, q)", "(s < t or s == t and p < q)", "holds", {"eager"}),
         ("(s, p) < (t, q)", "(s < t or (s, p) < (t, q))", "holds", {"eager"}),
@@ -139,7 +140,7 @@ BOTH = {"tie-breaks", "eager"}
         ("forall p in Node: p.mode == wanting\n", "forall p in Node: p.mode == inside\n", "violated", set()),
         ("granted == others", "granted != {}", "violated", set()),
     ],
-    ids=["lock", "wrong guess", "spelled out", "bare", "capacity", "dead branch", "unreachable goal", "bug"],
+    ids=["lock", "defer", "wrong guess", "spelled out", "bare", "capacity", "dead branch", "unreachable goal", "bug"],
 )
 def test_check_falls_back_to_the_parts_that_apply(old, new, outcome, parts):
     text = lock(RICART, old, new)
@@ -147,6 +148,21 @@ def test_check_falls_back_to_the_parts_that_apply(old, new, outcome, parts):
     assert check.outcome == exact.outcome == outcome
     assert check.warnings == exact.warnings
     assert parts_of_proof(check) == parts
+
+
+@pytest.mark.second_tier
+def test_counter_of_replies_reduces_as_much_as_a_set():
+    with_set = counting = lock(RICART, settings="only = mutex")
+    for old, new in {
+        ": set[Node] = {}": ": 0..N = 0",
+        " = {}": " = 0",
+        " += {q}": " += 1",
+        " == others": " == N - 1",
+    }.items():
+        counting = counting.replace(f"granted{old}", f"granted{new}")
+    results = [attempts_alone(system_of(text)) for text in (with_set, counting)]
+    assert "both" in proofs_among(results[1])
+    assert results[1]["both"].statistics.states <= results[0]["both"].statistics.states
 
 
 @pytest.mark.second_tier
