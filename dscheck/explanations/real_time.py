@@ -182,7 +182,7 @@ class _Wording:
         countdown = limit.countdown
         span = f"from {self._instant(countdown.start)} to {self._instant(limit.end)}"
         if countdown.key == NOW:
-            return f"no time passes {span}, because a waiting timeout or message can be handled"
+            return f"no time passes {span}, because a waiting timeout, message or quorum can be handled"
         amount = time_text(limit.amount, self._run.timing.durations.unit)
         written = written_bound(self._run, countdown, limit.side)
         if written is not None and not isinstance(written, syntax.Number):
