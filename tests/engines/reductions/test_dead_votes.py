@@ -197,7 +197,9 @@ def test_each_side_condition_is_needed(function, old, new, detector, name, monke
 
 
 @pytest.mark.second_tier
-def test_many_evaluations_of_a_literal_are_charged_by_its_size(fast):
+def test_many_evaluations_of_a_literal_are_charged_by_its_size(fast, monkeypatch):
+    monkeypatch.setattr("dscheck.engines.reductions.dead_guesses._MAX_DEBT", 500)
+
     def tries(test):
         text = f"""protocol Large
 message M(a: 0..29, b: 0..29) kept
