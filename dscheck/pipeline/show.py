@@ -2,7 +2,6 @@
 
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from dscheck.base.diagnostics import Diagnostic, SpecError
 from dscheck.base.options import CheckOptions
@@ -11,13 +10,11 @@ from dscheck.engines.registry import coverage_of_walks, engine_named, generated_
 from dscheck.language.analysis import read_spec
 from dscheck.language.inputs import overrides_of
 from dscheck.language.order_of_ids import why_ordered
+from dscheck.model.constraints import constrained
 from dscheck.model.plans import plans_of
 from dscheck.model.system import System
 from dscheck.pipeline.check import lower_plan
 from dscheck.results.graph import StateGraph
-
-if TYPE_CHECKING:
-    pass
 
 
 def show_syntax(path: Path) -> str:
@@ -49,7 +46,7 @@ def show_reductions(path: Path, options: CheckOptions) -> str:
     """Describe which reductions apply to the first selected check, and why the others do not."""
     from dscheck.engines.reductions.description import describe_reductions
 
-    system = _first_system(path, options)
+    system = constrained(_first_system(path, options))
     reasons = partial(why_ordered, read_spec(system.source))
     return "\n".join(describe_reductions(system, reasons, local_stepper, coverage_of_walks))
 

@@ -25,6 +25,7 @@ from dscheck.model.domains import Bool, Enum, Id, Int, Optional, Value, holds_st
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Require, Write
 from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Expression, Invoke, Literal, Read
 from dscheck.model.lowering.context import BOOL, TRUE, disjunction
+from dscheck.model.physical_time import holds_times
 from dscheck.model.system import Rule, System, Variable
 from dscheck.model.values import show
 from dscheck.search.exploration import Exploration
@@ -89,12 +90,22 @@ def classify_variables(system: System, *, only_proves: bool = False) -> Iterator
         first = firsts[variable.name]
         if variable.name in readers:
             yield f"{variable.name} is kept: {readers[variable.name]} reads it"
-        elif free_names(first) or reads_in(first):
+        elif not _is_constant(system, first):
             yield f"{variable.name} is kept: it has no constant initial value"
         elif holds_stamps(variable.domain) and any(prop.instances for prop in system.properties):
             yield f"{variable.name} is kept: its timestamps decide whether a cycle closes"
         else:
             yield _classify(system, variable, first)
+
+
+def _is_constant(system: System, first: Expression) -> bool:
+    """Return whether an initial value means the same in every state.
+
+    A time that a scenario has stored does not: it is the number of a variable of the zone, which each step renumbers.
+    """
+    if system.starts_midway and holds_times(first.domain):
+        return isinstance(first, Literal) and first.value in (None, ())
+    return not (free_names(first) or reads_in(first))
 
 
 def _unread_variables(system: System) -> set[str]:
@@ -106,7 +117,7 @@ def _unread_variables(system: System) -> set[str]:
     unread = set()
     for variable in map(system.variable, written):
         first, *later = (write.value for write in initial if write.variable == variable.name)
-        has_one_start = not (later or free_names(first) or reads_in(first))
+        has_one_start = not later and _is_constant(system, first)
         # A record of signatures would otherwise remember every vote that `dead` removes.
         is_plain = variable.role in {"variable", "shared"} or variable.name in system.signatures
         if is_plain and has_one_start and not holds_stamps(variable.domain):

@@ -28,6 +28,13 @@ def split_epilogue(system: System, body: Effects) -> tuple[Effects, Effects]:
     return body[:start], body[start:]
 
 
+def split_initial(system: System) -> tuple[Effects, Effects]:
+    """Like `split_epilogue`, for the initial effects. After a scenario they only write finished states."""
+    if system.starts_midway:
+        return system.initial, ()
+    return split_epilogue(system, system.initial)
+
+
 def when_due(system: System, handler: Rule) -> Rule:
     """Return a handler of a message without the passage of time, the deadline of that message, and the epilogue."""
     if system.timing is None:
