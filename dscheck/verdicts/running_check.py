@@ -74,6 +74,7 @@ class RunningCheck:
             replace(self.options.native, checkpoint=None),
             self.options.reduce if has_clocks else "none",
             search=replace(self.options.search, needs_shortest=expected_steps(self.plan.expectation) is not None),
+            is_strict=self.options.strict,
         )
 
     def follow_up(self, variant: System, goal: str | None = None) -> Exploration:

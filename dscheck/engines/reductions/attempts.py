@@ -47,6 +47,7 @@ class Attempt:
         pause_after: the states after which the order continues. If that lists the attempt again, its search resumes.
         pauses_only_if_wide: whether that pause waits, at most for one turn, until the levels grow quickly.
         result: that of its last turn; None before the first, and if the engine has refused it.
+        has_begun: whether it has had a turn.
         is_paused: whether its search can resume.
         extent: its counts at the last pause between two levels.
     """
@@ -63,7 +64,14 @@ class Attempt:
     pause_after: int | None = None
     pauses_only_if_wide: bool = False
     result: Exploration | None = None
+    has_begun: bool = False
     is_paused: bool = False
+
+    @property
+    def can_continue(self) -> bool:
+        """Whether its search has not ended."""
+        return self.is_paused or not self.has_begun
+
     extent: Extent = Extent(0, 0, 0)
 
     @property

@@ -1,13 +1,13 @@
 """The order of all searches that only prove. Each attempt takes turns with the exact search until it ends."""
 
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, TypeVar
 
 from dscheck.base.diagnostics import Refused
-from dscheck.base.limits import OutOfMemory, guarded
+from dscheck.base.limits import OutOfMemory, SearchEnd, guarded
 from dscheck.base.options import PRUNING_REDUCTIONS
 from dscheck.engines.effort import TooMuchEffort, limited_effort
 from dscheck.engines.reductions.applicability import require_lamport_clocks, require_mergeable_zones
@@ -21,6 +21,30 @@ if TYPE_CHECKING:
 
 _Result = TypeVar("_Result")
 
+
+def _continued(attempt: Attempt, pause_after: int | None) -> Order:
+    attempt.pause_after = pause_after
+    yield attempt
+
+
+def _in_rounds(attempt: Attempt, basic: Attempt, states: int, growth: int) -> Order:
+    """Run an attempt to its end. It has more runs than the basic one and may be endless, so that keeps a share.
+
+    The first round has `states`. `growth` is the ratio between two rounds, and between the states of the two attempts.
+    """
+    lacked_memory = False
+    while not basic.has_violation:
+        yield from _continued(attempt, states)
+        if not attempt.is_paused:
+            break
+        if basic.can_continue:
+            yield from _continued(basic, states // growth)
+            lacked_memory = basic.result is not None and basic.result.end is SearchEnd.MAX_MEMORY
+        states *= growth
+    if lacked_memory:  # It may fit alone.
+        yield from _continued(basic, None)
+
+
 # --- Lamport clocks ---------------------------------------------------------------------------------------------------
 
 RANK_TURNS = TurnSizes(trial=50_000, first=500_000, growth=16)  # Where processes seldom communicate, exact clocks win.
@@ -31,7 +55,7 @@ STATES_BEFORE_ANALYSIS = 15_000  # of an attempt; if it still grows steeply, it 
 STEEP_LEVEL = 1 / 4  # of all states so far
 STATES_IF_GRADUAL = 150_000  # They take about as long as an analysis.
 FIRST_ROUND = 2_000_000  # states of a reduced attempt, before ranks alone resume
-ROUND_GROWTH = 8  # also the ratio between the states of the two
+ROUND_GROWTH = 8
 _RANKS = "timestamp ranks: one state stands for all whose Lamport timestamps are in the same order"
 
 
@@ -60,17 +84,12 @@ def _ranked_attempts(basic: Attempt, problem: SearchProblem, context: ReductionC
         symmetric is None or reduced.drop_refuted(symmetric) or not (symmetric.has_proved or symmetric.has_violation)
     )
     while needs_eager and (eager := reduced.eager()):
-        yield from _in_rounds(eager, basic)
+        yield from _in_rounds(eager, basic, FIRST_ROUND, ROUND_GROWTH)
         needs_eager = reduced.drop_refuted(eager)
     if symmetric is not None and symmetric.is_paused:
-        yield from _in_rounds(symmetric, basic)
+        yield from _in_rounds(symmetric, basic, FIRST_ROUND, ROUND_GROWTH)
     if basic.is_paused:
         yield from _continued(basic, None)
-
-
-def _continued(attempt: Attempt, pause_after: int | None) -> Order:
-    attempt.pause_after = pause_after
-    yield attempt
 
 
 def _briefly(attempt: Attempt) -> Order:
@@ -78,18 +97,6 @@ def _briefly(attempt: Attempt) -> Order:
     yield from _continued(attempt, STATES_BEFORE_ANALYSIS)
     if attempt.is_paused and attempt.extent.queue < STEEP_LEVEL * attempt.extent.states:
         yield from _continued(attempt, STATES_IF_GRADUAL)
-
-
-def _in_rounds(attempt: Attempt, basic: Attempt) -> Order:
-    """Run an attempt to its end. It has more runs than ranks alone, and may be far larger, so those keep a share."""
-    states = FIRST_ROUND
-    while not basic.has_violation:
-        yield from _continued(attempt, states)
-        if not attempt.is_paused:
-            return
-        if basic.is_paused:
-            yield from _continued(basic, states // ROUND_GROWTH)
-        states *= ROUND_GROWTH
 
 
 class _ReducedRanks:
@@ -195,6 +202,8 @@ HULL_TRIAL = 20_000  # states of the hull, before `--reduce auto` first tries th
 EXACT_TRIAL = 15_000  # likewise, of the exact search after the hull has failed; most bugs lie within them
 TRIES_PER_STATE = 2  # that those analyses may spend; if they need more, the trial grows
 TRIAL_GROWTH = 4
+FIRST_TIMED_ROUND = 200_000  # states of a pruned hull, before the plain one resumes
+TIMED_ROUND_GROWTH = 4
 _HULL = "convex hull: one state stands for all that differ only in their times"
 _PRUNED = "the states are those of a proof without dead variables or messages"
 
@@ -203,7 +212,8 @@ def timed_order(problem: SearchProblem, context: ReductionContext) -> Order:
     """Return the attempts for a timed system, or raise `Refused` if none applies.
 
     1. The pruned system (see `timed_pruning`) with hulls.
-    2. The hull of the whole system, since pruning merges states and so can enlarge hulls.
+    2. The hull of the whole system, since pruning merges states and so can enlarge hulls. It also gets a share of
+       the turns of the first.
     3. The pruned system without hulls.
 
     Under `--reduce auto` the second begins first, and decides most checks before the others are built.
@@ -225,13 +235,14 @@ def _timed_attempts(problem: SearchProblem, context: ReductionContext, wanted: S
     pruning = None
     if context.is_automatic:
         pruning = yield from _trial(hull, context, wanted)
+        hull.pauses_only_if_wide = False
     elif wanted:
         pruning = _pruning(hull, context, wanted)
     if "hull" in context.wanted and not hull.has_violation:
-        yield from _pruned_attempts(pruning, merged, context)
-        if hull.result is None or hull.is_paused:
-            hull.pause_after = None
-            yield hull
+        for pruned in _pruned_attempts(pruning, merged, context):
+            yield from _in_rounds(pruned, hull, FIRST_TIMED_ROUND, TIMED_ROUND_GROWTH)
+        if hull.can_continue:
+            yield from _continued(hull, None)
     yield from _pruned_attempts(pruning, problem, context)
 
 
@@ -242,9 +253,8 @@ def _trial(
     hull.pauses_only_if_wide = True  # Dead messages widen the levels. A narrow search seldom repays its restart.
     factor = 1
     while True:
-        if factor == 1 or hull.is_paused:
-            hull.pause_after = factor * HULL_TRIAL
-            yield hull
+        if hull.can_continue:
+            yield from _continued(hull, factor * HULL_TRIAL)
         if hull.result is None:  # The native engine cannot search this system.
             return None
         if hull.has_violation:
@@ -269,7 +279,7 @@ def _pruning(hull: Attempt, context: ReductionContext, wanted: Sequence[str]) ->
     return pruning
 
 
-def _pruned_attempts(pruning: "Pruning | None", problem: SearchProblem, context: ReductionContext) -> Order:
+def _pruned_attempts(pruning: "Pruning | None", problem: SearchProblem, context: ReductionContext) -> Iterator[Attempt]:
     """Yield the pruned form of a problem, and again after each refuted guess."""
     has_hulls = problem.merging is ZoneMerging.HULL
     note = _HULL if has_hulls else _PRUNED
@@ -280,7 +290,7 @@ def _pruned_attempts(pruning: "Pruning | None", problem: SearchProblem, context:
         attempt = Attempt(names, pruned, note, turns, TIMED_BUDGETS, restore=pruning.restore)
         yield attempt
         is_refined = False
-        with suppress(OutOfMemory), guarded(context.limits()):
+        with suppress(OutOfMemory, MemoryError), guarded(context.limits()):
             is_refined = attempt.result is not None and pruning.refine_from(attempt.result)
         if not is_refined:
             return

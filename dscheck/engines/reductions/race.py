@@ -129,6 +129,7 @@ class Race:
     def _resume(self, search: "_AbstractSearch") -> None:
         attempt = search.attempt
         title = f"the proof with {', '.join(attempt.reductions)}"
+        attempt.has_begun = True
         try:
             result = self._explore(search.problem)
         except Refused as reason:  # For example, a state has too many timestamps to rank.

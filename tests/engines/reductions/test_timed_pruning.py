@@ -7,10 +7,11 @@ import pytest
 from dscheck.base.limits import LimitReached, OutOfMemory, OutOfTime, SearchEnd
 from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.engines.native.job import RunningSearch
-from dscheck.engines.reductions import proof_order
+from dscheck.engines.reductions import proof_order, race
 from dscheck.engines.reductions.timed_pruning import Pruning
 from dscheck.engines.strategy import explore_system, restarts
 from dscheck.pipeline import check_paths, resume
+from dscheck.pipeline.show import show_reductions
 from tests.support.fixtures.manual import ROOT
 from tests.support.fixtures.sweeps import seed_blocks
 from tests.support.oracles.timed_proofs import WITH_HULLS, WITHOUT_HULLS, compare, recorded_proofs, sweep
@@ -20,7 +21,7 @@ pytestmark = pytest.mark.second_tier
 
 CASES = ROOT / "tests" / "cases" / "pruning"
 MODELS = ROOT / "bench" / "models"
-SMALL_CASES = sorted({path.stem for path in CASES.glob("*.dsc")} - {"deep_branch", "spurious_goal"})
+SMALL_CASES = sorted({path.stem for path in CASES.glob("*.dsc")} - {"deep_branch", "endless_hull", "spurious_goal"})
 LEASE = MODELS / "ballot_lease.dsc"
 
 
@@ -67,6 +68,45 @@ def test_automatic_proof_has_the_expected_states(model, reductions, states):
 def test_plain_hull_follows_a_failed_pruned_hull():
     check, proofs = checked(CASES / "coarser_hull.dsc", "apart", reduce=WITH_HULLS)
     assert (check.met, proofs) == (True, [{"hull"}])
+
+
+@pytest.mark.usefixtures("short_trials")
+@pytest.mark.parametrize("reduce", ["auto", WITH_HULLS])
+def test_plain_hull_proves_beside_an_endless_pruned_hull(reduce, monkeypatch):
+    monkeypatch.setattr(proof_order, "FIRST_TIMED_ROUND", 4_000)
+    monkeypatch.setattr(race, "WIDE_LEVEL", 0)
+    check, proofs = checked(CASES / "endless_hull.dsc", "c", reduce=reduce, limits=Limits(timeout=120))
+    assert (check.met, proofs) == (True, [{"hull"}])
+
+
+def test_plain_hull_restarts_after_a_pruned_hull_has_taken_its_memory(monkeypatch):
+    monkeypatch.setattr(proof_order, "FIRST_TIMED_ROUND", 4_000)
+    at_pause = RunningSearch._at_pause
+    states = {}
+
+    def sharing_memory(running):
+        states[id(running)] = running.search.report().states
+        if sum(states.values()) > 5_000:
+            del states[id(running)]
+            raise LimitReached(SearchEnd.MAX_MEMORY)
+        at_pause(running)
+
+    monkeypatch.setattr(RunningSearch, "_at_pause", sharing_memory)
+    check, proofs = checked(CASES / "endless_hull.dsc", "c", reduce=WITH_HULLS)
+    assert (check.met, proofs) == (True, [{"hull"}])
+
+
+@pytest.mark.parametrize("name", ["later", "pruned"])
+def test_votes_are_removed_after_a_scenario_and_under_a_constraint(name):
+    check, proofs = checked(CASES / "scenario_votes.dsc", name, reduce=WITHOUT_HULLS)
+    assert (check.met, proofs) == (True, [{"dead"}])
+
+
+@pytest.mark.parametrize("name", ["later", "pruned"])
+def test_time_that_a_scenario_stores_or_a_constraint_reads_is_not_reset(name):
+    text = show_reductions(CASES / "scenario_times.dsc", CheckOptions(checks=(name,)))
+    assert "Node.logged_at is kept" in text
+    assert "Node.held_at is reset" in text
 
 
 def test_plain_hull_refutes_a_goal_that_only_the_pruned_hull_reaches(monkeypatch):
