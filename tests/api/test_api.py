@@ -39,6 +39,7 @@ def test_one_path_or_several(path, paths, recorded_calls):
     assert recorded_calls == [(paths, CheckOptions())]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("function", [dscheck.check, dscheck.check_text])
 def test_options(function, recorded_calls):
     function(

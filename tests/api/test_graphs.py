@@ -3,6 +3,7 @@
 import doctest
 
 import networkx as nx
+import pytest
 
 from dscheck.api import graphs as module
 from dscheck.api.graphs import dependency_graph
@@ -12,6 +13,7 @@ from dscheck.schedules.enumeration import schedules_within
 from dscheck.schedules.execution import causality, pasts
 
 
+@pytest.mark.second_tier
 def test_paths_are_happens_before_on_all_small_schedules():
     for sheet in schedules_within(Extent(1, 3, 1, 5), lost=True):
         graph = dependency_graph(diagram_of(sheet, "", {"V": "vector"}))

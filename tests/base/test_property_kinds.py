@@ -40,6 +40,7 @@ def checked(kind, clauses, **options):
     return check
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("kind", CASES)
 def test_ranks_apply_unless_added_runs_can_satisfy_the_property(kind):
     clock = "    clock lamport\n    var began: stamp? = none\n    on start: began = now\n"

@@ -47,6 +47,7 @@ def test_a_solver_stays_usable_after_its_deadline(make_solver, counts_cpu_time):
     assert smt.check(solver)
 
 
+@pytest.mark.second_tier
 def test_a_resource_limit_makes_z3_give_up():
     with pytest.raises(smt.GaveUp):
         smt.check(hard_solver(lambda context: smt.new_core_solver(context, rlimit=1000)))

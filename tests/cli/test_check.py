@@ -27,6 +27,7 @@ def interrupted(report):
     return dataclasses.replace(report, files=(dataclasses.replace(file, checks=checks),))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("name", "code"),
     [("green", 0), ("broken", 1), ("wrong", 2), ("mixed", 2), ("unknown", 3), ("many", 1), ("empty", 0)],
@@ -267,6 +268,7 @@ def test_an_internal_error(stub_check, dscheck):
     file.unlink()
 
 
+@pytest.mark.second_tier
 def test_an_internal_error_leaves_the_other_results(dscheck, tmp_path, monkeypatch):
     """Covers an error in one check, in a whole file, and when no error log can be written."""
     from dscheck.pipeline import files

@@ -75,6 +75,7 @@ def test_the_same_seed_gives_the_same_runs(folder, dscheck):
     assert first != dscheck("simulate", spec, "--seed", 6, "--steps", 20)[1]
 
 
+@pytest.mark.second_tier
 def test_the_header_names_the_spec_and_check(folder, dscheck):
     Path("specs").mkdir()
     Path("specs/lock.dsc").write_text((SPECS / "centralized_lock.dsc").read_text("utf-8"), "utf-8")
@@ -98,6 +99,7 @@ def test_duplicates_are_allowed_where_the_network_makes_them(folder, dscheck):
         assert "delivery  received twice" not in dscheck("verify", "a.jsonl")[1]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
@@ -211,6 +213,7 @@ def put(seq, kind="invoke", **fields):
     return {"node": "a", "seq": seq, "f": "put", "kind": kind, "dot": ["a", seq] if seq < 3 else None, **fields}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("failed", "files"),
     [

@@ -23,6 +23,7 @@ def test_every_spec_is_listed_under_a_topic(capsys):
     assert {line.split()[0] for line in lines if line.startswith("  ")} == names
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["lease", pytest.param("failover", marks=pytest.mark.slow)])
 def test_timed_example_is_copied_with_a_command_that_finds_its_bug(name, capsys):
     assert run(["examples", name]) == 0

@@ -69,6 +69,7 @@ def test_a_folder_standard_input_and_a_missing_file(spec, dscheck, monkeypatch):
     assert "mutex.dsc" in out
 
 
+@pytest.mark.second_tier
 def test_a_search_stopped_by_a_limit_does_not_pass(fixed, dscheck):
     code, out, _ = dscheck("check", "specs/mutex.dsc", "--max-states", "5")
     assert code == 3
@@ -76,6 +77,7 @@ def test_a_search_stopped_by_a_limit_does_not_pass(fixed, dscheck):
     assert "5 states" in out
 
 
+@pytest.mark.second_tier
 def test_json(spec, dscheck):
     for arguments, expected in ((["specs/mutex.dsc"], 1), (["specs/mutex.dsc", "nosuch.dsc"], 2)):
         code, out, err = dscheck("check", *arguments, "--format", "json")

@@ -17,6 +17,7 @@ def written(capsys, *arguments):
     return capsys.readouterr().out
 
 
+@pytest.mark.second_tier
 def test_generated_file_is_python_and_contains_the_runs(capsys):
     text = written(capsys, LOCK, "--check", "two")
     found: dict = {"__file__": "/tmp/test_lock.py"}
@@ -166,6 +167,7 @@ class Pair:
         return {"Left.x": self.x}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("arguments", [(), ("--settled",)])
 @pytest.mark.parametrize(("old", "new"), [("tick when x", "tock when x"), ("tick when x == 0", "tick when x == 2 - 1")])
 def test_a_case_fails_when_the_spec_no_longer_has_its_step(generated, arguments, old, new):

@@ -28,6 +28,7 @@ def test_extension_implies_format():
     assert {name: format_implied_by(name) for name in expected} == expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("commands", "beginning"),
     [

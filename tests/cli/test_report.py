@@ -17,6 +17,7 @@ def saved(tmp_path_factory):
     return file
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", ["text", *FORMATS])
 def test_every_format(form, saved, tmp_path, capsys):
     out = tmp_path / "out"

@@ -38,6 +38,7 @@ def selected(dscheck, *arguments):
     }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("arguments", "expected"),
     [

@@ -198,6 +198,7 @@ class TestShow:
         assert dscheck("show", "x.dsc")[0] == 2
 
 
+@pytest.mark.second_tier
 def test_doctor_imports_no_library(dscheck):
     code, out, _ = dscheck("doctor")
     assert code == 0

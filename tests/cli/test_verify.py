@@ -148,6 +148,7 @@ def test_releasing_node_matters_only_for_an_owned_lock(trace, dscheck):
     assert dscheck("verify", trace(events, model="owned-lock"))[0] == 1, "the header may say so"
 
 
+@pytest.mark.second_tier
 def test_delivery_requirements(trace, dscheck):
     events = [{"node": "a", "kind": "send", "msg": m} for m in (1, 2)]
     events += [{"node": "b", "kind": "recv", "msg": m} for m in (2, 1)]
@@ -163,6 +164,7 @@ def test_delivery_requirements(trace, dscheck):
     assert dscheck("verify", lost, "--delivery", "lossless")[0] == 1
 
 
+@pytest.mark.second_tier
 def test_clock_assumptions(trace, dscheck):
     events = [
         {"node": "a", "kind": "send", "msg": 1, "ts": 100},
@@ -213,6 +215,7 @@ def test_diagnostics_of_the_spec_named_in_the_header(trace, dscheck):
     assert dscheck("verify", trace(turns(2), check="twice"), "--spec", "door.dsc")[0] == 0, "the header names none"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("text", "arguments", "message"),
     [
@@ -244,6 +247,7 @@ def test_check_option_without_a_spec_is_an_error(trace, dscheck):
     assert "neither --spec nor the trace header names a spec\n   = help: to select trace checks, use --checks" in out
 
 
+@pytest.mark.second_tier
 def test_hidden_ignored_and_named(trace, dscheck):
     Path("door.dsc").write_text(SPEC, "utf-8")
     events = [{"node": "n7", "action": "wave"}, {"node": "n7", "action": "turn", "vars": {"turned": 2}}]
@@ -294,6 +298,7 @@ def test_a_pipe(trace):
     assert b"-:3" in run.stdout
 
 
+@pytest.mark.second_tier
 def test_json(trace, dscheck):
     code, out, _ = dscheck("verify", trace(CLOCKS), trace(WRONG_CLOCKS, "wrong.jsonl"), "gone", "--format", "json")
     data = json.loads(out)
@@ -430,6 +435,7 @@ def holds(text):
     return [{"node": word[0], "lock": "L", "hold": word[1] == "+"} for word in text.split()]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("events", "notes"),
     [(messages(">1 <1"), 0), (messages(">1 >2 <1"), 0), (holds("a+ a- b+"), 0), (holds("a- b+ b-"), 1)],

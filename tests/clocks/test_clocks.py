@@ -37,6 +37,7 @@ def test_vectors_are_a_partial_order(a, b, c):
         assert a <= c
 
 
+@pytest.mark.second_tier
 @given(vectors, vectors, vectors)
 def test_merge_is_the_least_upper_bound(a, b, c):
     joined = a.merge(b)
@@ -93,6 +94,7 @@ def stamps(run, start, tick, receive):
     return found
 
 
+@pytest.mark.second_tier
 @given(runs())
 def test_vector_clocks_characterise_happens_before(run):
     past = causes(run)
@@ -102,6 +104,7 @@ def test_vector_clocks_characterise_happens_before(run):
             assert (a in past[b]) == (clocks[a] < clocks[b])
 
 
+@pytest.mark.second_tier
 @given(runs())
 def test_lamport_clocks_keep_the_clock_condition_and_extend_to_a_total_order(run):
     past = causes(run)
@@ -117,6 +120,7 @@ def test_the_converse_of_the_clock_condition_fails():
     assert one < two  # of two processes that never talk
 
 
+@pytest.mark.second_tier
 @given(runs())
 def test_a_matrix_clock_tracks_who_knows_each_event(run):
     """Entry (k, j) at event e: the events of j before or at the last event of k that is before or at e."""

@@ -89,6 +89,7 @@ def test_site_highlights_specs_and_includes_diagrams(site):
     assert (site / "_images" / "two_inside.svg").exists()
 
 
+@pytest.mark.second_tier
 def test_every_code_block_language_is_tested():
     found = {
         (kind, page.name)

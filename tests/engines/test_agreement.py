@@ -58,6 +58,7 @@ def assert_same_labels(system: System, entry: EngineEntry, most: int = MOST) -> 
     return len(known)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", SYSTEMS)
 @pytest.mark.parametrize("entry", OTHERS, ids=lambda entry: entry.name)
 def test_engines_give_the_transitions_of_the_reference_semantics(entry: EngineEntry, name: str) -> None:
@@ -80,6 +81,7 @@ def test_the_counterexamples_of_the_fastest_engine_replay(name: str) -> None:
         assert len(replay(SYSTEMS[name], schedule).steps) == len(schedule.steps)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", SYSTEMS)
 def test_rules_that_fall_back_to_the_reference_semantics_agree(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(emit_effects, "_MAX_CHARACTERS", 0)

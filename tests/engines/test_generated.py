@@ -44,6 +44,7 @@ def test_the_source_names_its_purpose() -> None:
     assert "# on Request" in text
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("size", [4, 8, 12])
 def test_large_systems_stay_compilable(size: int) -> None:
     system = ricart_agrawala(size)

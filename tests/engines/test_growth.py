@@ -70,6 +70,7 @@ def unknown(text, **limits):
     return check
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("order", ["fifo", "unordered"])
 @pytest.mark.parametrize(
     ("text", "grows"),
@@ -92,6 +93,7 @@ def test_a_channel_that_grows_is_named_with_the_steps_that_fill_it(text, grows, 
         )
 
 
+@pytest.mark.second_tier
 def test_an_interrupted_infinite_search_explains_the_growth():
     def impatient(progress):
         raise KeyboardInterrupt
@@ -109,6 +111,7 @@ def test_a_clock_that_grows_is_named():
     assert "capacity" not in check.advice
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ["reference", "native"])
 def test_a_search_ends_once_a_channel_is_very_long(engine):
     options = CheckOptions(engine=engine, limits=Limits(timeout=60))

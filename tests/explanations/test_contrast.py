@@ -61,6 +61,7 @@ PARTNERS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("checks", "settings", "constants"), PARTNERS.values(), ids=PARTNERS)
 def test_partner_supplies_the_expected_constants(checks, settings, constants):
     contrast = counterexample(SHOP + checks, settings).contrast
@@ -80,6 +81,7 @@ EDITS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("old", "new", "step", "text"), EDITS.values(), ids=EDITS)
 def test_first_difference_is_described_and_marked(old, new, step, text):
     found = counterexample(SHOP.replace(old, new) + FIXED)
@@ -89,6 +91,7 @@ def test_first_difference_is_described_and_marked(old, new, step, text):
     assert {event.state for event in diagram_of(found).events if "FIX = true" in event.note} == {step}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("setting", "is_shown"), [("FIX = true", True), ("STOCK = 1", True), ("STOCK = 3", False), ("UNUSED = true", False)]
 )
@@ -103,6 +106,7 @@ def test_refused_message_is_not_replaced_by_another_in_flight():
     assert (difference.step, difference.text.partition(":")[0]) == (1, "cannot happen")
 
 
+@pytest.mark.second_tier
 def test_contrast_replaces_by_only_in_the_short_report(tmp_path, capsys):
     def output(*words):
         run(list(map(str, words)))
@@ -118,6 +122,7 @@ def test_contrast_replaces_by_only_in_the_short_report(tmp_path, capsys):
     assert data["contrast"]["differences"][0]["text"] in output("report", saved, "--format", "html")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("options", [[], ["--strict"], ["--format", "junit"]])
 def test_hidden_counterexample_is_not_compared(options, monkeypatch):
     monkeypatch.delattr(partner_checks, "with_contrasts")

@@ -88,6 +88,7 @@ faults:
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "text",
     [

@@ -120,6 +120,7 @@ CASES = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("spec", "present", "absent"), CASES.values(), ids=CASES)
 def test_explanation_has_only_the_relevant_remark(spec, present, absent):
     explanation = " ".join(str(dscheck.check_text(spec)).partition("\n    why ")[2].split())
@@ -127,6 +128,7 @@ def test_explanation_has_only_the_relevant_remark(spec, present, absent):
     assert absent not in explanation
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("network", ["", "network:\n    delay 1..2\n"])
 def test_suggested_premise_excludes_a_process_that_stays_down(network):
     spec = STORE + network + RESTARTS.replace("Server", "Client")

@@ -44,6 +44,7 @@ def opened(tmp_path, claim=CLAIMS[0], fair="fair ", spec=SPEC):
     return Position(SourceFile.of_bytes(str(path), path.read_bytes()), link)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("claim", CLAIMS)
 def test_next_command_opens_lasso_with_its_cycle(tmp_path, claim):
     position = opened(tmp_path, claim)
@@ -66,6 +67,7 @@ def test_mark_disappears_and_returns_with_the_last_step(tmp_path):
     assert "steps 2 to 3 repeat forever" in terminal.execute("forth")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("loop", [0, 2, 3, 4], ids=["open", "also open", "unfair stop", "beyond the end"])
 def test_mark_without_fair_cycle_is_ignored(tmp_path, loop):
     position = opened(tmp_path)

@@ -136,6 +136,7 @@ def test_workers_agree_with_a_single_process(tmp_path):
     assert alone == beside
 
 
+@pytest.mark.second_tier
 def test_a_worker_continues_after_a_slow_file(monkeypatch):
     def after_an_alarm(_pieces, _work, ahead, _workers, stopped):
         stopped.set()

@@ -66,6 +66,7 @@ def test_every_expectation_is_met(name, engine, reduce):
     assert report.exit_code() == 0, report_as_text(report)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", TIERED)
 def test_the_oracle_and_the_formatter_agree(name):
     assert agrees_with_oracle(CASES[name].partition("\ncheck ")[0], 500)

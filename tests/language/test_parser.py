@@ -330,6 +330,7 @@ def test_a_spec_is_recognised_by_its_first_word(head: str, expected: bool) -> No
     assert is_spec(head) is expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("text", [EVERYTHING, EVERYTHING.rstrip("\n"), EVERYTHING.replace("\n", "\r\n")])
 def test_line_ending_style_is_ignored(text: str) -> None:
     assert parse(SourceFile.of_bytes("x.dsc", text.encode())) == parse_text(EVERYTHING)

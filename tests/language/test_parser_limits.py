@@ -78,12 +78,14 @@ SIGNS = ["(", ")", "[", "]", "{", "}", ":", ",", "==", "+", "-", "..", "|", "?",
 LAYOUT = ["\n", "\n    ", "\n        ", "\n  ", " "]
 
 
+@pytest.mark.second_tier
 @settings(max_examples=100, deadline=None)
 @given(st.lists(st.sampled_from([*WORDS, *SIGNS, *LAYOUT]), max_size=40))
 def test_no_token_sequence_crashes_the_parser(pieces: list[str]) -> None:
     parse_or_refuse("protocol P\n" + " ".join(pieces))
 
 
+@pytest.mark.second_tier
 @settings(max_examples=100, deadline=None)
 @given(st.text(max_size=200) | st.binary(max_size=200).map(lambda data: data.decode("latin-1")))
 def test_no_text_makes_the_parser_fail(text: str) -> None:

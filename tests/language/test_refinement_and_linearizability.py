@@ -118,6 +118,7 @@ def test_the_expectation_is_met(spec, check, engine, reduce):
     assert report.exit_code() == 0, report_as_text(report)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("spec", "setting", "phrases"),
     [
@@ -180,6 +181,7 @@ def test_symmetry_is_kept_only_if_the_abstract_spec_has_it(abstract):
     assert "Node" not in system_of(CONCRETE).symmetric
 
 
+@pytest.mark.second_tier
 def test_monitor_needs_no_more_states_than_a_manual_encoding():
     by_hand = REGISTER
     for old, new in {

@@ -75,6 +75,7 @@ def test_an_override_of_a_table_is_told_to_set_a_scalar(value):
     assert "set `FIXED`" in error_of("", constants={"SIZES": value})
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "rest",
     [

@@ -80,12 +80,14 @@ def test_fault_on_a_clock_without_an_offset_gets_a_warning():
     assert [warning.kind for warning in check.warnings] == ["vacuity"]
 
 
+@pytest.mark.second_tier
 def test_saved_counterexample_with_a_step_back_is_met():
     report = check_text(f"{JOURNAL}check c: expect holds\n", CheckOptions())
     assert "clock_back" in [step.kind for step in report.checks[0].counterexamples[0].steps]
     assert check_text(JOURNAL + report_as_scenarios(report), CheckOptions(checks=("c_assertion",))).checks[0].met
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("total", "holds"), [(1, True), (2, False)])
 def test_step_back_and_crash_share_the_total_budget(total, holds):
     text = JOURNAL.replace("assert back", "assert up(Other) or back").replace(

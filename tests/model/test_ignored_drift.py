@@ -23,6 +23,7 @@ final: true
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("expectation", ["holds", "violates goal"])
 @pytest.mark.parametrize(
     ("claim", "outcome"), [("reachable goal: Node.early", "unknown"), ("invariant goal: not Node.done", "violated")]

@@ -41,11 +41,13 @@ def test_entries_behave_like_single_timers(seeds, pair_of, liveness):
     assert compared >= len(seeds) // 4
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("reduce", ["none", pytest.param("all", marks=pytest.mark.second_tier)])
 def test_each_entry_has_its_own_fairness(reduce):
     assert [check.met for check in check_text(MIXED, CheckOptions(reduce=reduce)).checks] == [True] * 4
 
 
+@pytest.mark.second_tier
 def test_entries_are_permuted_with_their_processes():
     text = DETECTOR.replace("Peer[2]", "Peer[3]")
     exact, symmetric = (

@@ -46,6 +46,7 @@ def checked(claims):
     return check_text(f"{SYNC}{claims}\n", CheckOptions()).checks[0]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("claims", "outcome"), CASES.values(), ids=CASES)
 def test_verdict_follows_the_stored_times(claims, outcome):
     result = checked(claims)

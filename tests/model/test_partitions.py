@@ -114,6 +114,7 @@ def test_heartbeats_that_queue_on_a_failed_link_suggest_drop():
     assert "on_cut = drop" in growth_of(system_of(text.replace("1 drop", "1"))).remedy
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("on_cut", ["wait", "drop"])
 @pytest.mark.parametrize("sent_at", [0, 1, 2])
 def test_a_trace_may_deliver_across_a_cut_only_if_messages_wait(on_cut, sent_at, tmp_path):

@@ -258,6 +258,7 @@ invariant young: Store.last == none or Store.now - Store.last < 50
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ["native", "reference"])
 def test_pruned_state_is_checked_against_an_invariant_that_compares_times(engine):
     text = f"{AGEING}check c: constraint Store.last == none expect violates young\n"
@@ -291,6 +292,7 @@ def test_scenario_that_the_explorer_saves_is_met():
     assert check_text(AGEING + saved, CheckOptions(checks=("explored",))).checks[0].met
 
 
+@pytest.mark.second_tier
 def test_observation_hides_no_deadlock():
     (check,) = check_text(
         f"{SPEC}reachable r: exists p in Node: p.now > p.now - 1\nfinal: false\n", CheckOptions()
@@ -298,6 +300,7 @@ def test_observation_hides_no_deadlock():
     assert [run.property for run in check.counterexamples] == ["deadlock"]
 
 
+@pytest.mark.second_tier
 def test_timer_that_is_restarted_in_the_past_lets_time_pass():
     text = SPEC.replace("t:\n        pass", "t:\n        start t until x").replace("N = 2", "N = 1")
     text += "invariant young: forall p in Node: p.x == none or p.now - p.x < 9\n"

@@ -15,6 +15,7 @@ def plans(settings, overrides=()):
     return plans_of(checked, overrides_of(dict(overrides)))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("sweep", ["K in 1..1000000000", "K in 1..500, M in 1..500"])
 def test_a_huge_sweep_is_refused(sweep):
     with pytest.raises(SpecError) as refusal:

@@ -26,6 +26,7 @@ def check_of(first, step, formula, *, levels=LEVELS, engine="reference"):
     return check
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("first", "step", "formula"),
     [

@@ -38,6 +38,7 @@ DOMAINS = st.recursive(
 )
 
 
+@pytest.mark.second_tier
 @settings(max_examples=200, deadline=None)
 @given(DOMAINS)
 def test_domain_size_matches_enumeration(domain):
@@ -65,6 +66,7 @@ final: A.first and A.second
 """
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(start=st.integers(0, len(TEXT)), length=st.integers(0, 12), new=st.text("ab (\n", max_size=8))
 def test_offset_outside_an_edit_is_mapped(start, length, new):

@@ -86,6 +86,7 @@ def test_completion_in_an_incomplete_line(client, line, typed, offered, not_offe
     assert {item["label"] for item in client.at("completion", text, typed)} & (offered | not_offered) == offered
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("path", one_in(25, [(spec,) for spec in SPECS], [spec.stem for spec in SPECS]))
 def test_every_declared_name_can_be_renamed(path):
     document = analyse_document(SourceFile.read(path))
@@ -98,6 +99,7 @@ def test_every_declared_name_can_be_renamed(path):
             assert symbol.named in rename_spans(document, named, "other_name")
 
 
+@pytest.mark.second_tier
 def test_a_rename_of_a_name_that_a_scenario_binds_is_refused():
     text = """protocol Till
 process Till:

@@ -203,6 +203,7 @@ def test_format(client):
     assert "    var mode: idle | waiting | inside = idle\n" in edit["newText"]
 
 
+@pytest.mark.second_tier
 def test_a_source_package_of_debian_is_left_alone(client):
     assert client.open("Format: 3.0 (quilt)\nSource: hello\n") == []
 

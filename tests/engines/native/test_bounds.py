@@ -378,6 +378,7 @@ def test_final_rounds_can_be_interrupted(driver: Path) -> None:
     assert outcome[0][-1] == [OPEN]
 
 
+@pytest.mark.second_tier
 def test_an_overflow_ends_the_check(driver: Path) -> None:
     case = line(3, limit=OVERFLOWS)
     assert by_driver(driver, case)[1] == "overflow"

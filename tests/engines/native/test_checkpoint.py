@@ -139,6 +139,7 @@ def test_a_limit_given_to_resume_applies(expected_results, tmp_path: Path) -> No
     assert results_of(resume(folder, "--max-states", 10**6)) == expected_results
 
 
+@pytest.mark.second_tier
 def test_an_unknown_result_suggests_resume(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     folder = tmp_path / "my folder"
     assert run(["check", str(SPEC), *SIZE, "--checkpoint", str(folder), "--max-states", "10"]) == 3
@@ -255,6 +256,7 @@ def test_an_unknown_command_format_is_reported(saved: Path, error_of: Callable[.
     assert "was written by dscheck 9.9" in error_of("resume", saved)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["command.json", "01-01-everything/state.json"])
 @pytest.mark.parametrize("text", ["", "{", "[]", '{"dscheck": "0"}'])
 def test_a_damaged_index_is_reported(name: str, text: str, saved: Path, error_of: Callable[..., str]) -> None:
@@ -272,6 +274,7 @@ def test_missing_parts_are_reported(saved: Path, error_of: Callable[..., str]) -
         (saved / name).write_text(text)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("part", ["states", "parents", "summary"])
 def test_damaged_data_is_reported(part: str, saved: Path, error_of: Callable[..., str]) -> None:
     (path,) = (saved / "01-01-everything").glob(f"{part}.*")

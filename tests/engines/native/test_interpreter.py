@@ -37,6 +37,7 @@ def agree(system: System, limits: Limits | None = None, stop_at=lambda _: False)
         assert len(replay(system, schedule).steps) == len(schedule.steps)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", SYSTEMS)
 def test_awkward_systems(name):
     agree(SYSTEMS[name], LIMITS.get(name))
@@ -164,6 +165,7 @@ reachable beside: exists a in A, b in A: a != b and heard(a) || told(b)
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", AWKWARD)
 def test_awkward_protocols(name):
     agree(system_of(AWKWARD[name]), Limits(max_depth=4))
@@ -257,6 +259,7 @@ def test_limits_end_the_search():
         assert (found.end, found.statistics.complete) == (end, False)
 
 
+@pytest.mark.second_tier
 def test_an_interrupt_frees_no_memory_that_is_in_use(monkeypatch):
     begin, calls = threading.Thread.start, []
 

@@ -145,6 +145,7 @@ def test_instances_that_were_not_ruled_out_together_are_searched_singly(monkeypa
 # --- limits ----------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.second_tier
 def test_an_incomplete_search_finds_only_lassos_of_expanded_states() -> None:
     system = lock(2, 3, "eventually worked: exists c in Client: c.done == 3")
     whole = explore_system(system, "native")

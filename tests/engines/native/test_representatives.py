@@ -79,6 +79,7 @@ def can_be_permuted(system):
         return False
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("threads", [1, THREADS_FOR_TINY_TABLES], ids=["large tables", "tiny tables"])
 @pytest.mark.parametrize(
     ("text", "kind", "size", "steps"),

@@ -110,6 +110,7 @@ def may_defer(system):
     return image.code[image.timed_steps]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("late", [1, 3], ids=["due", "never due"])
 @pytest.mark.parametrize("kind", STATEMENTS)
 def test_a_step_counts_only_if_it_is_due(kind, late):
@@ -136,6 +137,7 @@ def test_a_zone_that_a_step_property_reads_is_not_deferred():
     assert not may_defer(replace(system, properties=(unchanged,)))
 
 
+@pytest.mark.second_tier
 def test_a_renumbering_that_tests_the_zone_is_not_cached():
     (system,) = systems(SUMS)
     assert searched(system).witnesses.keys() == {"a_first", "b_first"}

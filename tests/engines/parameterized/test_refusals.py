@@ -179,6 +179,7 @@ def test_always_reachable_is_never_reported_as_proved(run_check, monkeypatch):
     assert run_check(spec(parts | {"settings": ", only = again"}))["outcome"] == "unknown"
 
 
+@pytest.mark.second_tier
 def test_a_proof_does_not_assume_that_a_ghost_update_ticks_the_clock(run_check, monkeypatch):
     disable_instance_search(monkeypatch, 1)
     text = """protocol P

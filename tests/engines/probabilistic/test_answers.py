@@ -104,11 +104,13 @@ def test_bounds_on_a_rare_event_are_close(engine):
     assert Fraction(bounds.low) <= Fraction(8, 9**20 - 1) <= Fraction(bounds.high) < Fraction(bounds.low) * 1.00000001
 
 
+@pytest.mark.second_tier
 def test_simulation_samples_choices_by_weight():
     sides = [trace.events[0].variables["side"] for trace in simulate(*systems(COIN), 400, 1, 0)]
     assert 20 < sides.count(1) < 60
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("case", "check", "end", "exact"),
     [
@@ -123,6 +125,7 @@ def test_a_bound_of_a_case_is_reached(case, check, end, exact):
     assert getattr(found.properties[0], end).exact == exact
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ["native", "reference"])
 @pytest.mark.parametrize(("case", "least"), [("progress_stamped_messages", "0"), ("progress_two_clocks", "1")])
 def test_fairness_follows_timestamps_as_for_liveness(case, least, engine):

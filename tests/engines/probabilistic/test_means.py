@@ -133,6 +133,7 @@ def test_a_limit_while_solving_leaves_the_other_results(stop, monkeypatch):
     assert "stopped" in check.reason
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ["native", "reference"])
 def test_slow_convergence_leaves_sound_bounds(engine, monkeypatch):
     monkeypatch.setattr(solving, "_MAX_UPDATES", 0)

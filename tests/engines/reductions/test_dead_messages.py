@@ -93,6 +93,7 @@ REASONS = {
 }
 
 
+@pytest.mark.second_tier
 def test_notes_do_not_show_the_lowered_form_of_a_call():
     majority = "def majority(s) = 2 * len(s) > N\n"
     (system,) = systems(ELECTION.replace("2 * len(votes) > N", "majority({p for p in Node if p in votes})") + majority)
@@ -101,6 +102,7 @@ def test_notes_do_not_show_the_lowered_form_of_a_call():
     assert "$" not in notes
 
 
+@pytest.mark.second_tier
 def test_an_election_is_explored_without_old_votes():
     (system,) = systems(ELECTION)
     whole, less = compared(system, "dead")
@@ -158,6 +160,7 @@ def test_the_reduction_is_skipped_if_no_sampled_message_is_dead():
     assert not Guesses(system, inboxes_of(system)).dead
 
 
+@pytest.mark.second_tier
 def test_a_hopeless_analysis_stops_long_before_its_budget_is_spent(monkeypatch):
     tried, once = [], LocalStepper._take
     monkeypatch.setattr(LocalStepper, "_take", lambda *given: tried.append(1) or once(*given))
@@ -183,6 +186,7 @@ def test_every_engine_eliminates_the_same_messages(name, options):
     assert (found.statistics.states, found.statistics.transitions, found.statistics.depth) == (276, 972, 6)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("order", ["unordered", "fifo"])
 @pytest.mark.parametrize(("claim", "reason"), REASONS.items())
 def test_an_observed_delivery_is_kept(claim, reason, order):
@@ -251,6 +255,7 @@ def test_a_branch_that_only_a_dead_message_takes_is_covered():
     assert less.branches == whole.branches
 
 
+@pytest.mark.second_tier
 def test_the_pruned_revival_check_agrees_with_trying_every_message():
     (system,) = systems(ELECTION)
     sampler = Sampler(system)

@@ -113,6 +113,7 @@ def unconfirmed(monkeypatch):
     monkeypatch.setattr(proof_order, "RANK_BUDGETS", (1,))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("statement", "declaration", "outcome"),
     [
@@ -132,6 +133,7 @@ def test_a_run_that_only_ranks_allow_decides_nothing(statement, declaration, out
     assert ranked.warnings == exact.warnings
 
 
+@pytest.mark.second_tier
 @pytest.mark.usefixtures("unconfirmed")
 @pytest.mark.parametrize("text", [RESENDING, ALTERNATING], ids=["resending", "alternating"])
 def test_messages_that_differ_in_a_timestamp_keep_their_own_fairness(text):
@@ -159,6 +161,7 @@ def test_exact_clocks_take_over_from_too_many_timestamps():
     assert (check.outcome, check.statistics.states) == ("holds", 41)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("text", [LOCK, ENDLESS_LOCK], ids=["once", "endless"])
 def test_ranks_prove_all_properties_of_a_lock(text):
     check = checked(text, "ranks")

@@ -145,6 +145,7 @@ def test_dead_variable_that_takes_too_long_to_recur_is_kept(monkeypatch):
     assert "changes a dead variable for too long" in result.notes[0]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(2, 50))
 def test_dead_variables_keep_verdicts_of_general_formulas(seeds):
     dead = "    var turns: 0..2 = 0\n    strong fair action turn when x == 1: turns = (turns + 1) % 3\n    var x:"
@@ -155,6 +156,7 @@ def test_dead_variables_keep_verdicts_of_general_formulas(seeds):
         assert any(note.startswith("dead-variable") for note in less.notes)
 
 
+@pytest.mark.second_tier
 def test_symmetric_lasso_does_not_depend_on_threads_or_store():
     (system,) = systems(random_symmetric_spec(3))
     ways = NativeOptions(workers=1), NativeOptions(workers=3), NativeOptions(workers=2, store="fingerprint")

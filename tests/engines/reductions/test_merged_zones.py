@@ -77,6 +77,7 @@ def test_a_run_of_the_hull_alone_decides_nothing(declaration, outcome):
     assert merged.warnings == exact.warnings
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("strict", "met"), [(False, True), (True, None)])
 def test_a_branch_that_only_the_hull_takes_is_unconfirmed_beyond_the_budget(strict, met, monkeypatch):
     monkeypatch.setattr(proof_order, "TIMED_BUDGETS", (1,))

@@ -80,6 +80,7 @@ def test_each_mutant_is_caught(mistake, monkeypatch):
         compared(system, "order")
 
 
+@pytest.mark.second_tier
 def test_prioritised_steps_are_reported():
     system = ricart_agrawala()
     whole, less = compared(system, "all")
@@ -88,6 +89,7 @@ def test_prioritised_steps_are_reported():
     assert less.notes[0] == "partial-order reduction prioritises steps of Node: enter, on Request, on Ok"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("more", "options", "reason"),
     [
@@ -104,6 +106,7 @@ def test_an_inapplicable_reduction_gives_its_reason(more, options, reason):
     assert found.notes[-1].endswith(reason)
 
 
+@pytest.mark.second_tier
 def test_a_counterexample_is_kept_if_the_unreduced_search_is_too_large():
     system = ricart_agrawala(more="invariant late: not (forall p in Node: p.used == 1 and p.place == idle)")
     found = explore_system(system, reduce="values,order", limits=Limits(max_states=900))

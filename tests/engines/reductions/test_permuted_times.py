@@ -75,6 +75,7 @@ def test_a_counterexample_has_real_processes_and_times(size):
     assert is_symmetric(check)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("formula", ["exists p in P: p.since <= p.now", "not (forall p in P: p.since > p.now)"])
 def test_a_comparison_that_fails_in_one_order_of_the_processes_is_found(formula):
     system = system_of(PARTIAL.format(formula))
@@ -136,6 +137,7 @@ def test_symmetry_agrees_with_the_whole_search_on_generated_protocols(first_seed
     assert sum(islice(results, wanted)) >= wanted // 2
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ["native", "reference"])
 def test_the_target_of_a_timer_is_permuted_with_its_process(engine):
     system = system_of("""protocol Alarms

@@ -61,6 +61,7 @@ def test_deeper_exact_search_leaves_ranks_a_small_share(states, monkeypatch):
     assert max(states["ranks"]) < 5_000
 
 
+@pytest.mark.second_tier
 @pytest.mark.usefixtures("states")
 @pytest.mark.parametrize(
     "text", [HOARDING, COLLECTOR + "invariant busy: exists c in Client: c.left > 1\n"], ids=["refused", "violated"]
@@ -70,6 +71,7 @@ def test_exact_search_decides_after_ranks_fail_in_a_later_turn(text):
     assert (turns.outcomes, lengths(turns), turns.engine) == (exact.outcomes, lengths(exact), "native")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("victim", ["ranks", "exact"])
 @pytest.mark.parametrize(
     ("limit", "end"), [(SearchEnd.TIMEOUT, SearchEnd.TIMEOUT), (SearchEnd.MAX_MEMORY, SearchEnd.EXHAUSTED)]

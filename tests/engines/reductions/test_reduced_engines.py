@@ -61,12 +61,14 @@ def test_partial_order_reduction():
     assert agree(ricart_agrawala(), "order", WAYS[:-1])
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["auto", "reference", "definition", "native"])
 def test_a_large_search_is_reduced_automatically(name, monkeypatch):
     monkeypatch.setattr(restarts, "SMALL", 100)
     assert explore_system(central_lock(5), name).statistics.states == 66
 
 
+@pytest.mark.second_tier
 def test_several_workers_agree():
     (system,) = systems(POINTING.replace("5] KIND", "7] ring").replace("3", "5"))
     one, four = (explore_system(system, reduce="symmetry", native=NativeOptions(workers=many)) for many in (1, 4))

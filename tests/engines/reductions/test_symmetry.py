@@ -96,6 +96,7 @@ def orbits(system):
     return len(known)
 
 
+@pytest.mark.second_tier
 def test_one_state_remains_per_orbit():
     (system,) = systems(TWO_SETS)
     whole, less = compared(system, "symmetry")
@@ -223,6 +224,7 @@ def test_order_dependent_constructs_are_shown(claim, expected, tmp_path):
 
 
 # Rumur's scalarsets give the same counts for the first two. The last is too large without symmetry.
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("name", "size", "states"), [("twophase", 8, 1_461), ("central", 8, 153), ("central", 20, 861)]
 )

@@ -30,6 +30,7 @@ final: true
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("reduce", "small", "is_applied"), [("all", 10_000, False), ("all", 5, True), ("order", 10_000, True)]
 )

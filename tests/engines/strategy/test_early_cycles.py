@@ -77,6 +77,7 @@ def counts(result):
     return result.end, statistics.states, statistics.transitions, statistics.depth, lassos
 
 
+@pytest.mark.second_tier
 @pytest.mark.usefixtures("early")
 def test_cycle_ends_infinite_search_with_the_same_counts_everywhere():
     limits = Limits(max_states=50_000)
@@ -106,6 +107,7 @@ def test_search_continues_unless_lasso_decides_check(engine, claim, stop_at, out
     assert (result.end, result.outcomes["served"]) == (SearchEnd.MAX_STATES, outcome)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ["native", "reference"])
 @pytest.mark.parametrize("end", [SearchEnd.TIMEOUT, SearchEnd.MAX_MEMORY, SearchEnd.INTERRUPTED])
 def test_cycle_is_found_after_a_limit(engine, end, monkeypatch):
@@ -153,6 +155,7 @@ def test_deep_cycle_ends_breadth_first_search_at_repeatable_counts(monkeypatch):
     assert searched(text, **{**how, "search": SearchMode("bfs")}).outcomes["ends"] is Outcome.UNKNOWN
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("most", "max_states", "end", "outcomes"),
     [
@@ -215,6 +218,7 @@ def safety_alone(monkeypatch):
     monkeypatch.setattr(restarts, "STATES_BEFORE_SAFETY", 50)
 
 
+@pytest.mark.second_tier
 @pytest.mark.usefixtures("safety_alone")
 @pytest.mark.parametrize("name", ["range", "deadlock"])
 @pytest.mark.parametrize(("max_states", "outcome"), [(200, Outcome.UNKNOWN), (1_000, Outcome.VIOLATED)])

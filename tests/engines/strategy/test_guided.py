@@ -81,6 +81,7 @@ def test_the_search_for_a_shorter_run_is_cut_off(search):
     assert (sane.outcome, sane.note) == (Outcome.UNKNOWN, "the search stopped at the first violation")
 
 
+@pytest.mark.second_tier
 def test_json_has_the_lower_bound():
     report = dscheck.check_text(f"{DEEP}check c: only = low expect holds", search="guided", max_states=50_000)
     assert json.loads(report_as_json(report))["files"][0]["checks"][0]["counterexamples"][0]["lower_bound"] == 3
@@ -99,12 +100,14 @@ def test_there_is_no_cutoff_when_the_length_matters(mode, limits):
     assert Guide(mode, system_of(SMALL), limits, bool).cutoff is None
 
 
+@pytest.mark.second_tier
 def test_finding_nothing_is_unknown_but_witnesses_count():
     result = run("only = {sane, halfway} expect violates sane", max_states=100_000)
     outcomes = {prop.name: prop.outcome for prop in result.properties}
     assert (result.met, outcomes["sane"], outcomes["halfway"]) == (None, Outcome.UNKNOWN, Outcome.HOLDS)
 
 
+@pytest.mark.second_tier
 def test_a_small_state_space_gets_exact_results():
     assert run("only = sane expect holds", SMALL).met
     assert counterexample(run("expect violates low in 40 steps", SMALL), "low").lower_bound is None
@@ -112,6 +115,7 @@ def test_a_small_state_space_gets_exact_results():
     assert run("only = low expect holds within 40 steps", SMALL).met is False
 
 
+@pytest.mark.second_tier
 def test_eviction_prevents_a_proof(monkeypatch):
     monkeypatch.setattr(scheduling, "_MAX_BYTES_ALONE", 2**23)
     result = run("only = sane expect holds", SMALL.replace("Noise[1]", "Noise[3]"), max_states=120_000)

@@ -50,6 +50,7 @@ def test_the_plan_does_not_depend_on_the_number_of_threads(transitions_per_try, 
     assert sum(note.startswith("plan: searched") for note in one.notes) == 2
 
 
+@pytest.mark.second_tier
 def test_an_analysis_that_the_search_does_not_pay_for_is_dropped(eager, monkeypatch):
     monkeypatch.setattr(pacing, "TRANSITIONS_PER_TRY", 10**6)
     same(explore_system(RING), explore_system(RING, reduce="values"))
