@@ -47,6 +47,7 @@ def imports(node: ast.AST) -> Iterator[str]:
             yield from imports(child)
 
 
+@pytest.mark.second_tier
 def test_the_c_runtime_has_no_dependency_cycle() -> None:
     """Calls between C files and includes between C folders form no cycle."""
     files = {path: path.read_text("utf-8") for path in (PACKAGE / "runtime/c").glob("*/*.[ch]")}
@@ -92,17 +93,20 @@ def test_the_import_graph_has_no_cycle() -> None:
 WITH_RECORDS = [path for path in MODULES if path.parent != PACKAGE / "clocks"]
 
 
+@pytest.mark.second_tier
 def test_a_value_with_named_fields_is_a_record() -> None:
     """`@dataclass` costs half a millisecond of start-up per class; `@record` and `@mutable` cost almost nothing."""
     assert not [path for path in WITH_RECORDS if re.search(r"^ *@dataclass\b", path.read_text("utf-8"), re.MULTILINE)]
 
 
+@pytest.mark.second_tier
 def test_source_has_no_todo_markers() -> None:
     marks = ("TO" + "DO", "FIX" + "ME", "XX" + "X", "Not" + "ImplementedError")
     files = [*EVERY_PYTHON_FILE, *PACKAGE.rglob("*.lark"), *PACKAGE.rglob("*.md"), *(ROOT / "specs").glob("*.dsc")]
     assert not [str(path) for path in files if any(mark in path.read_text("utf-8") for mark in marks)]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "arguments",
     [["-c", "import dscheck"], ["-m", "dscheck", "--version"], ["-m", "dscheck", "--help"]],
@@ -116,6 +120,7 @@ def test_a_light_start_loads_nothing_heavy(arguments: list[str]) -> None:
     assert not loaded & {"z3", "networkx", "numpy", "msgspec", "hypothesis", "rich", "lark"}
 
 
+@pytest.mark.second_tier
 def test_checking_a_spec_loads_nothing_heavy() -> None:
     words = ["check", "specs/centralized_lock.dsc", "--check", "two"]
     for _ in range(2):  # The first run may have to build the parse tables and the runtime.

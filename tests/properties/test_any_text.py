@@ -23,12 +23,14 @@ def ask(text: str) -> dscheck.Report:
     return report
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(st.text())
 def test_any_text(text: str) -> None:
     assert not ask(text).ok
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(st.text(alphabet="processvarnaction \n:=+-<>()[]{}0123#\"'.,é\t"))
 def test_any_text_in_a_body(text: str) -> None:
@@ -97,6 +99,7 @@ DEEP = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", DEEP)
 def test_deep_nesting(name: str) -> None:
     ask(DEEP[name])

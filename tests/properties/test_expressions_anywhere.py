@@ -79,6 +79,7 @@ def is_accepted(text):
     return True
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=200))
 def test_no_expression_causes_an_internal_error(seeds):
     outcomes = set()

@@ -109,11 +109,13 @@ def test_a_dead_send_changes_no_verdict(seeds):
     assert_same_verdicts(seeds, with_dead_send)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(fast=2, slow=50))
 def test_a_process_that_polls_in_vain_changes_no_verdict(seeds):
     assert_same_verdicts(seeds, lambda seed: random_voting_spec(seed) + RETRYING_POLLER)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(fast=2, slow=50))
 def test_a_busy_process_changes_only_quiescence_and_deadlock(seeds):
     def applies(name):
@@ -122,6 +124,7 @@ def test_a_busy_process_changes_only_quiescence_and_deadlock(seeds):
     assert_same_verdicts(seeds, lambda seed: random_voting_spec(seed) + BUSY_POLLER, applies)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=100))
 def test_liveness_properties_change_no_other_verdict(seeds):
     for seed in seeds:

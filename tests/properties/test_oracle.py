@@ -53,6 +53,7 @@ def imported_names(package):
                 yield from (f"{node.module}.{alias.name}" for alias in node.names)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("package", "allowed"), [("oracles/interpreter", FRONT_END), ("generators/protocols", ())])
 def test_imports_are_restricted(package, allowed):
     imported = [name for name in imported_names(package) if name.partition(".")[0] not in sys.stdlib_module_names]
@@ -61,6 +62,7 @@ def test_imports_are_restricted(package, allowed):
     assert [name for name in imported if not name.startswith((*allowed, own))] == []
 
 
+@pytest.mark.second_tier
 def test_the_oracle_runs_without_the_model_package():
     script = (
         "import sys; sys.modules['dscheck.model'] = None\n"

@@ -83,6 +83,7 @@ def test_permutations_map_steps_to_steps(seeds) -> None:
         assert_commutes_with_permutations(system)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(fast=4, slow=200))
 def test_permutations_preserve_the_values_of_formulas(seeds) -> None:
     for seed in seeds:
@@ -113,6 +114,7 @@ def assert_commutes_with_permutations(system: System) -> None:
                 known |= level
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(fast=4, slow=50))
 def test_a_step_property_without_old_is_its_value_on_a_stuttering_step(seeds) -> None:
     """Dead-message elimination checks this form as an invariant, so it must not read a previous state."""

@@ -74,6 +74,7 @@ def test_verdicts_on_quorum_handlers_match_the_oracle():
     assert_agreement(map(voting_spec, range(18)))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(2, 80, size=40))
 def test_verdicts_match_brute_force_over_lassos(seeds):
     for seed in seeds:

@@ -317,6 +317,7 @@ def test_itf_output_verifies_against_its_spec(tmp_path, samples):
     }
 
 
+@pytest.mark.second_tier
 def test_itf_of_a_spec_has_sets_and_maps_and_the_loop(tmp_path):
     report = dscheck.check("specs/lamport_mutex.dsc", checks="tied")
     (file,) = report.files

@@ -127,6 +127,7 @@ def test_timelines_of_random_histories_agree_with_brute_force():
     assert alternatives > 20
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seed", range(6))
 def test_a_window_counts_what_it_omits_and_starts_in_the_right_state(seed, monkeypatch):
     monkeypatch.setattr(timelines, "WINDOW", 20)
@@ -152,6 +153,7 @@ def test_an_undecided_history_is_not_drawn_as_linearizable():
     assert "a linearizable history" not in report_as_svg(report)
 
 
+@pytest.mark.second_tier
 def test_a_saved_report_draws_the_same_window_and_says_what_it_omits(golden, monkeypatch):
     monkeypatch.chdir(TRACES)
     report = dscheck.verify("logs/etcd_cas_register.jsonl")

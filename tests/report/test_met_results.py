@@ -75,6 +75,7 @@ def as_a_reader_understands(text):
     return checks
 
 
+@pytest.mark.second_tier
 @settings(max_examples=20)
 @given(passes())
 def test_the_short_form_attributes_exactly_its_qualifiers_and_settings_to_each_check(checks):

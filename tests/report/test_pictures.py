@@ -136,6 +136,7 @@ def test_labels_are_escaped_in_svg(diagram):
     html.encode()
 
 
+@pytest.mark.second_tier
 @given(named_diagrams())
 def test_labels_are_escaped_in_mermaid(diagram):
     lines = picture_as_mermaid(picture(diagram)).split("\n")
@@ -192,6 +193,7 @@ def test_a_broad_diagram_is_narrowed_and_names_a_broadcast_once():
     ]
 
 
+@pytest.mark.second_tier
 def test_long_labels_of_messages_in_flight_are_stacked():
     report = dscheck.check(Path(__file__).parents[2] / "specs" / "raft_membership.dsc", checks="defect")
     layout = layout_of(diagram_of(report.checks[0].counterexamples[0]))

@@ -118,6 +118,7 @@ def test_a_deadlock_has_no_blamed_last_step():
     assert not any(event.guilty for event in dscheck.diagram_of(DEADLOCK_RUN).events)
 
 
+@pytest.mark.second_tier
 def test_a_bound_variable_names_its_values():
     """`p = Node[1], Node[2]` within `count(p in Node if up(p) and p.leader == p)`."""
     (check,) = dscheck.check("specs/bully.dsc", checks="recovery").checks

@@ -56,6 +56,7 @@ def test_report_round_trips_and_matches_its_schema(name):
     validate(json.loads(text), SCHEMAS["verify" if name in REPORTS else "check"])
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", SCHEMAS)
 def test_the_schemas_are_current(name):
     written = runpy.run_path(str(ROOT / "docs" / "make_schemas.py"))["schema_text"](name)
@@ -122,6 +123,7 @@ def places(value, path=()):
         yield from places(item, (*path, key))
 
 
+@pytest.mark.second_tier
 @given(st.data())
 def test_corrupted_report_never_crashes_the_loader(data):
     """After any single mutation, the report either loads or gives a user-facing error."""

@@ -77,6 +77,7 @@ def test_empty_diagram():
     assert "P1" in diagram_as_text(Diagram("", ("P1",), ()))
 
 
+@pytest.mark.second_tier
 @given(diagrams(), st.sampled_from([20, 60, WIDTH, 400]))
 def test_every_event_and_every_message_is_reported(diagram, width):
     text = diagram_as_text(diagram, width=width)

@@ -30,6 +30,7 @@ def run_of(text):
     return check_text(text, CheckOptions()).checks[0].counterexamples[0]
 
 
+@pytest.mark.second_tier
 def test_a_restart_is_shown_with_the_new_expiry():
     run = run_of(RENEWAL)
     assert run.expiries == {"Holder.renew": "50", "Store.ttl": "100..120"}
@@ -37,6 +38,7 @@ def test_a_restart_is_shown_with_the_new_expiry():
     assert "restarts timer ttl" in effects_text(run.steps[1])
 
 
+@pytest.mark.second_tier
 def test_each_start_is_a_span_of_the_diagram():
     spans = {(span.timer, span.start, span.end, span.ending) for span in diagram_of(run_of(RENEWAL)).timers}
     assert spans == {
@@ -47,6 +49,7 @@ def test_each_start_is_a_span_of_the_diagram():
     assert report_as_svg(check_text(RENEWAL, CheckOptions())).count('<line class="timer"') == 3
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("network", "is_named"), [("order fifo", True), ("delay 0..inf", False), ("delay 200", False)])
 def test_a_missing_delay_is_named_if_a_message_takes_time(network, is_named):
     run = run_of(RENEWAL.replace("delay 10", network))

@@ -150,6 +150,7 @@ class TestPlace:
 
 
 class TestLibraries:
+    @pytest.mark.second_tier
     def test_a_library_is_built_once_and_reused(self, cache_folder, runs):
         for _ in range(2):
             library, other = map(load_library, [recipe(), small(3)])

@@ -53,6 +53,7 @@ def test_a_source_that_was_just_edited_is_not_relied_on(
     assert load_last_used() is None
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("change", ["cut", "gone", "another compiler", "long ago", "spoilt"])
 def test_a_stale_record_is_ignored(
     change: str, library: Path, cache_folder: Path, monkeypatch: pytest.MonkeyPatch

@@ -1,5 +1,6 @@
 """Every formula that passes the static checks can be evaluated."""
 
+import pytest
 from hypothesis import event, given
 from hypothesis import strategies as st
 
@@ -79,6 +80,7 @@ def outcome(formula):
     return result.outcome
 
 
+@pytest.mark.second_tier
 @given(formulas(noisy=False))
 def test_well_typed_formula_evaluates(formula):
     # What a formula binds twice in one place is refused, and rightly.
@@ -87,6 +89,7 @@ def test_well_typed_formula_evaluates(formula):
     )
 
 
+@pytest.mark.second_tier
 @given(formulas(noisy=True))
 def test_a_formula_is_refused_or_has_a_value(formula):
     result = outcome(formula)

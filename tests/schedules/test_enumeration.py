@@ -95,6 +95,7 @@ COUNTS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("processes", COUNTS)
 def test_schedule_counts(processes):
     counts = [len(list(schedules_within(Extent(*processes, count, count)))) for count in range(1, 8)]

@@ -84,6 +84,7 @@ def test_the_vectors_of_the_worksheet_have_one_explanation():
     assert [arrow.message for arrow in result.diagram.arrows] == ["m1", "m2"]
 
 
+@pytest.mark.second_tier
 def test_lamport_times_allow_several_explanations():
     result = solve_lines(
         "given L(c) == 3",
@@ -202,6 +203,7 @@ def test_the_reason_for_unknown_comes_from_z3(monkeypatch):
     assert result.claims[0].note == "z3 gave up (max. memory exceeded): which messages explain the given values?"
 
 
+@pytest.mark.second_tier
 def test_a_puzzle_that_is_too_hard_is_unknown():
     """40 events, and a product that z3 has to search for."""
     lanes = "".join(f"    P{lane}: {', '.join(f'e{lane}{at}' for at in range(8))}\n" for lane in range(1, 6))
@@ -375,6 +377,7 @@ def test_minimising_messages_has_a_time_limit(monkeypatch):
     assert solve_lines("given L(c) == 3", "solve messages").met
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("time", "warnings"), [(5, []), (9, ["the antecedent `L(x) == 9` is never true"])])
 def test_a_claim_is_vacuous_if_it_is_so_in_every_explanation(time, warnings):
     result = solve_lines("solve messages", f"forall x: L(x) == {time} implies L(x) > 1")

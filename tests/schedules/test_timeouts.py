@@ -36,6 +36,7 @@ def test_formula_with_many_bound_names_times_out(line, kind):
     assert claim.note == "timed out after 0.02 s"
 
 
+@pytest.mark.second_tier
 def test_a_claim_decided_by_the_first_choice_survives_a_timeout():
     broken, found = (
         evaluate_lines(f"forall {MANY}: L(p) < 1", 0.1).claims + evaluate_lines(f"find {MANY}: L(p) == 1", 0.1).claims

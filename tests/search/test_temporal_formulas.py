@@ -80,6 +80,7 @@ VERDICTS = {
 }
 
 
+@pytest.mark.second_tier
 @engines
 def test_formulas_have_the_known_verdicts(engine):
     formulas = "".join(f"progress f{number}: {formula}\n" for number, formula in enumerate(VERDICTS))
@@ -171,6 +172,7 @@ def test_quantifiers_over_honest_processes_skip_the_byzantine_one(engine):
         assert checked(system, formula, engine=engine).met
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("formula", "premise"),
     [

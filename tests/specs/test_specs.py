@@ -155,6 +155,7 @@ def test_a_spec_has_passing_and_failing_checks(name: str) -> None:
     assert outcomes & {Outcome.VIOLATED, Outcome.DEADLOCK}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("name", "check", "bound"), MESSAGE_COSTS)
 def test_a_message_cost_holds_and_is_tight(name: str, check: str, bound: str) -> None:
     found = {prop.name: prop.outcome for prop in run_check(name, check).properties}

@@ -3,6 +3,7 @@
 from fractions import Fraction
 from itertools import pairwise
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -32,6 +33,7 @@ def inside(part: Interval, point: Fraction) -> bool:
     return low and (part.high is None or point < part.high or (point == part.high and part.high_in))
 
 
+@pytest.mark.second_tier
 @given(st.lists(parts, max_size=4), st.lists(parts, max_size=4))
 def test_interval_sets_obey_set_algebra(one: list[Interval], other: list[Interval]) -> None:
     first, second = union(one), union(other)

@@ -54,6 +54,7 @@ def run(text, settings, *checks):
     return report, " ".join(report_as_text(report).split())
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("value", ["30", "8.5", "17/2"])
 def test_an_override_equals_an_edited_block(value):
     overridden, text = run(TRIP, {"trip.rtt": value})
@@ -94,6 +95,7 @@ def test_an_invalid_or_impossible_value_does_not_pass(spec, settings, exit_code,
     assert expected in text
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("work", "expected"), [("10", [True, True]), ("15", [False, True]), ("25", [False, False])])
 def test_the_proof_of_an_assumption_uses_the_override(work, expected):
     report, _ = run(LEASE, {"work": work})

@@ -39,6 +39,7 @@ def test_core_is_minimal_for_unordered_clock_reads() -> None:
     assert lines_of(block, "far") == ["clock C"]
 
 
+@pytest.mark.second_tier
 def test_a_core_has_no_line_that_only_reads_the_clocks_in_it() -> None:
     block = """
         clock C drift 0.01
@@ -133,6 +134,7 @@ def test_parameter_dependent_result_inside_a_function_is_unknown(condition: str)
     assert "`n`" in claim(result, "q").note
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("sign", ["<=", ">=", "==", "<", ">"])
 def test_a_contradiction_is_found_under_every_comparison(sign: str) -> None:
     result = solve_block(f"""
@@ -146,6 +148,7 @@ def test_a_contradiction_is_found_under_every_comparison(sign: str) -> None:
     assert claim(result, "q").value == expected
 
 
+@pytest.mark.second_tier
 def test_repeated_subconditions_do_not_blow_up() -> None:
     count = 40
     lines = [*(f"at e{number}" for number in range(count)), "let x0 = T(e0) <= 0"]
@@ -231,6 +234,7 @@ def test_an_impossible_antecedent_is_vacuous(line: str, is_vacuous: bool) -> Non
     assert [warning.kind for warning in result.warnings] == ["vacuity"] * is_vacuous
 
 
+@pytest.mark.second_tier
 def test_roots_may_be_collected_together_with_their_context() -> None:
     program = """
 import gc

@@ -61,6 +61,7 @@ QUERIES = [
 ]  # fmt: skip
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "query", "value", "value_json", "note"), [case[1:] for case in QUERIES], ids=[case[0] for case in QUERIES]
 )
@@ -90,6 +91,7 @@ FAMILIES = [
 ]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("param", "query", "value"), FAMILIES, ids=[case[1] for case in FAMILIES])
 def test_a_query_for_a_parameter_has_the_exact_set_of_its_values(param: str, query: str, value: str) -> None:
     result = solve_block(
@@ -111,6 +113,7 @@ def test_an_optimum_that_depends_on_the_parameter_is_found_for_each_of_its_value
     assert values(result) == {"most": "3", "least": "1", "wide": "2 <= x <= 3"}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("parts", [("T(b) - T(a) < 5", "T(b) - T(a) == 5"), ("T(b) - T(a) == 5", "T(b) - T(a) < 5")])
 @pytest.mark.parametrize("more", ["and T(a) < T(c)", "and T(a) == T(c)", ""])
 def test_a_bound_unattained_in_one_case_may_be_attained_in_another(parts: tuple[str, str], more: str) -> None:
@@ -164,6 +167,7 @@ def test_contradictory_facts_are_reported_with_their_lines() -> None:
     assert all("contradict" in other.note for other in others)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("expect", "met"),
     [

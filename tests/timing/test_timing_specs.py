@@ -58,6 +58,7 @@ def test_every_block_meets_its_expectations(name: str) -> None:
     assert {block: result.met for block, result in blocks(name).items()} == dict.fromkeys(blocks(name), True)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("name", "block", "query", "expected"), PUBLISHED_VALUES)
 def test_query_gives_the_published_value(name: str, block: str, query: str, expected: str) -> None:
     values = {claim.name: claim.value for claim in blocks(name)[block].claims if claim.kind == "query"}

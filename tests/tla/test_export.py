@@ -19,6 +19,7 @@ def test_module_and_configuration(golden):
     golden("paxos.cfg", exported.configuration)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("spec", "check", "expected"),
     [
@@ -33,6 +34,7 @@ def test_only_the_needed_operators_are_defined(spec, check, expected):
     assert names & {"network", "Lose", "downSet", "Purge", "Cut", "keptMsgs"} == expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("spec", "check", "keyword"),
     [
@@ -50,6 +52,7 @@ def test_omissions_are_named_with_their_lines(spec, check, keyword):
     assert f"Not exported (line {omission.line})" in exported.module
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "statement",
     ["if x > 1:\n            x = (x + x) % 3", "if x > 1:\n            choose y in 0..x:\n                x = y"],

@@ -31,6 +31,7 @@ def test_readme_lists_every_trace_and_check():
     assert {check for _, _, check in ROWS} == set(NAMES)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("command", "verdict", "check"), ROWS, ids=[command for command, _, _ in ROWS])
 def test_verdict(command, verdict, check, capsys, monkeypatch):
     reasons = []
@@ -51,6 +52,7 @@ def test_lines_match_the_schema(path):
         validate(json.loads(line), SCHEMA)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("path", "command"), SIMULATED)
 def test_simulated_runs_are_reproducible(path, command, tmp_path):
     copy = tmp_path / "run.jsonl"

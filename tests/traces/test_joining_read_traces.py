@@ -47,6 +47,7 @@ def test_a_trace_of_one_file_takes_its_place_among_rotations(
     assert (report.exit_code(), len(report.traces)) == (exit_code, 1)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("merge", [None, True])
 @pytest.mark.parametrize("other", range(3))
 def test_joined_rotations_are_not_accepted_beside_another(tmp_path: Path, other: int, merge: bool | None) -> None:
@@ -60,6 +61,7 @@ def test_joined_rotations_are_not_accepted_beside_another(tmp_path: Path, other:
     assert dscheck.verify([trace, rest], merge=False).exit_code() == 0
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("chosen", [[0, 1], [1]])
 @pytest.mark.parametrize("merge", [None, False])
 def test_executions_are_not_accepted_beside_a_rotation_that_they_were_not_joined_with(
@@ -249,6 +251,7 @@ def test_rotations_that_one_call_found_to_be_separate_runs_stay_so(tmp_path: Pat
     assert (report.exit_code(), len(report.traces)) == (0, 4)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("names", "exit_code"), [(["x.log.1"], 1), (["x.log.2", "x.log.1"], 3)])
 def test_a_trace_keeps_its_directory(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, names: list[str], exit_code: int
@@ -392,6 +395,7 @@ def test_linked_rotations_are_checked_against_the_spec_next_to_the_links(
     assert dscheck.verify(tmp_path, merge=merge).exit_code() == exit_code
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("older", "newer", "verdict"),
     [("x.log.1", "x.log", (0, 3)), ("x.log", "x.log.1", (1, 3)), ("y.log", "x.log", (1, 3))],

@@ -56,6 +56,7 @@ etcd-2 | 2025-05-02 08:00:04.000 INFO: 91bc3c398fb3c146 became leader at term {t
     assert outcome(log) == expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("ending", "expected"),
     [
@@ -111,6 +112,7 @@ def test_prose_of_another_file_is_doubted_if_names_do_not_show_the_replicas(outc
     assert outcome(logs) == expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("stamp", "expected"), [(51, "accepted"), (50, "rejected")])
 def test_own_lamport_clock_must_exceed_the_timestamp_of_the_delivered_message(outcome, stamp, expected):
     spec = """protocol Echo

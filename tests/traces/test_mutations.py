@@ -179,6 +179,7 @@ def test_vector_clocks_and_the_order_of_the_file(events: list[Event], data: st.D
             assert closure.has_edge(events.index(cause), events.index(effect))
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(st.lists(st.tuples(st.sampled_from(NODES), st.sampled_from(("leader", "follower", None)), st.integers(1, 3))))
 def test_leader_and_term_mutations_are_detected_exactly(steps: list[tuple[str, Any, int]]) -> None:

@@ -105,6 +105,7 @@ process Client:
 """
 
 
+@pytest.mark.second_tier
 def test_unsent_message_gets_the_branch_of_its_sender(tmp_path):
     log = " ; ".join(f"Server got Request from client{n} ; client{n} got Grant from Server" for n in (1, 2))
     text = str(verified(tmp_path, GOT, log, spec=SPECS / "centralized_lock.dsc", order="total"))
@@ -119,6 +120,7 @@ def test_unsent_message_gets_the_guard_of_its_sender(tmp_path):
     assert "`offer` needs not used" in str(verified(tmp_path, rules, log, spec=tmp_path / "spec.dsc", order="total"))
 
 
+@pytest.mark.second_tier
 def test_stuck_election_names_the_node_that_should_lead(tmp_path):
     rules = GOT + 'event out = "{node} sends {m} to {q}" as "kind=send message={m} peer={q}"\n'
     rules += 'event dead = "killed {node}" as "action=crash"'

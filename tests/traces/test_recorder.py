@@ -25,6 +25,7 @@ def recorder(request, tmp_path):
         yield recorder
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("error", "verdict"), [(TimeoutError, "accepted"), (ConnectionRefusedError, "rejected")])
 def test_an_exception_is_indeterminate_unless_it_proves_failure(recorder, error, verdict):
     with recorder.call(0, "write", 1):
@@ -108,6 +109,7 @@ def test_misuse_is_reported(recorder):
         recorder.operation(0, "write", 1)
 
 
+@pytest.mark.second_tier
 def test_a_stream_survives_a_kill(tmp_path):
     program = (
         "import dscheck, sys\n"
@@ -155,6 +157,7 @@ def test_more_recorders_than_memory_mappings_can_be_alive():
     assert [len(recorder.trace.events) for recorder in recorders[-2:]] == [0, 1]
 
 
+@pytest.mark.second_tier
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork")
 @pytest.mark.parametrize("streams", [False, True])
 def test_a_forked_process_can_record_only_to_a_file(tmp_path, streams):
@@ -329,6 +332,7 @@ def outcomes_of(record, folder, **options):
     return {dscheck.verify(source).outcome.value for source in (kept, folder / "a", folder / "b")}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("old", "new", "read", "outcome"),
     [
@@ -443,6 +447,7 @@ def test_a_result_is_not_confused_with_that_of_a_model_class(check, result, outc
     assert report.outcome == outcome
 
 
+@pytest.mark.second_tier
 def test_the_memory_of_a_stream_of_plain_values_is_constant(tmp_path, monkeypatch):
     monkeypatch.setattr("dscheck.traces.events.confused_values._MAX_STREAMED", 5, raising=False)
     with dscheck.TraceRecorder(stream_to=tmp_path / "a") as recorder:
@@ -455,6 +460,7 @@ def test_the_memory_of_a_stream_of_plain_values_is_constant(tmp_path, monkeypatc
             tracemalloc.stop()
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("old", "new", "outcome"), [("OPEN", Door.OPEN, "unknown"), ({"n": 1}, Ok(1), "unknown"), ("a", Ok(1), "rejected")]
 )
@@ -504,6 +510,7 @@ def test_a_history_is_unknown_if_a_value_is_confused_with_the_initial_one(tmp_pa
     assert outcomes_of(record, tmp_path, initial={"value": Ok(1)}) == {"unknown"}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("read", "outcome"), [(Ok(1), "accepted"), (Err(1), "unknown")])
 def test_transactions_are_unknown_if_their_values_are_confused(tmp_path, read, outcome):
     def record(recorder):

@@ -21,6 +21,7 @@ def written(directory: Path, texts: dict[str, str]) -> list[Path]:
     return [directory / name for name in texts]
 
 
+@pytest.mark.second_tier
 def test_a_joint_test_keeps_rotations_whose_newest_file_is_empty(tmp_path: Path) -> None:
     texts = {
         "x.2.log": "host=a role=follower term=1\nhost=b role=follower term=1\n",
@@ -33,6 +34,7 @@ def test_a_joint_test_keeps_rotations_whose_newest_file_is_empty(tmp_path: Path)
     assert dscheck.verify(files).exit_code() == 3
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("mapping", [CARRY, "node = @file\nrole = role\nterm = term\n"])
 def test_a_file_name_may_give_another_node_beside_other_logs(tmp_path: Path, mapping: str) -> None:
     texts = {"n1/app.log.2": LATE, "n1/app.log.1": LATE, "n1/app.log": EARLY, "n2/app.log": LATE}
@@ -98,6 +100,7 @@ def span_log(roles: dict[str, str]) -> str:
     return json.dumps({"resourceSpans": [resource(*entry) for entry in roles.items()]})
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("log", [service_log, shiviz_log, span_log])
 def test_a_group_from_the_file_name_is_not_split(tmp_path: Path, log: Callable[[dict[str, str]], str]) -> None:
     texts = {

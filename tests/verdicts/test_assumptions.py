@@ -146,6 +146,7 @@ def test_assumption_only_removes_runs() -> None:
     assert checks["free"].settings["assumptions"] == "false"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ENGINES)
 def test_assumption_is_waived_only_by_the_crash_of_a_process_that_it_reads(engine: str) -> None:
     text = """protocol Example
@@ -188,6 +189,7 @@ check no_more: only = while_up expect holds
         assert check.met, f"{check.name}: {check.reason}"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ENGINES)
 def test_absent_process_is_not_checked_for_a_crash(engine: str) -> None:
     """There is no holder, so the process of `holder.using` must not be looked up unless the condition reads it."""
@@ -217,6 +219,7 @@ HOLDS, FAILS = "check all expect holds", "check all expect violates expired_neve
 NEVER = "\ninvariant expired_never: not (Lock.free and (forall c in Client: not c.using))\n"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("expect", [HOLDS, FAILS])
 def test_without_its_proof_a_check_is_never_met(expect: str) -> None:
     right, wrong = (
@@ -423,6 +426,7 @@ def test_a_bounded_check_lists_the_cycles_that_it_has_not_checked():
     assert any("patience is not suppressed" in text for text in check.assumptions)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("limit", "count"), [(2, 0), (9, 1)])
 def test_a_check_warns_if_its_constants_make_the_proof_vacuous(limit, count):
     check = result_of(watcher(f"check c: LIMIT = {limit} expect holds"))
@@ -473,6 +477,7 @@ check c expect holds
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ["reference", "native"])
 @pytest.mark.parametrize(
     ("changes", "met"),

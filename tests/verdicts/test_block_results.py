@@ -42,6 +42,7 @@ def names(report):
     return [question.name for file in report.files for question in file.questions]
 
 
+@pytest.mark.second_tier
 def test_a_file_of_blocks_alone_has_no_check():
     report = dscheck.check_text(BLOCKS)
     assert names(report) == ["sheet", "lease", "all"]

@@ -73,6 +73,7 @@ process Node:
         system_of(text)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("premise", "is_vacuous"), [("always (not Generator.issued)", True), ("eventually Generator.issued", False)]
 )
@@ -83,6 +84,7 @@ def test_premise_that_stops_time_is_vacuous(premise, is_vacuous):
     assert any(warning.kind == "vacuity" for warning in check.warnings) == is_vacuous
 
 
+@pytest.mark.second_tier
 def test_more_precise_search_keeps_the_warnings_about_vacuity():
     check = first_check("""
 protocol Polls
@@ -132,6 +134,7 @@ process Other:
     assert any("Other.idle" in assumption for assumption in check.assumptions) == is_assumed
 
 
+@pytest.mark.second_tier
 def test_safety_violation_is_found_beyond_an_unconfirmed_cycle():
     system = system_of(CASES["strong"].replace("\ncheck ", "\ninvariant idle: Worker.served == none\ncheck "))
 
@@ -153,6 +156,7 @@ def test_anchored_timers_keep_the_real_runs(case, shown):
     assert shown in {*found.violations, *found.witnesses}
 
 
+@pytest.mark.second_tier
 def test_liveness_is_unknown_if_the_search_for_diverging_time_is_cut_short():
     assert first_check(CASES["retry_until"], limits=Limits(max_states=12), reduce="none").outcome is Outcome.UNKNOWN
 
@@ -186,6 +190,7 @@ process Generator:
     assert first_check(text).outcome is Outcome.VIOLATED
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("case", "is_real"), [("spin", False), ("stamped_oldest", False), ("alternating_versions", True)]
 )
@@ -228,6 +233,7 @@ def test_generous_deadline_keeps_the_verdict(claims, outcome, budget, monkeypatc
     assert first_check(LATE_BUG + claims).outcome is outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("claim", "is_vacuous"),
     [("progress p: Node.ticks == 1 and not Node.odd ~> Node.ticks == 0", True), ("eventually p: Node.odd", False)],

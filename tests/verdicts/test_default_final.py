@@ -42,6 +42,7 @@ def ends_of(text, **options):
     return remark.detail.splitlines()[:-1]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("options", [{}, {"engine": "reference"}, {"reduce": "all"}, {"reduce": "none"}], ids=str)
 def test_waiting_nodes_are_shown_with_every_engine_and_reduction(options):
     heading = "runs end with (Node.mine, Node.queue, Node.granted not shown):"

@@ -27,6 +27,7 @@ def checked(declaration, expectation, **options):
     return dscheck.check_text(f"{COUNTER}{declaration}\ncheck c: expect {expectation}\n", **options)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ["native", "reference"])
 @pytest.mark.parametrize(
     ("declaration", "reason"),

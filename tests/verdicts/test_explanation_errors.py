@@ -55,6 +55,7 @@ def break_function(monkeypatch, tmp_path):
     return plant
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("declaration", "broken", "met"),
     [

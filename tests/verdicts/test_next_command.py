@@ -57,6 +57,7 @@ def explored(output, capsys, monkeypatch):
     return capsys.readouterr().out.rpartition("    start  ")[2]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("case", CASES)
 def test_the_next_command_opens_the_printed_run(case, tmp_path, capsys, monkeypatch):
     text, options = CASES[case]

@@ -20,6 +20,7 @@ def test_as_many_states_and_steps_as_the_engine_counts(spec, check):
         assert len(graph) >= result.statistics.states
 
 
+@pytest.mark.second_tier
 def test_a_path_to_a_broken_state_is_as_short_as_the_counterexample():
     import networkx as nx
 

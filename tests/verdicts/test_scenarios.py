@@ -55,6 +55,7 @@ def scenario(lines, header=""):
     return dscheck.check_text(f"{LOCK}scenario s: {header}\n{body}", checks="s")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("header", "lines", "problem"),
     [
@@ -133,6 +134,7 @@ def test_formatting_keeps_the_new_forms():
     assert format_spec(SourceFile("lock", text)) == text
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", sorted(FORMATS.keys() - {"dot", "scenario"}))
 def test_a_failed_scenario_has_every_format(name):
     assert render_report(scenario(SECOND, "from first"), name)

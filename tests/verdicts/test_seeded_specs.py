@@ -34,6 +34,7 @@ process B:
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("claim", "name", "length"),
     [
@@ -58,6 +59,7 @@ def test_random_runs_find_a_deadlock_with_timestamps(capsys):
     assert (code, check["outcome"]) == (0, "deadlock")
 
 
+@pytest.mark.second_tier
 def test_random_runs_that_find_nothing_are_unknown(capsys):
     code, check = run_check(capsys, "simulate", SPECS / "paxos.dsc", "--judge", "--runs", 100)
     assert (code, check["states"] >= 10_000) == (3, True)
@@ -92,6 +94,7 @@ def test_reachable_property_has_a_witness(capsys):
     }
 
 
+@pytest.mark.second_tier
 def test_a_deadlock_names_the_wait_cycle(capsys):
     _, check = run_check(capsys, "check", SPECS / "maekawa.dsc", "--check", "without")
     assert [reason["text"] for reason in check["counterexamples"][0]["why"][-2:]] == [

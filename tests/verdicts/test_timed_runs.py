@@ -150,6 +150,7 @@ PROPERTIES = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("declaration", PROPERTIES.values(), ids=PROPERTIES)
 def test_run_that_one_clock_forbids_gives_unknown(declaration):
     check = only_check(f"{ONE_CLOCK}{declaration}\n")
@@ -167,6 +168,7 @@ def test_longer_possible_run_replaces_impossible_one(declaration):
     assert Fraction(times(run)[2]) >= 1
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ["native", "reference", "definition"])
 def test_replacement_is_proven_shortest(engine):
     text = f"{ONE_CLOCK}invariant p: not P.early\ncheck c: HOPS = 3 expect violates p in 4 steps\n"
@@ -206,6 +208,7 @@ def test_scenario_takes_only_steps_that_one_clock_allows(line, met):
     assert only_check(f"{ONE_CLOCK}scenario s:\n    {line}\n").met is met
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("a", "b", "drift", "time", "expected"),
     [
@@ -249,6 +252,7 @@ def test_missed_deadline_is_explained_with_its_limits():
     ]
 
 
+@pytest.mark.second_tier
 def test_deadline_that_one_clock_keeps_is_missed_only_after_later_step():
     """After `short`, `long` follows within about 1, and not within the 3 that separate bounds allow."""
     text = f"{ONE_CLOCK}progress p: not running(P.short) ~> GOAL within 2\n"
@@ -264,6 +268,7 @@ def test_deadlock_names_timeout_that_waits():
     assert "timer P.short = expired, but its timeout waits" in statements(run.why)
 
 
+@pytest.mark.second_tier
 def test_cycle_of_lasso_repeats_in_time():
     assert "each round of the cycle takes 100" in statements(retry_run("never").why)
 
@@ -371,6 +376,7 @@ def test_saved_report_keeps_times():
     assert render_report(report_from_json(saved, "saved.json"), "svg") == render_report(retry_report(), "svg")
 
 
+@pytest.mark.second_tier
 def test_explorer_offers_steps_with_their_waiting_times():
     source = SourceFile("retry.dsc", RETRY)
     start = Position(source, RunLink(check="late"))

@@ -89,6 +89,7 @@ check c: {settings}, network.loss = 1, network.duplicate = 1 expect holds
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("start", "settings", "unused"),
     [
@@ -166,6 +167,7 @@ check c: {settings} expect holds
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("kept", "fault", "scarce", "ample"),
     [

@@ -92,6 +92,7 @@ def test_a_retrieved_exception_keeps_a_generator_open_only_as_long_as_on_a_real_
     explore_node(main, bound=0, samples=0)
 
 
+@pytest.mark.second_tier
 def test_a_retrieved_exception_frees_the_variables_of_its_job():
     def fail(references):
         resource = set()

@@ -65,6 +65,7 @@ def test_uptime_starts_the_monotonic_clocks_later(uptime):
         explore_node(main, uptime=uptime, pause=1)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("after", [(), "proxy"])
 def test_a_node_starts_after_a_server_that_first_calls_another(after):
     async def proxy(node):
@@ -178,6 +179,7 @@ def test_most_samples_with_pauses_complete_a_request():
     assert sum(completed) > 0.9 * len(completed)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("handling", ["caught", "raised again", "wrapped", "forgotten"])
 def test_an_exception_that_is_pending_at_the_end_fails_only_if_it_is_not_handled_later(handling):
     async def fail():

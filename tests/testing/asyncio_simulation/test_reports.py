@@ -51,6 +51,7 @@ def test_a_pass_counts_distinct_schedules_and_recommends_faults():
     assert len(str(result).splitlines()) == 3
 
 
+@pytest.mark.second_tier
 @pytest.mark.filterwarnings("ignore:the main function")
 def test_a_pass_has_at_most_six_lines_and_keeps_all_notes():
     async def main(node):
@@ -62,6 +63,7 @@ def test_a_pass_has_at_most_six_lines_and_keeps_all_notes():
     assert "stuck" in str(result)
 
 
+@pytest.mark.second_tier
 def test_samples_do_not_wait_for_the_bounded_search():
     async def main(node):
         assert first.setdefault("number", number := random.random()) == number
@@ -73,6 +75,7 @@ def test_samples_do_not_wait_for_the_bounded_search():
         explore_node(main, pause=1)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("pause", "verb"), [(0, "postpone"), (1, "pause")])
 def test_a_failure_lists_a_pause_only_if_pauses_are_on(pause, verb):
     def scenario(world):
@@ -120,6 +123,7 @@ def test_a_reset_loses_a_reply_and_is_recommended_for_tcp(retry_is_safe):
         assert_explored(scenario, reset=1, samples=10)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("fails", [False, True])
 def test_a_failure_shows_only_the_output_of_its_run(fails, capsys, caplog):
     async def main(node):

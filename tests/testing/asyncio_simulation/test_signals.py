@@ -64,11 +64,13 @@ def test_the_handler_of_a_signal_from_a_job_runs_on_the_loop():
     explore_node(main)
 
 
+@pytest.mark.second_tier
 def test_ending_the_process_is_unknown():
     with pytest.raises(SimulationUnknown, match=r"os\._exit\(\) cannot be simulated"):
         explore_node(lambda node: os._exit(1))
 
 
+@pytest.mark.second_tier
 def test_each_node_has_its_own_handlers():
     async def main(node):
         calls = []
@@ -109,6 +111,7 @@ def test_an_alarm_for_an_outer_handler_is_unknown(set_timer):
         signal.setitimer(signal.ITIMER_REAL, *previous)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "send",
     [signal.raise_signal, _thread.interrupt_main, lambda number: signal.pthread_kill(threading.get_ident(), number)],

@@ -33,6 +33,7 @@ def text_of(call, *arguments, **named):
 # --- specs --------------------------------------------------------------------------------------
 
 
+@pytest.mark.second_tier
 def test_holds():
     result = dscheck.assert_holds(LOCK, "mutex", N=3)
     assert (result.settings["N"], result.met) == ("3", True)
@@ -48,16 +49,19 @@ def test_holds_of_all_properties_when_none_is_named():
     assert "next" not in text, "no command knows this check"
 
 
+@pytest.mark.second_tier
 def test_assert_holds_accepts_a_depth_bound():
     assert dscheck.assert_holds(LOCK, max_steps=5).outcome == "holds_within"
     assert "in_order" in text_of(dscheck.assert_holds, LOCK, max_steps=6)
 
 
+@pytest.mark.second_tier
 def test_unknown_is_a_failure():
     assert "limit of 3 states" in text_of(dscheck.assert_holds, LOCK, "mutex", max_states=3)
     assert "does not violate mutex" in text_of(dscheck.assert_violates, LOCK, "mutex", REMEMBERS=False, max_states=3)
 
 
+@pytest.mark.second_tier
 def test_violates():
     run = dscheck.assert_violates(LOCK, "mutex", REMEMBERS=False)
     assert (run.property, run.length) == ("mutex", 6)
@@ -66,11 +70,13 @@ def test_violates():
     assert "does not violate mutex" in text_of(dscheck.assert_violates, LOCK, "mutex")
 
 
+@pytest.mark.second_tier
 def test_a_deadlock_is_a_violation():
     assert dscheck.assert_violates(LOCK, "deadlock", settings={"network.loss": 1}).property == "deadlock"
     assert "does not violate deadlock" in text_of(dscheck.assert_violates, UPDATE, "deadlock", LOCK=True)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("arguments", "named", "expected"),
     [
@@ -164,6 +170,7 @@ def test_a_recorder_makes_a_causal_trace(tmp_path):
         recorder.receive("Server", "m9")
 
 
+@pytest.mark.second_tier
 def test_each_process_has_its_own_recorder(tmp_path):
     client, server = dscheck.TraceRecorder(), dscheck.TraceRecorder()
     first = client.send("Client[0]", "Server", "Request")
@@ -357,6 +364,7 @@ def test_a_model_of_the_wrong_type_is_refused_with_a_remedy():
         dscheck.assert_linearizable([{"node": "a", "kind": "invoke", "f": "read"}], model=object())
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("keyword", ["complete", "finished", "durations", "slack", "skew"])
 @pytest.mark.parametrize("spec", ["gate.dsc", None])
 def test_keyword_that_names_a_constant_sets_the_constant(tmp_path, monkeypatch, keyword, spec):

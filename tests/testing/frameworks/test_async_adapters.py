@@ -115,6 +115,7 @@ def test_a_discarded_assertion_fails_the_test(spec, program, method):
         dscheck.drive(counter, spec, ["Counter add"])
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("program", "ignored"),
     [*((program, []) for program in discarded_assertions.EXPECTING), (discarded_assertions.in_task, ["tests.support"])],
@@ -366,6 +367,7 @@ def test_an_unhandled_exception_of_a_task_or_callback_fails_the_test(spec, start
         dscheck.drive(counter, spec, ["Counter add"])
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("is_cancelled", [False, True])
 @pytest.mark.parametrize(
     "start",
@@ -418,6 +420,7 @@ def test_an_unhandled_exception_does_not_replace_a_deviation(spec):
         dscheck.drive(Crashing(limit=0), spec, ["Counter add"])
 
 
+@pytest.mark.second_tier
 def test_an_exception_that_the_caller_is_handling_hides_no_failure(spec):
     class Blind(Counter):
         def observe(self):

@@ -82,6 +82,7 @@ def test_each_python_model_imports_the_modules_of_its_own_folder(pytester):
     run().assert_outcomes(passed=1, failed=1)
 
 
+@pytest.mark.second_tier
 def test_a_copy_of_a_project_does_not_inherit_the_result_for_another_python_model(pytester, monkeypatch):
     def run(folder):
         monkeypatch.chdir(folder)
@@ -118,6 +119,7 @@ def test_a_file_that_a_shared_module_reads_on_import_invalidates_every_result(py
     run().assert_outcomes(failed=2)
 
 
+@pytest.mark.second_tier
 def test_a_model_that_appears_beside_the_trace_of_a_sidecar_invalidates_the_cached_result(pytester):
     def run():
         return pytester.runpytest_inprocess("-p", "dscheck.integrations.pytest_plugin", "a.trace.toml")

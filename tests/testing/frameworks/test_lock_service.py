@@ -76,6 +76,7 @@ def test_a_bug_is_found_by_driving(adapter, tmp_path, bug):
     assert [finding.check for finding in report.traces[0].findings if finding.outcome == "rejected"] == ["conformance"]
 
 
+@pytest.mark.second_tier
 def test_service_log_is_accepted(adapter, tmp_path, monkeypatch, capsys):
     log = recorded_log(adapter(3))
     dscheck.assert_causal(log)

@@ -91,6 +91,7 @@ def test_the_summary_has_one_line_per_failure(specs, run):
     )
 
 
+@pytest.mark.second_tier
 def test_a_node_id_selects_a_check(specs, run):
     run("specs/mutex.dsc::two").assert_outcomes(failed=1)
     run("specs/mutex.dsc::sweep[N=3]").assert_outcomes(passed=1)
@@ -101,11 +102,13 @@ def test_stop_at_the_first_failure(specs, run):
     run("-x").assert_outcomes(failed=1)
 
 
+@pytest.mark.second_tier
 def test_last_failed_reruns_only_failures(specs, pytester):
     pytester.runpytest_inprocess("-p", PLUGIN).assert_outcomes(passed=1, failed=2)
     pytester.runpytest_inprocess("-p", PLUGIN, "--lf").assert_outcomes(failed=2)
 
 
+@pytest.mark.second_tier
 def test_options_and_settings(specs, run, pytester):
     run("-k", "sweep")
     assert specs[-1][1].engine == "auto"
@@ -117,6 +120,7 @@ def test_options_and_settings(specs, run, pytester):
     assert specs[-1][1].engine == "other"
 
 
+@pytest.mark.second_tier
 def test_settings_of_the_native_engine(specs, run, pytester, monkeypatch):
     monkeypatch.delenv("PYTEST_XDIST_WORKER_COUNT", raising=False)
     run("-k", "sweep")
@@ -135,6 +139,7 @@ def test_concurrent_workers_share_machine_resources(specs, run, monkeypatch):
     assert (specs[-1][1].native.workers, specs[-1][1].limits.max_memory) == (2, 1000)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("setting", ["dscheck_max_states", "dscheck_workers", "dscheck_timeout", "dscheck_marks"])
 def test_a_non_numeric_setting(specs, run, pytester, setting):
     pytester.makeini(f"[pytest]\n{setting} = lots")
@@ -144,6 +149,7 @@ def test_a_non_numeric_setting(specs, run, pytester, setting):
     assert specs == []
 
 
+@pytest.mark.second_tier
 def test_a_spec_with_an_error_is_a_collection_error(specs, run, monkeypatch):
     def fails(path):
         text = "protocol X\nconst = 3\n"
@@ -157,6 +163,7 @@ def test_a_spec_with_an_error_is_a_collection_error(specs, run, monkeypatch):
     result.stdout.no_fnmatch_line("*pytest_plugin.py*")
 
 
+@pytest.mark.second_tier
 def test_an_internal_error_shows_its_traceback(specs, run, monkeypatch):
     def fails(paths, options, **rest):
         raise ZeroDivisionError("ours")
@@ -165,6 +172,7 @@ def test_an_internal_error_shows_its_traceback(specs, run, monkeypatch):
     run("-k", "two").stdout.fnmatch_lines(["*ZeroDivisionError: ours"])
 
 
+@pytest.mark.second_tier
 def test_an_internal_error_during_collection_does_not_stop_pytest(specs, run, monkeypatch, pytester):
     def fails(path):
         raise ZeroDivisionError("ours")
@@ -176,6 +184,7 @@ def test_an_internal_error_during_collection_does_not_stop_pytest(specs, run, mo
     result.stdout.fnmatch_lines(["*ZeroDivisionError: ours", "FAILED specs/mutex.dsc::fault*"])
 
 
+@pytest.mark.second_tier
 def test_an_interrupted_check_stops_the_run(specs, run, monkeypatch, samples):
     report = samples["unknown"]
     check = dataclasses.replace(report.checks[1], interrupted=True)
@@ -223,6 +232,7 @@ def test_other_files_are_left_alone(specs, run, pytester):
     assert result.ret == pytest.ExitCode.NO_TESTS_COLLECTED
 
 
+@pytest.mark.second_tier
 def test_the_plugin_imports_only_pytest():
     import subprocess
     import sys
@@ -284,6 +294,7 @@ process Lamp:
 """
 
 
+@pytest.mark.second_tier
 def test_a_passing_check_shows_its_assumptions_and_vacuity_warnings(pytester):
     path = pytester.makefile(".dsc", lamp=VACUOUS)
     report = dscheck.check(path, store="fingerprint")
@@ -297,6 +308,7 @@ def test_a_passing_check_shows_its_assumptions_and_vacuity_warnings(pytester):
         assert {f"dscheck: lamp.dsc::everything: {text}" for text in texts} <= set(result.outlines)
 
 
+@pytest.mark.second_tier
 def test_passing_assertions_show_their_warnings_in_the_summary(pytester):
     pytester.makefile(".txt", lamp=VACUOUS)
     pytester.makepyfile(
@@ -326,6 +338,7 @@ def test_passing_assertions_show_their_warnings_in_the_summary(pytester):
     result.stdout.fnmatch_lines(["dscheck: test_it.py::test_history: *real-time order*"])
 
 
+@pytest.mark.second_tier
 def test_only_a_failing_check_is_compared_with_a_partner(pytester, run, monkeypatch):
     compared = []
     monkeypatch.setattr("dscheck.verdicts.partner_checks._contrast", lambda check, _: compared.append(check.plan.name))

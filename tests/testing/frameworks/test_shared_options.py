@@ -48,6 +48,7 @@ def test_keyword_that_names_a_timing_parameter_sets_it():
     assert dscheck.assert_conforms([{"node": "Node", "action": "tick"}], "counter.dsc", order=2, strict=True)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("mapping", ["who.map", "plain", "node = who"])
 def test_mapping_is_a_path_or_text(mapping):
     for name in ("who.map", "plain"):
@@ -58,6 +59,7 @@ def test_mapping_is_a_path_or_text(mapping):
         dscheck.verify("roles.log", mapping="gone.map")
 
 
+@pytest.mark.second_tier
 def test_sidecar_checks_its_folder_again_when_a_file_changes(pytester):
     logs = pytester.mkdir("logs")
     (logs / "a.log").write_text(JOBS, "utf-8")
@@ -68,6 +70,7 @@ def test_sidecar_checks_its_folder_again_when_a_file_changes(pytester):
     pytester.runpytest(*PLUGIN).assert_outcomes(failed=1)
 
 
+@pytest.mark.second_tier
 def test_pytest_lists_warnings_and_fails_only_with_strict(pytester):
     verified()
     sidecar = 'trace = "job.log"\nrules = "rules.dsc"\n'

@@ -61,6 +61,7 @@ def mutated(draw: st.DrawFn) -> list[Event]:
     return renumbered(events)
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(mutated())
 def test_clocks_alone_are_rejected_exactly_if_a_claimed_past_is_impossible(events: list[Event]) -> None:
@@ -72,6 +73,7 @@ def test_clocks_alone_are_rejected_exactly_if_a_claimed_past_is_impossible(event
         assert finding.reason
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(mutated())
 def test_clocks_with_messages_are_rejected_exactly_if_they_differ_from_the_computed_ones(events: list[Event]) -> None:
@@ -84,6 +86,7 @@ def test_clocks_with_messages_are_rejected_exactly_if_they_differ_from_the_compu
     assert (finding.outcome is ACCEPTED) == clocks_are_exact(events), finding.reason
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(), st.data())
 def test_missing_events_are_accepted_if_gaps_are_declared(events: list[Event], data: st.DataObject) -> None:
@@ -97,6 +100,7 @@ def test_missing_events_are_accepted_if_gaps_are_declared(events: list[Event], d
             assert order.before(i, j) == graph.has_edge(events.index(first), events.index(second))
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(), st.randoms(use_true_random=False))
 def test_happens_before_equals_reachability(events: list[Event], random) -> None:
@@ -112,6 +116,7 @@ def test_happens_before_equals_reachability(events: list[Event], random) -> None
                 assert not order.before(i, j) or heights[i] < heights[j]
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(), st.data())
 def test_a_cycle_of_messages_is_found_and_named(events: list[Event], data: st.DataObject) -> None:
@@ -148,6 +153,7 @@ def test_a_file_in_causal_order_has_no_effect_before_its_cause(events: list[Even
             assert (finding.outcome is ACCEPTED) == ordered, finding.reason
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(), st.data())
 def test_lamport_clocks_grow_along_every_cause(events: list[Event], data: st.DataObject) -> None:

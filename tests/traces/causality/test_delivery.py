@@ -43,6 +43,7 @@ def test_delivery_order_agrees_with_pairwise_comparison(events: list[Event]) -> 
         assert (lost.kind == "sent but not received") == (len(sends) > len(messages))
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(), st.data())
 def test_delivery_before_its_send_is_rejected(events: list[Event], data: st.DataObject) -> None:

@@ -77,6 +77,7 @@ def can_be_completed(events):
     return any(fit(recorded | dict(zip(missing, chosen, strict=True))) for chosen in product(*choices))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(10), pytest.param(range(10, 600), marks=pytest.mark.slow)])
 def test_gaps_are_accepted_exactly_if_some_contexts_fit(seeds):
     for seed in seeds:

@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 import networkx as nx
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -25,6 +26,7 @@ def recorded_edges(events: list[Event]) -> nx.DiGraph:
     return graph
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(), st.data())
 def test_clocks_and_messages_count_together(events: list[Event], data: st.DataObject) -> None:
@@ -72,6 +74,7 @@ def test_clocks_and_messages_that_contradict_each_other_leave_no_order() -> None
     assert delivery.check(trace).kind == "received before sent"
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(lossy=False), st.data())
 def test_a_contradiction_is_found_and_named(events: list[Event], data: st.DataObject) -> None:
@@ -93,6 +96,7 @@ def test_a_contradiction_is_found_and_named(events: list[Event], data: st.DataOb
             assert first == second or closure.has_edge(first, second)
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(lossy=False), st.data())
 def test_lamport_clocks_must_grow_across_unclocked_events(events: list[Event], data: st.DataObject) -> None:

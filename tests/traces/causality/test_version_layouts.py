@@ -23,6 +23,7 @@ from tests.traces.causality.test_missing_writes import (
 )
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(3), pytest.param(range(3, 200), marks=pytest.mark.slow)])
 def test_a_trace_that_breaks_a_rule_gets_no_plain_acceptance(seeds):
     for seed in seeds:

@@ -117,6 +117,7 @@ def could_be_a_store(events: list[Event]) -> bool:
     return True
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(stores())
 def test_dotted_version_store_is_accepted(events: list[Event]) -> None:
@@ -166,6 +167,7 @@ def test_store_trace_is_rejected_exactly_if_no_execution_produces_it(events: lis
         assert finding.core
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(stores(), st.data())
 def test_missing_writes_are_accepted_if_gaps_are_declared(events: list[Event], data: st.DataObject) -> None:

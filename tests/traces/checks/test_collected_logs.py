@@ -147,6 +147,7 @@ CASES = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("steps", "options", "outcome"), CASES.values(), ids=CASES)
 def test_compose_log(tmp_path, steps, options, outcome):
     (path := tmp_path / "all.log").write_text(compose(steps))
@@ -173,6 +174,7 @@ def test_folder_with_a_file_for_each_container(tmp_path, steps, options, outcome
     assert (report.outcome, report.errors) == (outcome, ()), str(report)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "case",
     [
@@ -202,6 +204,7 @@ def test_hold_without_release_names_the_lease(tmp_path):
     assert "--lease" in str(dscheck.verify(path))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("steps", "options"),
     [
@@ -243,6 +246,7 @@ CUT_OR_NOT = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("case", "outcome"), CUT_OR_NOT.items())
 def test_complete_log_is_excused_only_by_restarts(tmp_path, case, outcome):
     steps, options, if_cut = CASES[case]
@@ -250,6 +254,7 @@ def test_complete_log_is_excused_only_by_restarts(tmp_path, case, outcome):
     assert ("--complete" in str(dscheck.verify(tmp_path / "all.log", **options))) == (if_cut == "unknown")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("steps", "options"),
     [
@@ -288,6 +293,7 @@ SAMPLED = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("steps", "options", "outcome"), SAMPLED.values(), ids=SAMPLED)
 def test_violation_that_gaps_explain_is_unknown(tmp_path, steps, options, outcome):
     steps = [("a", IDLE), ("b", IDLE), *steps]
@@ -380,6 +386,7 @@ def test_replica_that_begins_later_needs_indices(tmp_path, later, index, outcome
     assert dscheck.verify(path, rules=rules).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("pid", "value", "outcome"), [(8, 3, "accepted"), (8, 1, "rejected"), (7, 3, "unknown")])
 def test_declared_client_restarts_with_a_new_syslog_tag(tmp_path, pid, value, outcome):
     steps = [*write(7, 1), *write(7, 2), write(7, 3)[0], *read(pid, value)]

@@ -171,6 +171,7 @@ CASES = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("operations", "outcome"), CASES.values(), ids=CASES)
 def test_short_history_is_rejected_if_declared_complete(tmp_path, operations, outcome):
     assert verify(tmp_path, serial(*operations)).outcome == outcome
@@ -182,6 +183,7 @@ def test_no_cut_excuses_a_duplicated_element(tmp_path):
     assert verify(tmp_path, events, workload="set").outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("prefix", "outcome"), [("", "rejected"), ("worker-{}  | ", "unknown")])
 def test_late_consumer_excuses_a_skipped_value_only_in_a_log_of_its_own(tmp_path, prefix, outcome):
     calls = [("a", "put", 1), ("a", "put", 2), ("b", "get", 2)]

@@ -247,6 +247,7 @@ def test_a_sequence_number_cannot_be_continued_beyond_64_bits(tmp_path):
     assert run(["verify", str(path)]) == 2
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("separate", [False, True])
 def test_a_clock_that_steps_back_does_not_hide_a_read_from_the_future(separate, tmp_path):
     kinds = ("invoke", "ok")
@@ -266,6 +267,7 @@ def test_a_clock_that_steps_back_does_not_hide_a_read_from_the_future(separate, 
     assert_result(verify([100, 110, 109, 130], order="total"), UNKNOWN if separate else ACCEPTED)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("restorable", [400, 50_000])
 def test_an_observation_does_not_release_a_lock_in_a_long_trace(restorable, tmp_path, monkeypatch):
     monkeypatch.setattr("dscheck.traces.events.packed_events.MAX_RESTORABLE_EVENTS", restorable)

@@ -20,6 +20,7 @@ AHEAD = "n1 applies 1; n1 applies 2; n2 applies 1"
 NAMED = "alice applies 1; bob applies 1"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("log", "outcome"),
     [

@@ -27,6 +27,7 @@ def verify_files(folder, *files, **options):
     return dscheck.verify(paths, merge=True, **options)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "options",
     [

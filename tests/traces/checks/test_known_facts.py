@@ -95,6 +95,7 @@ LOCK = "node,lock,hold,ts\na,L,true,1\na,L,false,2\nb,L,true,3\nb,L,false,4\n"
 HISTORY = "node,kind,f,value,ts\na,invoke,write,1,1\na,ok,write,1,2\nb,invoke,read,,3\nb,ok,read,{},4\n"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("text", "check", "outcome"),
     [

@@ -122,6 +122,7 @@ def test_a_term_that_must_fall_is_never_accepted(count: int, gaps: bool, sort: b
             assert any(GUESS in note for note in report.traces[0].notes), case
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("layout", "exit_code"),
     [
@@ -139,6 +140,7 @@ def test_a_file_follows_the_events_whose_count_it_continues(layout: str, exit_co
     assert dscheck.verify(laid_out(layout), merge=True).exit_code() == exit_code
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("layout", "settings", "exit_code"),
     [
@@ -228,6 +230,7 @@ LEADER = "role=leader term=1 seq="
 WRITE = ["kind=invoke f=write value=1", "kind=ok f=write value=1"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("of_b", "of_a", "exit_code"),
     [
@@ -279,6 +282,7 @@ def verified(layout: Layout) -> tuple[int, str]:
     return report.exit_code(), " ".join(report.traces[0].notes)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("seed", "count"),
     [(0, 10), pytest.param(1, 150, marks=pytest.mark.second_tier), pytest.param(2, 2000, marks=pytest.mark.slow)],
@@ -297,6 +301,7 @@ def test_no_layout_hides_a_violation_or_invents_one(seed: int, count: int) -> No
     assert unknown <= count / 50
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("layout", "sort", "exit_code"),
     [
@@ -376,6 +381,7 @@ def test_a_repeated_clock_entry_is_no_restart_if_seq_continues(entry: int, exit_
     assert dscheck.verify(native_files(x=records[:2], y=records[2:]), merge=True).exit_code() == exit_code
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("prefix", ["", "s-1  | "])
 @pytest.mark.parametrize(("naming", "epoch", "exit_code"), [(0, 4, 1), (1, 4, 1), (0, 6, 3)])
 def test_a_node_is_carried_across_rotations(
@@ -407,6 +413,7 @@ def test_a_numbered_rotation_shows_that_the_oldest_line_is_first(layout: str, ex
     assert dscheck.verify(laid_out(layout)).exit_code() == exit_code
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("layout", "exit_code"),
     [
@@ -486,6 +493,7 @@ def test_a_common_source_does_not_order_merged_histories(tmp_path: Path) -> None
     assert dscheck.verify(str(tmp_path)).exit_code() == 3
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("older", "times", "exit_code"),
     [

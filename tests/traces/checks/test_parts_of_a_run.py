@@ -344,6 +344,7 @@ def test_a_recorded_group_need_not_be_json(groups: tuple[object, object]) -> Non
     assert dscheck.verify(recorder).exit_code() == 1
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["b", "a.1"])
 def test_merging_leaves_the_callers_traces_unchanged(tmp_path: Path, name: str) -> None:
     with (
@@ -359,6 +360,7 @@ def test_merging_leaves_the_callers_traces_unchanged(tmp_path: Path, name: str) 
     assert dscheck.verify(traces, initial=0).ok
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("untimed", [(), (0,), (1,), (2,), (3,), (1, 2)])
 @pytest.mark.parametrize("first_seq", [None, 3])
 @pytest.mark.parametrize(("later_term", "exit_code"), [(1, 1), (6, 0)])

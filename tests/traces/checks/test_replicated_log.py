@@ -130,6 +130,7 @@ def outcome_in(report) -> str | None:
     return next((one.outcome for one in report.traces[0].answered if one.check == CHECK), None)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("last", "outcome"), [("x", "accepted"), ("y", "rejected")])
 @pytest.mark.parametrize(
     ("name", "heading", "line", "mapping"),

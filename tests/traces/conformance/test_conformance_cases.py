@@ -769,6 +769,7 @@ def test_verdict(name):
     assert SUBJECTS.get(name, "") in found.reason
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("spec", ["replying tally", "loose replying tally"])
 @pytest.mark.parametrize("label", [{}, {"step": 1}])
 def test_one_delivery_records_the_sends_of_both_handlers(spec, label):
@@ -831,6 +832,7 @@ def test_simulated_votes_that_only_join_a_tally_are_accepted(spec):
         assert conforms(trace, steps_of(spec).system, steps=steps_of(spec)).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("peer", "outcome"), [("Voter[2]", "accepted"), ("Voter[0]", "rejected")])
 def test_byzantine_vote_completes_a_quorum_before_an_honest_one_arrives(tmp_path, peer, outcome):
     (spec := tmp_path / "poll.dsc").write_text(SPECS["lying poll"])
@@ -887,6 +889,7 @@ def test_entries_of_a_vector_are_compared_as_integers(recorded, outcome):
     assert verdict("stamped poll", [act("stamp", "Voter[0]", vars={"at": recorded})]).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("line", "outcome"),
     [
@@ -956,6 +959,7 @@ def test_acceptance_names_an_assignment_that_no_node_has():
 BOTH_VOTES = [TOTAL, VOTES[0], VOTES[2]]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("spec", "before", "event", "name", "right", "wrong"),
     [

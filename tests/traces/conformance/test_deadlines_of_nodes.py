@@ -58,6 +58,7 @@ def test_restarts_and_reports_of_a_crash(more, lines, expected, tmp_path):
     assert verdict(finding) == expected, finding.reason
 
 
+@pytest.mark.second_tier
 def test_late_line_before_a_crash_suggests_declaring_it(tmp_path):
     finding = of_log(tmp_path, PING + CRASH, "0 A did arm, 8990 A is unreachable, 9000 A did crash")
     assert "action=crash" in finding.reason
@@ -143,6 +144,7 @@ def write_service_log(folder, node, time):
     return folder / "run.log"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("node", "time", "expected"),
     [

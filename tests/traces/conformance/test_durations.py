@@ -36,6 +36,7 @@ def of_redis_lock(folder, workers):
     )
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("name", "expected"),
     [
@@ -74,6 +75,7 @@ def test_long_log(last_renews, expected, tmp_path):
     assert verdict(of_redis_lock(write_lease_logs(tmp_path / "run", 100, last_renews=last_renews), 3)) == expected
 
 
+@pytest.mark.second_tier
 def test_rejection_has_the_interval_its_lines_and_a_bar():
     finding = conformance(CASES / "late_renewal.log", **SILENT_SERVER)
     assert (finding.data["durations"]["logged"], finding.data["durations"]["allowed"]) == ("4.988s", "2s")
@@ -82,6 +84,7 @@ def test_rejection_has_the_interval_its_lines_and_a_bar():
     assert "--skew" not in finding.reason
 
 
+@pytest.mark.second_tier
 def test_rejection_across_nodes_names_the_skew():
     assert "--skew" in conformance(CASES / "early_expiry.log", **SILENT_SERVER).reason
 
@@ -105,12 +108,14 @@ def test_only_an_undeclared_action_that_affects_the_timer_is_suggested(folder, o
     assert (f"`{omitted}`" in finding.reason) == is_suggested
 
 
+@pytest.mark.second_tier
 def test_acceptance_lists_pauses_and_short_durations():
     finding = conformance(CASES / "stopped.log", slack="200ms", **SILENT_SERVER)
     assert [text.split()[0] for text in finding.data["durations"]["pauses"]] == ["worker-1"]
     assert any("network.delay" in text for text in finding.assumptions)
 
 
+@pytest.mark.second_tier
 def test_without_the_option_a_note_names_it():
     report = dscheck.verify(CASES / "early_expiry.log", **SILENT_SERVER)
     assert report.ok
@@ -250,6 +255,7 @@ process A:
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("winner", "expected"), [("fast", "accepted"), ("slow", "stuck")])
 def test_steps_after_a_finished_log_keep_their_durations(winner, expected, tmp_path):
     finding = of_log(tmp_path, f"{RACE}final: A.winner == {winner}\n", "0 A did arm", ACTIONS, finished=True)
@@ -303,6 +309,7 @@ def test_many_orders_of_hidden_deliveries(beats, suspicion, expected, tmp_path):
     assert verdict(of_log(tmp_path, HEARTBEATS, ", ".join(lines), HEARTBEAT_EVENTS)) == expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("first", "second"), [(1, 2), (2, 1)])
 def test_convex_hull_keeps_every_order_of_hidden_steps(first, second, tmp_path, monkeypatch):
     monkeypatch.setattr(strategy, "_STALL_STATES", -100)
@@ -373,6 +380,7 @@ def test_native_traces(more, events, options, outcome, tmp_path):
     assert finding.outcome == outcome, finding.reason
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("time", "outcome"), [(2000, "accepted"), (3500, "rejected")])
 def test_healing_another_link_renews_no_delay(time, outcome, tmp_path):
     third = "process C:\n    action call:\n        send Ping to B\nnetwork:"
@@ -388,6 +396,7 @@ def test_healing_another_link_renews_no_delay(time, outcome, tmp_path):
     assert of_trace(tmp_path, spec, [*events, delivery(time, "b")]).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("time", "outcome"), [(1000, "accepted"), (3000, "rejected")])
 @pytest.mark.parametrize("sends_only", [False, True])
 def test_late_line_of_a_send_counts_towards_the_delay(time, outcome, sends_only, tmp_path):
@@ -395,6 +404,7 @@ def test_late_line_of_a_send_counts_towards_the_delay(time, outcome, sends_only,
     assert of_trace(tmp_path, spec, [step(0, "ping"), send(time, "a")], sends_only=sends_only).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("time", "outcome"), [(1500, "accepted"), (3000, "rejected")])
 def test_timer_that_was_seen_to_expire_is_handled_without_delay(time, outcome, tmp_path):
     spec = PING.replace("t = 2s", "t = 1s..4s").replace("timeout t:", "timeout t when state == idle:")
@@ -402,6 +412,7 @@ def test_timer_that_was_seen_to_expire_is_handled_without_delay(time, outcome, t
     assert of_trace(tmp_path, spec, [step(0, "arm"), step(1500, "work"), step(time, "t")]).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("more", "outcome"), [("faults:\n    pause up to 1 of A\n", "accepted"), ("", "rejected")])
 def test_undated_timer_may_expire_during_a_pause(more, outcome, tmp_path):
     spec = PING.replace("action work:", "on start:\n        start t\n    action work when not running(t):")
@@ -419,6 +430,7 @@ def test_delay_of_a_persistent_message_is_unknown(tmp_path):
     assert of_trace(tmp_path, spec, [step(0, "arm")]).outcome == "unknown"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("action", "outcome"), [("work", "accepted"), ("t", "rejected")])
 def test_recording(action, outcome, tmp_path):
     (tmp_path / "spec.dsc").write_text(PING.replace("t = 2s", "t = 1h"))
@@ -428,6 +440,7 @@ def test_recording(action, outcome, tmp_path):
     assert conformance(recorder, spec=tmp_path / "spec.dsc").outcome == outcome
 
 
+@pytest.mark.second_tier
 def test_limit_gives_unknown(monkeypatch):
     monkeypatch.setattr(program_logs, "EFFORT", 3)
     assert conformance(CASES / "late_renewal.log", **SILENT_SERVER).outcome == "unknown"

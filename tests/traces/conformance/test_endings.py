@@ -205,6 +205,7 @@ def test_run_that_settles_is_accepted_without_a_note(verify, events, log, option
     assert "--finished" not in str(verify(events, log, finished=False, **options))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("events", "log", "options"), STUCK.values(), ids=STUCK)
 def test_stuck_run_is_rejected_only_if_finished(verify, events, log, options):
     finding = conformance(verify(events, log, **options))
@@ -240,6 +241,7 @@ def test_end_of_a_course_program(verify, events, log, options, outcome):
     assert (finding.outcome, finding.kind == "stuck") == (outcome, outcome == "rejected"), finding.reason
 
 
+@pytest.mark.second_tier
 def test_rejection_names_the_option_for_a_delivery_without_a_line(verify):
     log = "Boss sends Job to Worker; Worker got Job from Boss; Worker sends Done to Boss"
     assert "--ignore 'recv Done'" in conformance(verify("out got", log, SERVED)).reason
@@ -252,6 +254,7 @@ def test_report_before_the_last_event_of_a_node_proves_no_bad_end(verify, monkey
     assert verify("mode does", "Boss does ask; Worker is idle; Worker does nap", spec, **WORKER).ok
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("events", "outcome"), [("prepares commits becomes", "unknown"), ("becomes", "accepted")])
 def test_declared_sends_of_a_node_without_events_are_not_invented(verify, events, outcome):
     log = "rm0 votes true; rm1 votes true; rm0 becomes committed"
@@ -317,6 +320,7 @@ def test_rejection_marks_the_waiting_node_and_names_the_crash_that_would_accept(
     assert "action=crash" in finding.reason
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("options", [{}, {"sends_only": True}])
 def test_log_that_ends_before_a_send_is_rejected_although_final_holds(verify, options):
     spec = JOBS.replace(" when not asked", "").replace("up(Worker) implies Worker.mode == over", "Boss.asked")
@@ -327,6 +331,7 @@ def test_log_that_ends_before_a_send_is_rejected_although_final_holds(verify, op
     assert verify("asks out job_in", ended, spec, **options).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 def test_log_without_declarations_must_end_as_a_program_does(verify):
     assert verify("", "node=Node[0] action=crash", BULLY).ok
     assert verify("", "node=Node[2] action=crash", BULLY).outcome == "rejected"
@@ -354,6 +359,7 @@ def test_trace_with_gaps_does_not_pass(verify):
     assert not verify("", log).ok
 
 
+@pytest.mark.second_tier
 def test_limit_is_unknown_and_prints_no_note(verify, monkeypatch):
     for name in ("_FOR_VERDICT", "_FOR_NOTE"):
         monkeypatch.setattr(check, name, check._Limits(settling=1, local=0))
@@ -372,6 +378,7 @@ def test_undeclared_kill_is_rejected_with_the_remedy(program, tmp_path):
     assert "action=crash" in str(report)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("vote", "outcome"), [("true", "accepted"), ("false", "rejected")])
 def test_multicast_to_everyone_matches_no_step_that_skips_it(verify, vote, outcome):
     log = f"Coordinator prepares; rm0 votes true; rm1 votes {vote}; Coordinator commits"
@@ -420,6 +427,7 @@ def gossip(body):
     return NEWS.replace("        BODY", ":\n".join(indented))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("body", "outcome"),
     [
@@ -439,6 +447,7 @@ def test_multicast_to_nobody_matches_only_a_step_that_executes_it(verify, body, 
     assert verify("tells", "0 tells true; 1 tells true", gossip(body), finished=False).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "outcome"),
     [

@@ -65,6 +65,7 @@ def test_wrong_value_changes_the_verdict_or_is_named(seed, spec):
             assert found.outcome != "accepted" or name in listed, changed
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("spec", "record", "fields"),
     [

@@ -39,6 +39,7 @@ def state(first: int, second: int, time: int = 0, action: str = "", **picked: in
     return {"n": {"#map": [[0, first], [1, second]]}, "time": time, **metadata}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("states", "outcome"),
     [

@@ -52,6 +52,7 @@ def test_node_assignment_can_be_given_explicitly() -> None:
         match_nodes(two_sets, ["x"])
 
 
+@pytest.mark.second_tier
 def test_dependency_between_steps_is_named() -> None:
     assert shared_variables(system_of("ricart_agrawala", "three")) == ()
     assert shared_variables(system_of("ewd998", "three")) == ()

@@ -86,6 +86,7 @@ process Node:
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("steps", "x", "name"),
     [

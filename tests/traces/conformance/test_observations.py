@@ -32,6 +32,7 @@ def check_trace(*events, hidden=HIDDEN):
     return dscheck.verify(Trace("x", "native", "", header, placed), checks="conformance").traces[0].findings[0]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("mode", "look", "outcome"),
     [

@@ -310,6 +310,7 @@ def acted(steps: Steps, *actions: str) -> Trace:
     return of_events(steps, *(Event("Node", number, action=action) for number, action in enumerate(actions, start=1)))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("last", [1, 2])
 def test_unbounded_hidden_steps_do_not_starve_other_choices(last: int) -> None:
     (system,) = systems_of(NOISE.replace("LAST", str(last)))
@@ -319,6 +320,7 @@ def test_unbounded_hidden_steps_do_not_starve_other_choices(last: int) -> None:
     )
 
 
+@pytest.mark.second_tier
 def test_effort_limit_scales_with_trace_length() -> None:
     (system,) = systems_of(NOISE.replace("LAST", "1"))
     steps = Steps(system)

@@ -37,6 +37,7 @@ def verify(tmp_path, events, spec=None, *, declared=False, **options):
     return report
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("sent", "second", "received", "outcome"),
     [
@@ -58,6 +59,7 @@ CYCLE = "@1 b recv Ask a msg_id=1, @2 b send Ok a msg_id=2, @3 a recv Ok b msg_i
 HANDOVER = "@0 a send Hi b msg_id=0 hold=true, @5 b recv Go a msg_id=1 hold=true, @9 a send Go b msg_id=1 hold=false"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("events", "declared", "outcome"),
     [

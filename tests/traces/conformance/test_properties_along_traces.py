@@ -201,6 +201,7 @@ check all: expect violates alone
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("order", ["per-node", "causal"])
 @pytest.mark.parametrize("clocks", [False, True])
 def test_one_interleaving_does_not_establish_an_invariant(order: str, *, clocks: bool) -> None:

@@ -88,6 +88,7 @@ PINGS = "A B Ping, A B Ping"
 ASKS = "A B[0] Ask, A B[1] Ask, A B[2] Ask"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("spec", "events", "outcome"),
     [
@@ -120,6 +121,7 @@ def test_only_messages_that_were_sent_can_justify_a_step(tmp_path, spec, events,
     assert report.outcome == outcome, str(report)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("cause", "sends_only", "ok"), [(None, False, False), (None, True, True), (0, False, True), (1, False, False)]
 )

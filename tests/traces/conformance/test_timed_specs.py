@@ -30,6 +30,7 @@ def test_runs_in_which_something_waits_conform_with_a_note_on_durations(name, ch
     assert "Durations, drift and delays are ignored" in str(report)
 
 
+@pytest.mark.second_tier
 def test_a_property_with_a_deadline_is_listed_as_unchecked(tmp_path):
     assert "deadline are not checked: `gives_up`" in " ".join(
         str(verified_runs(CASES / "backoff.dsc", "sum", tmp_path)).split()
@@ -59,6 +60,7 @@ class Lease:
 OVERSLEPT = ["Client pauses", "Client timer mine expires and waits", "Client resumes", "Client timeout mine"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("settled", [False, True])
 def test_a_driven_run_with_a_pause_can_be_verified(settled):
     trace = dscheck.drive(Lease(), PAUSE, [*OVERSLEPT, "Lock timeout lease"], settled=settled)

@@ -45,6 +45,7 @@ WRONG = [
 ]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("run", RUNS.values(), ids=RUNS)
 def test_wrong_field_is_not_accepted_silently(run):
     valid = verdict("pipe", run)
@@ -108,6 +109,7 @@ FIFO = {"network.order": "fifo"}
 CHECKS = "check ordered: network.order = fifo expect holds\ncheck any_order: network.order = unordered expect holds\n"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("header", "options", "outcome", "text"),
     [
@@ -219,6 +221,7 @@ def call(function, argument, result, **fields):
     return [event | {"kind": "invoke", "value": argument, **fields}, event | {"kind": "ok", "value": result}]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("spec", "header", "events", "outcome", "text"),
     [

@@ -188,6 +188,7 @@ def test_file_for_each_node(tmp_path, logs, outcome, is_long):
     assert report.outcome == outcome, str(report)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", ["dated", "undated", "long"])
 @pytest.mark.parametrize("start", ["node {node} ", "{node} "])
 @pytest.mark.parametrize(("lines", "outcome"), SHARED_LOGS.values(), ids=SHARED_LOGS)
@@ -208,6 +209,7 @@ def test_shared_log_without_events(tmp_path, writer, outcome):
     assert verified(tmp_path, OWN.replace(' = "', ' = "node {node} '), logs).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("logs", "lease", "outcome"),
     [
@@ -254,6 +256,7 @@ def test_start_of_a_task_is_no_restart(tmp_path, opening, task, restart, is_long
         assert report.outcome == outcome, str(report)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("logs", "outcome"),
     [
@@ -295,6 +298,7 @@ def test_paused_node_is_shown_with_both_lines_and_the_remedy(tmp_path):
     assert all(text in finding.reason for text in ("n2.log:1", "n1.log:2", "action=recover"))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("case", ["later line", "line before the report", "banner", "paused, and restarted later"])
 @pytest.mark.parametrize("direction", [1, -1])
 def test_long_compose_log(tmp_path, case, direction):

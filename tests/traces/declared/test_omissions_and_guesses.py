@@ -87,6 +87,7 @@ def finding_of(folder: Path, rules: str, log: str, spec: str | None = None, **op
     return next(one for one in report.traces[0].findings if one.check == ("conformance" if spec else "causality"))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("log", "outcome"),
     [
@@ -139,6 +140,7 @@ def test_only_a_rejection_for_overtaking_mentions_fifo(tmp_path):
     assert "FIFO" not in unordered.reason
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("order", ["fifo", "unordered"])
 @pytest.mark.parametrize(("leader", "outcome"), [(0, "accepted"), (2, "rejected")])
 def test_unprinted_quorum_step_leads_to_an_observed_state(tmp_path, order, leader, outcome):
@@ -146,12 +148,14 @@ def test_unprinted_quorum_step_leads_to_an_observed_state(tmp_path, order, leade
     assert finding_of(tmp_path, VOTES, log, f"{BALLOT}network:\n    order {order}\n").outcome == outcome
 
 
+@pytest.mark.second_tier
 def test_unprinted_quorum_step_invents_no_vote(tmp_path):
     log = "0 stands; 1 votes 0; 0 leads; 2 leads"
     assert finding_of(tmp_path, VOTES, log, BALLOT.replace("on 2", "on 3")).outcome != "accepted"
     assert finding_of(tmp_path, VOTES, log, BALLOT.replace("on 2", "on 1")).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("action", "outcome"), [("save", "accepted"), ("sort", "unknown"), ("SORT", "unknown"), ("Rank", "unknown")]
 )

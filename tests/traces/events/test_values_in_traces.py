@@ -49,6 +49,7 @@ def check_trace(spec: Path, name: str, text: str) -> TraceOutcome:
     return trace.findings[0].outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("seen", "right"),
     [

@@ -44,6 +44,7 @@ def holders_of_cuts(events: list[Event]) -> Iterator[int]:
             )
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(9), st.data())
 def test_a_lock_is_exclusive_exactly_if_no_consistent_cut_has_two_holders(
@@ -65,6 +66,7 @@ def test_a_lock_is_exclusive_exactly_if_no_consistent_cut_has_two_holders(
         assert first.role == "while the other holds it"
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(st.lists(st.tuples(st.sampled_from(NODES), st.integers(0, 5)), min_size=2, max_size=5), st.booleans())
 def test_a_lock_that_is_passed_on_is_exclusive_unless_the_token_is_sent_first(
@@ -92,6 +94,7 @@ def test_a_lock_that_is_passed_on_is_exclusive_unless_the_token_is_sent_first(
         assert (finding.outcome is REJECTED) == bool(early), finding.reason
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(9), st.data())
 def test_overlap_in_a_total_order_is_found_exactly_if_two_nodes_hold_the_lock(

@@ -169,6 +169,7 @@ def test_repeated_cloudwatch_event_with_other_fields(verify, first, outcome):
     assert verify(lines(*ELECTED, *copies)).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("key", ["my-app.lock", "app:lock.name", "app/mutex", "redisLock", "dbMutex.key"])
 def test_lock_with_any_prefix(verify, key):
     sections = span("a", "hold lock", 10, 30, {key: "x"}) + span("b", "hold lock", 20, 40, {key: "x"})

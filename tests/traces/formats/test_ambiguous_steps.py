@@ -39,6 +39,7 @@ VAIN = ["release failed", "lock not released", "wait for release", "lock release
 VAGUE = ["update under lock", "try payment", "run locked", "acquire and release lock", "publish release"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", VAIN)
 def test_release_that_did_not_happen(outcome, name):
     assert outcome(ACQUIRE + span("a", name, 5, 6) + OTHER) == "rejected"

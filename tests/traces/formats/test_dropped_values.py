@@ -25,6 +25,7 @@ def spec(tmp_path):
     return path
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("log", "mapping", "expected"),
     [
@@ -62,6 +63,7 @@ def test_row_with_a_number_is_no_header(verify):
     assert verify(log).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("error", "expected"), [(0.001, "rejected"), (3, "accepted")])
 @pytest.mark.parametrize(
     ("times", "setting"),

@@ -253,6 +253,7 @@ def test_coloured_field_is_read(verified, line):
     assert verified(ROLES + line).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("numbers", ["12", "21"], ids=["Log4j 2", "logrotate"])
 @pytest.mark.parametrize(("start", "outcome"), [(3, "rejected"), (6, "accepted")])
 def test_dates_decide_the_order_of_numbered_rotations(verified, numbers, start, outcome):
@@ -299,6 +300,7 @@ def test_permission_to_skip_turns_a_second_reading_into_a_note(verified, files):
     assert verified(DOUBTED[files], skip_unmatched=True).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("read", ['"a"', "{:n 2 :n 1}"])
 def test_second_reading_is_found_in_scanned_lines(verified, monkeypatch, read):
     monkeypatch.setattr(bulk_reading, "BULK_FROM", 300)

@@ -36,6 +36,7 @@ def native(sent, received):
     return json_lines(*({"node": node, "ts": time, "vc": clock} for node, time, clock in clocks))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("layout", "pattern"), [(shiviz, TIMED), (native, None)], ids=["ShiViz", "native"])
 @pytest.mark.parametrize(
     ("earlier", "later", "options"),

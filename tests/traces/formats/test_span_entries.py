@@ -69,6 +69,7 @@ def test_what_belongs_to_a_section(verify, text, outcome):
     assert verify(text + HOLDS, skew=0).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["write", "write with retry", "update section", "hold seat"])
 @pytest.mark.parametrize("entry", [ACQUIRE, span("a", "job", 1, 2, {}, [(2, "lock acquired", JOBS)])])
 def test_acquire_continues_through_work(verify, entry, name):
@@ -96,6 +97,7 @@ def leads(node, start, end, name="lead", **values):
     return span(node, name, start, end, {"role": "leader"} | values)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("unnamed", [{"group": ""}, {"partition": "minority"}])
 @pytest.mark.parametrize("named", [{"group": "g1"}, {"shard": "1"}])
 def test_value_that_names_no_group_does_not_cut_a_leadership_short(verify, named, unnamed):

@@ -130,6 +130,7 @@ def cloudwatch(*entries):
     return lines({"events": events(*entries)})
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("export", "mark"),
     [

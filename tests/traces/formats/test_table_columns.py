@@ -72,6 +72,7 @@ def test_a_given_unit_may_conflict_with_that_of_a_column():
     assert "Convert them to one unit" in with_unit("ts,ts_err (min)", 1).unit_doubt
 
 
+@pytest.mark.second_tier
 def test_a_cell_may_be_as_long_as_a_line():
     limit = csv.field_size_limit()
     assert len(one(f"node,value\na,{'x' * 140_000}\n").events[0].value) == 140_000

@@ -23,6 +23,7 @@ def json_lines(*records):
     return "".join(json.dumps(record) + "\n" for record in records)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("header", [[], [{"format": "dscheck-trace/1"}]])
 @pytest.mark.parametrize("mapping", ["sort = time", "header.sort = time"])
 def test_native_trace_is_sorted(verified, header, mapping):

@@ -325,6 +325,7 @@ def test_another_result_does_not_hide_a_stray_false(options, fields):
     assert dscheck.verify(events, ignore_results="add", **options).outcome == "unknown"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("number", [float, Decimal])
 def test_nan_equals_itself_in_python_as_it_does_in_a_file(number):
     one, other = number("nan"), number("nan")

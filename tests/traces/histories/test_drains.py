@@ -62,6 +62,7 @@ def has_order(lines):
     return can_finish((), (0,) * len(operations))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(25), pytest.param(range(25, 1500), marks=pytest.mark.slow)], ids=len)
 def test_drains_agree_with_brute_force(seeds):
     outcomes = Counter()

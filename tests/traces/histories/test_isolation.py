@@ -201,6 +201,7 @@ def test_long_history_with_ambiguous_reads_is_rejected_or_unknown_but_not_accept
     assert finding_of(parsed(f"{ambiguous}; r z 1"), "serializable").outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("text", "processes", "levels", "anomaly"),
     [
@@ -515,6 +516,7 @@ def test_the_recorder_keeps_the_writes_of_unsuccessful_transactions(error, outco
     assert dscheck.verify(recorder).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("pattern", "levels"),
     [

@@ -274,6 +274,7 @@ def test_pruning_agrees_with_brute_force(seeds, monkeypatch):
     compare(seeds, lambda chance: random_transactions(chance, 5, staleness=2, faults=0.1, keys="xy", list_share=0.1))
 
 
+@pytest.mark.second_tier
 @sweep(30, 2_000)
 def test_causal_consistency_of_plain_operations_agrees_with_brute_force(seeds):
     def plain(one):
@@ -296,6 +297,7 @@ def test_causal_consistency_of_plain_operations_agrees_with_brute_force(seeds):
     assert outcomes["rejected"]
 
 
+@pytest.mark.second_tier
 @sweep(30, 2_000)
 def test_snapshot_isolation_rejects_exactly_the_long_forks_of_jepsens_workload(seeds):
     """Each key is written once, and a read takes a group of keys. Two reads of a group must be comparable."""
@@ -324,6 +326,7 @@ def in_shuffled_lines(chance, transactions):
     return [one._replace(start=number, end=number + 0.5) for number, one in enumerate(shuffled)]
 
 
+@pytest.mark.second_tier
 @sweep(6, 200)
 @pytest.mark.parametrize(("level", "staleness"), [(SERIALIZABLE, 0), (SI, 2)])
 @pytest.mark.usefixtures("always_pruned")
@@ -403,6 +406,7 @@ PLANTED = {  # Each anomaly violates its level in every version order, whatever 
 }
 
 
+@pytest.mark.second_tier
 @sweep(2, 60)
 @pytest.mark.parametrize("level", PLANTED)
 def test_planted_anomaly_is_rejected(level, seeds):

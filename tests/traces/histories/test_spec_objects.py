@@ -242,6 +242,7 @@ def test_unsuitable_spec_is_rejected_with_a_reason(name: str) -> None:
         made(f'protocol X "x"\n{text}')
 
 
+@pytest.mark.second_tier
 def test_both_options_name_the_object(tmp_path: Path) -> None:
     lines = [
         '{"node":"a","kind":"invoke","f":"write","value":1}',
@@ -539,6 +540,7 @@ def test_two_clients_are_not_an_ordered_process_and_its_number(step: int) -> Non
     assert "different clients" in check(sequential_trace(*calls), object_name=made(text).object({})).reason
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("field", ["model", "spec"])
 def test_a_merged_run_uses_the_spec_beside_the_file_that_names_it(field: str, tmp_path: Path) -> None:
     (tmp_path / "old").mkdir()

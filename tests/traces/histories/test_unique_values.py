@@ -68,6 +68,7 @@ def test_special_case_agrees_with_brute_force(kind, seeds):
     assert verdicts[None] <= len(seeds) * {"digits": 0.5, "stack": 0.01}.get(kind, 0), verdicts
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(15), pytest.param(range(15, 600), marks=pytest.mark.slow)], ids=len)
 @pytest.mark.parametrize("kind", ["queue", "stack", "string"])
 def test_special_case_agrees_with_search_on_prefixes(kind, seeds):
@@ -81,6 +82,7 @@ def test_special_case_agrees_with_search_on_prefixes(kind, seeds):
             assert found is None or found.linearizable is decide([prefix], shortcuts=False)[0].linearizable, seed
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", SEEDS, ids=len)
 @pytest.mark.parametrize(("kind", "put"), [("queue", "enqueue"), ("stack", "push")])
 def test_initial_values_are_like_puts_before_the_history(kind, put, seeds):
@@ -94,6 +96,7 @@ def test_initial_values_are_like_puts_before_the_history(kind, put, seeds):
         assert found is None or found.linearizable is is_linearizable(kind, before + lines), seed
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("kind", UPDATES)
 def test_replay_without_copies_agrees_with_steps(kind):
     for seed in range(30):
@@ -105,6 +108,7 @@ def test_replay_without_copies_agrees_with_steps(kind):
             assert part.object.is_legal(part.initial, calls[:end]) is expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("kind", ["queue", "stack", "string", "list", "set"])
 def test_long_history_with_timeouts_needs_no_search(kind):
     found = check(history_trace(*unique_lines(kind, Random(1), 400, 5, 0.05)), with_order=False)

@@ -256,6 +256,7 @@ def test_blocks_are_read_like_single_lines(seeds: range, tmp_path: Path) -> None
             assert general == fast, (seed, preambles)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("codec", "suffix"), [(gzip, "gz"), (bz2, "bz2"), (lzma, "xz")])
 def test_compressed_files(codec, suffix: str, tmp_path: Path) -> None:
     text = b"x" * (1 << 20) + b"\n"
@@ -311,6 +312,7 @@ def test_containers_of_one_syslog_host_keep_their_hostnames(role: str, outcome: 
     assert dscheck.verify(tmp_path / "app.log").outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "outcome"),
     [
@@ -348,6 +350,7 @@ def test_plain_pairs_agree_with_the_tokenizer():
 LEADERS = 'event won = "won term {term}" as "role=leader term={term}"\n'
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("second", "outcome"), [("n1", "accepted"), ("n2", "rejected")])
 @pytest.mark.parametrize(
     "header",

@@ -185,6 +185,7 @@ ODD_RECORDS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ODD_RECORDS)
 def test_odd_record_within_a_block(name, tmp_path):
     usual = {"date": START.timestamp(), "log": "INFO the worker took lock 0", "pod": "a"}

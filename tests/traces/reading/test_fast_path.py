@@ -62,6 +62,7 @@ def test_pipe_reports_progress() -> None:
     assert reports
 
 
+@pytest.mark.second_tier
 def test_query_selects_every_line_that_its_expression_matches() -> None:
     generator = random.Random(1)
     atoms = [
@@ -100,6 +101,7 @@ def test_query_selects_every_line_that_its_expression_matches() -> None:
     assert narrowed > 100
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("mapping", [None, MAPPINGS[2]], ids=["native fields", "mapping"])
 @pytest.mark.parametrize("prefix", PREFIXES[:3], ids=["no prefix", "compose", "kubectl"])
 @pytest.mark.parametrize("layout", [LAYOUTS[0], LAYOUTS[2]], ids=["json", "logfmt"])
@@ -121,6 +123,7 @@ def test_long_log_is_mostly_counted(layout, prefix, mapping, monkeypatch: pytest
     assert len(parsed) < USUAL.lines + 100
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("mapping", "event"),
     [

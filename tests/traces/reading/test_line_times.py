@@ -45,6 +45,7 @@ def outcome_of(folder, layout, steps, files=("ab",), **options):
     return dscheck.verify(folder, **options).outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("files", [("ab",), ("a", "b")], ids=len)
 @pytest.mark.parametrize("layout", [TEXT, UNIX, JSON], ids=["text", "unix", "json"])
 @pytest.mark.parametrize(("steps", "outcome"), REQUEST_STAMPS.values(), ids=REQUEST_STAMPS)
@@ -52,6 +53,7 @@ def test_stamp_of_a_request_is_no_clock(files, layout, steps, outcome, tmp_path)
     assert outcome_of(tmp_path, layout, steps, files) == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("files", [("ab",), ("a", "b")], ids=len)
 @pytest.mark.parametrize("layout", [TEXT, JSON], ids=["text", "json"])
 @pytest.mark.parametrize(("steps", "outcome"), COUNTERS.values(), ids=COUNTERS)
@@ -88,6 +90,7 @@ def test_mapping_chooses_the_time(rule, outcome, tmp_path):
     assert outcome_of(tmp_path, TEXT, HIDDEN_OVERLAP, mapping=tmp_path / "time.map") == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("seconds", "stamps", "outcome"),
     [("0369", "2413", "unknown"), ("0055", "1414", "unknown"), ("0000", "1234", "rejected")],

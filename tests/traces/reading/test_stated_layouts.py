@@ -58,6 +58,7 @@ def timed(layout, steps):
     return [(START + timedelta(seconds=at)).strftime(layout).replace("TEXT", text) for at, text in steps]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("layout", TIMED)
 @pytest.mark.parametrize(("seconds", "outcome"), [(20, "accepted"), (65, "rejected")])
 def test_proposed_time_decides_a_rule(layout, seconds, outcome, verify):
@@ -68,6 +69,7 @@ def test_proposed_time_decides_a_rule(layout, seconds, outcome, verify):
         assert verify(lines, rules=IN_TIME, **options).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("layout", TIMED)
 @pytest.mark.parametrize("rules", [None, 'event step = "hold={hold}" as "lock=L hold={hold}"\n'])
 @pytest.mark.parametrize(("second", "outcome"), [(30, "accepted"), (15, "rejected")])
@@ -114,6 +116,7 @@ def test_invalid_time_format_has_a_location(layout, verify):
     assert error.line == 2
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("layout", "info", "error"),
     [
@@ -129,6 +132,7 @@ def test_proposed_level_decides_a_rule(layout, info, error, verify):
         assert verify(lines, rules=NO_ERRORS, **proposal(verify(lines, rules=NO_ERRORS))).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("rules", [NO_ERRORS, 'event x = "was {level}"\n' + NO_ERRORS.replace("lines", "x")])
 @pytest.mark.parametrize(("level", "outcome"), [("eror", "rejected"), ("ER", "rejected"), ("dpanic", "accepted")])
 def test_level_like_an_error_needs_a_translation(rules, level, outcome, verify):
@@ -147,6 +151,7 @@ def test_mapped_level_finds_an_error(mapping, verify):
     assert verify(lines, rules=NO_ERRORS, mapping=mapping).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("key", ["what", "data.what"])
 @pytest.mark.parametrize(("number", "outcome"), [(2, "accepted"), (1, "rejected")])
 def test_stated_text_leaves_a_mapping_partial(key, number, outcome, verify):

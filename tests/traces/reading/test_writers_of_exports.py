@@ -127,6 +127,7 @@ def test_labels_rank_alike_in_every_format(form, shared, key, are_two, verify):
         assert verify(form(steps)).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", [dotted_log, nested_log])
 def test_object_names_the_node(form, verify):
     text = form([(1, {"node.name": "a"}, LEADS), (2, {"node.name": "b"}, LEADS)])
@@ -137,6 +138,7 @@ def test_units_of_one_host_are_nodes(verify):
     assert verify(loki([(at, {"host": "h", "unit": f"web@{at}"}, LEADS) for at in (1, 2)])).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 def test_namesake_after_the_sample_is_another_node(verify):
     first = [(1, {"pod": f"db-{at % 2}", "namespace": "east"}, "role=follower term=1") for at in range(1001)]
     last = [(2, {"pod": "db-0", "namespace": name}, LEADS) for name in ("east", "west")]
@@ -195,6 +197,7 @@ def test_tag_of_fluent_bit_is_a_label(verify):
     assert verify(text, rules=OWNER, mapping="node = tag").outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", EXPORTS)
 @pytest.mark.parametrize("key", ["slot", "kubernetes.labels.slot"])
 def test_mapping_gives_the_checks_a_label(form, key, verify):
@@ -241,6 +244,7 @@ def hits(steps, *, is_descending, has_offsets):
     return elasticsearch(sorted(listed[:: -1 if has_offsets else 1], key=lambda hit: hit[0], reverse=is_descending))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("is_descending", [False, True])
 @pytest.mark.parametrize("has_offsets", [False, True])
 @pytest.mark.parametrize("is_healthy", [False, True])
@@ -278,6 +282,7 @@ def test_each_record_has_its_own_location(form, indent, tmp_path):
             assert f"term={event.term}" in "".join(text.split("\n")[event.place.line :][:4])
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", [loki, fluent_bit])
 def test_export_is_parsed_once(form, verify, monkeypatch):
     readings = []
@@ -318,6 +323,7 @@ def test_namesakes_in_two_files_are_two_nodes(form, names, namespace, outcome, t
         assert dscheck.verify(paths, merge=True).outcome == outcome
 
 
+@pytest.mark.second_tier
 def test_namesakes_that_are_not_read_together_are_a_doubt(tmp_path):
     paths = saved(tmp_path, nested_log, {"a.log": election(1, "east"), "b.log": election(3, "west")})
     assert dscheck.verify(paths).outcome == "unknown"
@@ -457,6 +463,7 @@ SOON = 'event ran = "ran job {id}"\nrule r: forall a, b in ran: a.ts - b.ts < 5s
 NO_PANIC = 'rule r: forall e in lines: e.message != "panic"\n'
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", [dotted_log, loki, table])
 @pytest.mark.parametrize(
     ("rule", "rules"),
@@ -483,6 +490,7 @@ def test_rule_of_a_mapping_need_only_fit_one_file(tmp_path):
     assert dscheck.verify(paths, rules=rules, mapping=mapping).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("shared", [{}, {"service.name": "web"}], ids=str)
 @pytest.mark.parametrize(
     ("files", "outcome"),
@@ -555,6 +563,7 @@ def test_declared_node_needs_no_rule_of_a_mapping(node, outcome, verify):
     assert verify(text, rules=rules, mapping="node = who").outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("rule", "rules"),
     [

@@ -50,6 +50,7 @@ def all_distances(bounds: Bounds) -> list[list[Fraction | None]]:
     return found
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(systems(), st.data())
 def test_constraints_have_a_solution_or_a_negative_cycle(bounds: Bounds, data: st.DataObject) -> None:
@@ -93,6 +94,7 @@ def test_the_verdict_is_that_of_z3(given_: tuple[Trace, ClockModel]) -> None:
                 assert real.could_precede(i, j) == (solver.check(times[i] < times[j]) == z3.sat)
 
 
+@pytest.mark.second_tier
 @settings(max_examples=40, deadline=None)
 @given(timed(), st.data())
 def test_section_overlap_agrees_with_z3(given_: tuple[Trace, ClockModel], data: st.DataObject) -> None:
@@ -143,6 +145,7 @@ def test_check_is_skipped_without_bounds() -> None:
     assert clock_bounds.check(trace_of(without(events, "time"), skew=1)).outcome is NOT_ASKED
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(st.integers(-50, 50), st.lists(st.integers(0, 9), min_size=3, max_size=3), st.integers(0, 2))
 def test_the_offset_of_ntp_follows_from_the_bounds(offset: int, waits: list[int], delay_min: int) -> None:

@@ -140,6 +140,7 @@ def test_assumption_is_stated(tmp_path: Path, name: str, kind: str) -> None:
     assert kind in [assumption.kind for assumption in finding.assumptions]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("files", "expected"),
     [

@@ -53,6 +53,7 @@ def rules_without(event: str) -> str:
     return rules.replace(declaration, "")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("rules", [RULES, WITHOUT_TERM], ids=["as shipped", "wins without a term"])
 @pytest.mark.parametrize(
     ("name", "expected"),
@@ -192,6 +193,7 @@ def test_event_can_be_deleted_with_the_rules_that_its_comment_names(tmp_path, ev
     assert failures(tmp_path, HEALTHY, rules_without(event)) == set()
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("log", "expected"), [(HEALTHY, {"cluster_size"}), (HEALTHY.split("=== RUN")[-1], set())])
 def test_stated_size_fails_only_for_larger_runs(tmp_path, log, expected):
     rules = re.sub(r"event started .*\n\n(?:.+\n)+", "", RULES).replace("#     def", "def")

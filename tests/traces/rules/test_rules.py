@@ -223,6 +223,7 @@ CASES = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("rules", "log", "expected"), CASES.values(), ids=CASES)
 def test_verdict(tmp_path: Path, rules: str, log: str, expected: str) -> None:
     for thresholds in (NEVER, AT_ONCE):
@@ -339,6 +340,7 @@ def test_unmatched_wording_is_listed_with_its_nearest_template(tmp_path: Path) -
     assert any("worker {_} lost" in note for note in report.traces[0].notes)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", ["text", "json", "junit", "sarif", "github", "diagram", "svg", "html", "mermaid"])
 def test_every_format_quotes_the_witnesses(form: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["verify", JOBS[0], "--rules", JOBS[1], "--format", form]) == 1
@@ -347,6 +349,7 @@ def test_every_format_quotes_the_witnesses(form: str, capsys: pytest.CaptureFixt
     assert output.count("8f2c") >= 2
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("log", sorted((ROOT / "traces").glob("[rl]*/*.log")), ids=lambda path: path.name)
 def test_listed_templates_match_their_lines(log: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["events", str(log)]) == 0

@@ -83,6 +83,7 @@ def generated_messages(chance: random.Random) -> list[str]:
     return messages
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(20), pytest.param(range(20, 1000), marks=pytest.mark.slow)], ids=len)
 def test_every_template_can_be_pasted_and_matches_its_messages(seeds: range) -> None:
     for seed in seeds:

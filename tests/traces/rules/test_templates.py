@@ -42,6 +42,7 @@ def test_capture(text: str, message: str, value: str | None) -> None:
     assert (match and template.captures(match)["v"]) == value
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("text", "unit"),
     [
@@ -64,6 +65,7 @@ def test_long_line_without_a_match_finishes(text: str, unit: str) -> None:
     assert not template.is_repeated(message, None)
 
 
+@pytest.mark.second_tier
 def test_matches_agree_with_full_backtracking() -> None:
     chance = random.Random(1)
     pieces = {"{_}": r"\S+?", "...": ".*?", "-": "-", "=": "=", "- =": "- +=", "=-": "=-"}

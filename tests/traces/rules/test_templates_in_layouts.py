@@ -49,6 +49,7 @@ LAYOUTS: dict[str, Callable[[str], str]] = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 40), marks=pytest.mark.slow)], ids=len)
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_every_matching_line_is_an_event(layout: str, seeds: range, tmp_path: Path) -> None:

@@ -12,6 +12,7 @@ from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, fast_path
 IN_SECONDS = 'event slow = "took {t}s"\n'
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("template", "line", "more", "outcome"),
     [

@@ -39,6 +39,7 @@ def outcomes(report: TraceReport) -> str:
     return " ".join(result.outcome for result in report.traces)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("start", ["", "RUN; "])
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_runs_are_checked_separately_and_keep_their_line_numbers(tmp_path, layout, start):
@@ -50,6 +51,7 @@ def test_runs_are_checked_separately_and_keep_their_line_numbers(tmp_path, layou
     assert max(event.place.line for one in report.traces[1].answered for event in one.core) == 7 + bool(start)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("rules", "log", "expected"),
     [
@@ -71,6 +73,7 @@ def test_each_template_and_rule_must_apply_to_some_run(tmp_path, rules, log, exp
     assert outcomes(verified(tmp_path, log, rules)) == expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("rules", "log", "expected"),
     [
@@ -121,6 +124,7 @@ def test_invalid_delimiter_or_log_without_events_is_an_error(tmp_path, delimiter
     assert verified(tmp_path, "RUN; ok; RUN; ok", delimiter=delimiter).exit_code() == 2
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("last", "alone"), [("pays 2\nships 2", "accepted"), ("ships 1", "rejected")])
 def test_several_delimited_files_must_be_declared_separate(tmp_path, last, alone):
     verified(tmp_path, "RUN; pays 1; RUN; pays 1; ships 1", PAID)

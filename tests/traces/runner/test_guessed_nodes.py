@@ -111,11 +111,13 @@ CASES = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("rules", "logs", "options", "outcome"), CASES.values(), ids=CASES)
 def test_verdict_stands_unless_other_nodes_change_it(tmp_path, rules, logs, options, outcome):
     assert verified_files(tmp_path, logs, rules, **options).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("rules", [ROLES, ""], ids=["declared", "fields"])
 def test_proposed_mapping_separates_the_processes_of_syslog(tmp_path, rules):
     lines = [("box2", 5, "yields role=follower"), ("box1", 7, "wins role=leader"), ("box1", 8, "wins role=leader")]

@@ -65,6 +65,7 @@ def outcomes(folder, steps: list[str], *, is_shared: bool = True, **options) -> 
     ]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("steps", "outcome"),
     [
@@ -88,6 +89,7 @@ def test_crash_counts_from_the_last_line_of_its_process(tmp_path, steps, outcome
     assert outcomes(tmp_path, steps.split(", "), order=order) == [outcome] * 3
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seed", [*range(10), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(10, 300))])
 def test_random_crash_log_has_one_verdict_by_fields_mapping_and_declarations(tmp_path, seed):
     random = Random(seed)
@@ -110,6 +112,7 @@ def test_random_crash_log_has_one_verdict_by_fields_mapping_and_declarations(tmp
     assert (found[0] == "accepted") == is_healthy, steps
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("steps", "strict_outcome"),
     [
@@ -130,6 +133,7 @@ def test_postponed_crash_is_an_assumption(tmp_path):
     assert any("all.log:3" in text for text in report.traces[0].assumptions)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "options",
     [
@@ -144,6 +148,7 @@ def test_crash_excuses_nothing_if_later_lines_are_hidden(tmp_path, options):
     assert verified_files(tmp_path, f"{TAKEOVER}, @7 a works", **options).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("line", "outcome"),
     [
@@ -171,6 +176,7 @@ def test_crash_may_be_in_the_message_of_a_record(tmp_path, last, outcome):
     assert verified_files(tmp_path, log).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("writer", ["host={}", "client={}", "[raft.{}]"])
 @pytest.mark.parametrize(("last", "outcome"), [("n1", "unknown"), ("n2", "accepted")])
 def test_later_line_is_found_by_any_source_of_the_node(tmp_path, writer, last, outcome):
@@ -179,6 +185,7 @@ def test_later_line_is_found_by_any_source_of_the_node(tmp_path, writer, last, o
     assert verified_files(tmp_path, f"all.log: {log}").outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("last", "outcome"), [("@4", "accepted"), ("@7", "unknown")])
 def test_supervisor_may_report_a_crash(tmp_path, last, outcome):
     logs = f"a.log: @1 role=leader, {last} works | b.log: @5 role=leader | chaos.log: @3 node=a action=crash, @9 done"
@@ -190,6 +197,7 @@ def test_lines_of_the_next_run_do_not_outlive_a_crash(tmp_path):
     assert verified_files(tmp_path, log, delimiter="^=== RUN").outcome == "accepted"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("log", "is_refused"),
     [

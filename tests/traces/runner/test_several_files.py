@@ -33,6 +33,7 @@ def written(tmp_path, monkeypatch):
     return write
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "files",
     [
@@ -57,6 +58,7 @@ def test_files_of_one_run_are_one_trace(files, written):
     assert {event.place.file for event in dscheck.read_trace(names).events} == set(names)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("files", "why"),
     [
@@ -204,6 +206,7 @@ def test_abort_is_not_paired_with_a_transaction_in_another_file(sort, numbers, o
     assert dscheck.verify(names, merge=True, isolation="serializable").outcome == "unknown"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("numbers", [(1, 2, 3), (1, 3, 4), (1, 2, 2)])
 def test_restart_does_not_hide_skipped_or_repeated_numbers(numbers, written):
     first = [{"node": "a", "seq": seq, "lc": clock} for clock, seq in enumerate(numbers, 1)]
@@ -211,6 +214,7 @@ def test_restart_does_not_hide_skipped_or_repeated_numbers(numbers, written):
     assert dscheck.verify(names, merge=True).outcome == dscheck.verify(names[0]).outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("write", "read", "skew", "outcome"),
     [
@@ -243,6 +247,7 @@ CLIENT, SERVER = 3, 2
 PRODUCER, CONSUMER = 4, 5
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("one", "other", "messages"),
     [

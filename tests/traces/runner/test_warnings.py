@@ -58,6 +58,7 @@ TRACEBACKS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("log", "warns"), TRACEBACKS.values(), ids=TRACEBACKS)
 def test_only_an_uncaught_exception_is_unknown_with_strict(log, warns):
     assert verified(log).ok

@@ -100,6 +100,7 @@ def verified_text(tmp_path):
     return verify
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("line", "rules"),
     [
@@ -186,6 +187,7 @@ WRITE = "node=a kind=invoke f=write key=x"
 WRITE_MEMBERS = '"node":"a","kind":"invoke","f":"write","key":"x"'
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("write", "rules", "written", "other"),
     [

@@ -58,6 +58,7 @@ def test_labelled_field(outcome, before, line, expected):
     assert outcome((*before, line)) == expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "lines",
     [

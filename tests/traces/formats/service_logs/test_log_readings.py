@@ -74,6 +74,7 @@ def test_the_repeated_hour_of_a_region_is_not_utc():
     assert parse_date("2025-10-26 02:30:00", "Europe/Berlin").scale != "UTC"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("start", "end", "options"),
     [
@@ -92,6 +93,7 @@ def test_an_omitted_zone_or_year_is_unknown_until_given(logs, start, end, option
     assert dscheck.verify(files, **options).outcome == verdict
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("first", "second", "verdict"),
     [
@@ -339,6 +341,7 @@ def test_files_that_could_be_one_run(logs, texts, alone, automatic, together):
     assert dscheck.verify([dscheck.read_trace(file) for file in files]).outcome == automatic
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("second", "value", "options", "verdict"),
     [(2, 1, {}, "unknown"), (2, 2, {}, "accepted"), (3, 1, {}, "rejected"), (2, 1, {"skew": "1s"}, "accepted")],

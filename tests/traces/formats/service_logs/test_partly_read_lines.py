@@ -81,6 +81,7 @@ def test_ambiguous_abbreviation_needs_a_zone_that_uses_it(verified, minute, zone
     assert result.outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("layout", "outcome"),
     [

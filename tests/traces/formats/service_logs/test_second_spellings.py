@@ -49,6 +49,7 @@ def test_message_id_is_read_in_json_without_a_level(verified, text):
     assert verified("\n".join(json.dumps(record | text) for record in records)).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("layout", "mapping"),
     [

@@ -9,6 +9,7 @@ import dscheck
 from tests.support.fixtures.seeded_logs import LOGS, ROOT
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", LOGS)
 def test_report_names_the_wrong_line(name, golden, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

@@ -174,6 +174,7 @@ def test_the_result_of_a_logged_operation_is_its_value():
     assert [(event.node, event.value) for event in trace.events] == [("1", None), ("1", 5)]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "claim",
     [

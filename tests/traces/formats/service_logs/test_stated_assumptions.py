@@ -28,6 +28,7 @@ def assert_assumes(result, words):
     assert words in " ".join(result.assumptions)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("layout", LAYOUTS.values(), ids=LAYOUTS)
 def test_processes_of_one_host_are_a_restart_unless_they_alternate_or_lead_one_term(verified, layout):
     def result(*events):
@@ -84,6 +85,7 @@ def test_separation_of_files_by_a_long_pause_is_stated(tmp_path):
     assert report.apart
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("value", ["cn=a,ou={}", "http://h/?x=1;y={}", '"{{"id": {}}}"', "'it''s {}'"])
 def test_values_that_differ_after_a_comma_or_an_unescaped_quote_are_not_equal(verified, value):
     def outcome(read):
@@ -138,12 +140,14 @@ def in_time(events):
     return [(second, *event[1:]) for second, event in enumerate(events, 1)]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("layout", READ_TIMES.values(), ids=READ_TIMES)
 def test_timestamps_of_common_layouts_order_a_concatenated_history(verified, layout):
     assert verified(history(layout, CONCATENATED), initial=0).outcome == "rejected"
     assert verified(history(layout, reversed(in_time(CONCATENATED)))).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("layout", UNREAD_TIMES)
 def test_unread_time_that_contradicts_the_lines_prevents_acceptance(verified, layout):
     result = verified(history(layout, CONCATENATED))

@@ -71,6 +71,7 @@ def test_sorting_compares_the_timestamps_of_one_node(written):
     assert dscheck.verify(written([HEADER | {"sort": "time"}, *FALLING, LEADER])).outcome == "unknown"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("function", "words"), [("acquire", {}), (":acquire", {}), ("grab", {"grab": "acquire"})])
 def test_lock_is_shared_with_the_key_of_an_acquire(written, function, words):
     steps = [("c", function), ("c", "release"), ("d", function), ("d", "release")]

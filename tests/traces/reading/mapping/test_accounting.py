@@ -64,6 +64,7 @@ def renewals(*minutes):
     return [klog(minute, "successfully renewed lease ns/x") for minute in minutes]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "lines",
     [

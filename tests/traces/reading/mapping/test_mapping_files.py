@@ -151,6 +151,7 @@ check two: SEATS = 2 expect holds
 """
 
 
+@pytest.mark.second_tier
 def test_mapping_header_settings_apply_to_the_check(tmp_path: Path) -> None:
     (tmp_path / "specs").mkdir()
     (tmp_path / "specs" / "lock.dsc").write_text(LOCK, "utf-8")

@@ -13,6 +13,7 @@ def at(second, **fields):
     return {"t": f"2025-03-14T10:00:{second:02}Z", **fields}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("received", "outcome"), [pytest.param(2, "accepted", marks=pytest.mark.second_tier), (21, "rejected")]
 )

@@ -16,6 +16,7 @@ def dated(system, **dates):
     return as_files({node: [date + LEADS[system].format(node) for date in own] for node, own in dates.items()})
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("system", LEADS)
 @pytest.mark.parametrize(
     ("a", "b"),
@@ -36,6 +37,7 @@ def test_the_year_of_a_kubernetes_date_is_read_if_a_year_is_given(tmp_path):
     assert verify(dated("k8s", a=a, b=b), tmp_path, year=2025).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "line",
     [
