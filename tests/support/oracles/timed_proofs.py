@@ -1,6 +1,6 @@
 """Compares each timed proof with the unreduced search, also before exact searches can hide a run that it has lost.
 
-python -m tests.support.oracles.timed_proofs FIRST_SEED END_SEED
+python -m tests.support.oracles.timed_proofs [FIRST_SEED] END_SEED
 """
 
 import sys
