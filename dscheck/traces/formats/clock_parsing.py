@@ -6,7 +6,8 @@ entries are assigned to nodes after all events have been read.
 """
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import chain
 
 from dscheck.base import wording
 from dscheck.traces.errors import TraceError
@@ -142,7 +143,34 @@ def _by_number(files: Sequence[Sequence[Event]], nodes: tuple[str, ...]) -> Mapp
     entries = {match[1]: match[0] for match in numbered}
     if len(entries) < len(numbered) or not numbers.keys() <= entries.keys():
         return {}
-    return {entries[number]: node for number, node in numbers.items()}
+    entry_of = {node: entries[number] for number, node in numbers.items()}
+    if _ticks_another_entry(clocked, entry_of):
+        return {}
+    return {entry: node for node, entry in entry_of.items()}
+
+
+def _ticks_another_entry(files: Sequence[Sequence[Event]], entry_of: Mapping[str, str]) -> bool:
+    """Return whether the first clock of some node contradicts its entry, as if `n1` has the address `10.0.0.2`.
+
+    A clock that another node also has is no evidence: the node has received it, and failed to tick.
+    """
+
+    def clocks() -> Iterator[tuple[str, dict[str, int]]]:
+        for event in chain.from_iterable(files):
+            if clock := {entry: count for entry, count in (event.vector or {}).items() if count}:
+                yield event.node, clock
+
+    first: dict[str, dict[str, int]] = {}
+    for node, clock in clocks():
+        first.setdefault(node, clock)
+        if len(first) == len(entry_of):
+            break
+    suspects = {node: clock for node, clock in first.items() if entry_of.get(node) not in clock}
+    for node, clock in clocks():
+        if not suspects:
+            break
+        suspects = {other: own for other, own in suspects.items() if other == node or own != clock}
+    return bool(suspects)
 
 
 def renamed(events: Sequence[Event], names: Mapping[str, str]) -> Sequence[Event]:

@@ -26,6 +26,8 @@ def causality(folder, events, keys):
         ("p0 p1 p2", (0, 1, 0), "rejected"),
         ("p0 p1 p2", (1, 0, 0), "rejected"),
         ("p1 p2 p3", (1, 1, 0), "unknown"),
+        ("p1 p0 p2", (1, 1, 0), "unknown"),
+        ("10.0.1.0 10.0.1.2 10.0.1.1", (1, 1, 0), "unknown"),
         ("p0 p1 q1", (1, 1, 0), "unknown"),
         ("east west north", (1, 1, 0), "unknown"),
     ],
