@@ -233,8 +233,8 @@ class NearMisses:
         recorded = [one for one in pending if any(self._matcher.is_sent(event, one) for event in events)]
         for skipped in tags.ahead_of(recorded, pending):
             if skipped.is_required and skipped not in recorded:
-                missing = f"no earlier event sends {self._text.message(skipped)}"
-                return f"{missing}, which `{self._sending_step(skipped)}` puts ahead of it in the FIFO channel"
+                missing = f"the send of {self._text.message(skipped)} is missing"
+                return f"{missing} before this one: `{self._sending_step(skipped)}` puts it ahead in the FIFO channel"
         return _OUT_OF_ORDER if len(events) > 1 else _OTHER_SENDS
 
     def _sending_step(self, sent: SentMessage) -> str:

@@ -99,6 +99,9 @@ def describe_reading(search: ConformanceSearch, send: RecordedStep, matched: Exp
     usual = step_behind_surplus(search, matched.before, send)
     if usual is None or usual.transition.rule == taken:
         return []
+    matcher = search.moves.matcher
+    if any(matcher.is_sent(send.first, one) for one in matcher.sent(usual.transition)):
+        return []
     head, *reasons = describe_step(search, usual, "only ")
     name = search.moves.steps.system.rules[taken].name
     return [f"the send at {send.first.event.place} was read as `{name}`, since {head}", *reasons]

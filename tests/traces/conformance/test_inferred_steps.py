@@ -40,19 +40,49 @@ CASES = {
     "skipped release": (
         "lamport_mutex",
         ENTERS + "0 sends Release to 1; " + ENTERS + "0 sends Release to 1; 0 sends Release to 2",
-        ["no earlier event sends Release to Node[2]"],
+        ["the send of Release to Node[2] is missing"],
         "another order",
     ),
 }
 
 
+STAGES = """protocol Stages
+message Note
+process A:
+    var stage: 0..3 = 0
+    action first when stage == 0:
+        stage = 1
+        send Note to B
+    action second when stage == 1:
+        stage = 2
+        send Note to B
+    action third when stage == 2: stage = 3
+    action look when stage == 3: pass
+    action end when stage == 1: pass
+process B:
+    on Note: pass
+"""
+
+
+def rejection(folder, spec, log, **constants):
+    (folder / "run.log").write_text(log.replace("; ", "\n") + "\n", "utf-8")
+    (folder / "steps.dsc").write_text(RULES, "utf-8")
+    report = dscheck.verify(folder / "run.log", spec, rules=folder / "steps.dsc", constants=constants, order="total")
+    (finding,) = (one for one in report.traces[0].findings if one.outcome == "rejected")
+    return finding
+
+
 @pytest.mark.parametrize(("spec", "log", "present", "absent"), CASES.values(), ids=CASES)
 def test_rejection_names_its_cause(spec, log, present, absent, tmp_path):
-    (tmp_path / "run.log").write_text(log.replace("; ", "\n") + "\n", "utf-8")
-    (tmp_path / "steps.dsc").write_text(RULES, "utf-8")
-    report = dscheck.verify(
-        tmp_path / "run.log", SPECS / f"{spec}.dsc", rules=tmp_path / "steps.dsc", constants={"N": 3}, order="total"
-    )
-    (finding,) = (one for one in report.traces[0].findings if one.outcome == "rejected")
+    finding = rejection(tmp_path, SPECS / f"{spec}.dsc", log, N=3)
     assert [text for text in present if text not in finding.reason] == []
     assert absent not in finding.reason
+
+
+@pytest.mark.parametrize(("between", "role"), [("", "changed it last"), ("A does look; ", "changed it earlier")])
+def test_send_changed_a_variable_last_unless_a_hidden_step_follows(between, role, tmp_path):
+    (tmp_path / "stages.dsc").write_text(STAGES, "utf-8")
+    log = f"A sends Note to B; B got Note from A; A sends Note to B; {between}A does end"
+    finding = rejection(tmp_path, tmp_path / "stages.dsc", log)
+    assert [one.role for one in finding.core if one.place.line == 3] == [role]
+    assert "was read as" not in finding.reason  # `first` has withheld nothing.
