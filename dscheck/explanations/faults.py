@@ -185,7 +185,7 @@ def _reinitialised(system: System, before: State, recovery: Transition) -> set[s
     """Return the volatile variables that `on recover` does not replace. `n += 1` builds on the initial value."""
     names = _volatile_variables(system.rules[recovery.rule])
     slots = layout_of(system).slots
-    for slot, output in flow_of(system, before, recovery).writes.items():
+    for slot, output in flow_of(system, before, recovery).assignments:
         name = slots[slot][0].name
         if output.statement is not None and name not in read_by(system, output.value):
             names.discard(name)

@@ -72,6 +72,7 @@ class Flow:
 
     Attributes:
         writes: the last assignment to each slot.
+        assignments: all assignments in order, each with its slot.
         sends: the sent messages, by value.
         decisions: all evaluated `if` statements, in order.
         failure: the statement that failed, if any.
@@ -81,6 +82,7 @@ class Flow:
     """
 
     writes: dict[int, Output] = field(default_factory=dict)
+    assignments: list[tuple[int, Output]] = field(default_factory=list)
     sends: dict[Value, Output] = field(default_factory=dict)
     decisions: list[Decision] = field(default_factory=list)
     failure: Output | None = None
@@ -215,6 +217,7 @@ class _Tracer:
         slot = block.scope.layout.slot(write.variable, tuple(self.value(index, block) for index in write.indices))
         value = self.value(write.value, block)
         self.flow.writes[slot] = replace(self._output(write.value, block), statement=write.statement)
+        self.flow.assignments.append((slot, self.flow.writes[slot]))
         self._state = (*self._state[:slot], value, *self._state[slot + 1 :])
 
     def _branch(self, statement: If, block: _Block) -> None:

@@ -44,6 +44,7 @@ _MAX_MEMBERS = 8  # The number of elements that a reason lists.
 _CRASHED = " (crashed)"
 _ORDERINGS = frozenset({"==", "!=", "<", "<=", ">", ">="})
 _MONOTONE = frozenset({"length", "+", "*", "/", "union", "min", "max"})
+_QUIESCENCE = frozenset({"quiet", "silence"})
 _ASSIGNED_ROLES = frozenset({"variable", "shared", "timer", "up"})
 
 
@@ -142,9 +143,9 @@ def _nodes(reasons: Iterable[Reason]) -> Iterator[Reason]:
 
 
 def _deduplicate(reasons: Iterable[Reason], reported: list[Reason]) -> Iterator[Reason]:
-    """Remove repeated reasons from a tree, keeping the first occurrence of each."""
+    """Remove repeated reasons from a tree, keeping the first occurrence of each, and values that have no name."""
     for reason in reasons:
-        if reason not in reported:
+        if (reason.text or reason.because) and reason not in reported:
             reported.append(reason)
             yield replace(reason, because=tuple(_deduplicate(reason.because, reported)))
 
@@ -206,7 +207,10 @@ class _Explanation:
                 inner = EvaluationScope(
                     scope.system, scope.layout, scope.state, scope.old, dict(zip(names, values, strict=True))
                 )
-                yield from self._describe(formula, scope, tuple(self.reasons(definition.body, inner)))
+                # That nothing can happen has no witness, so only the variables that prevent a step are shown.
+                is_settled = name in _QUIESCENCE and self._value(formula, scope)
+                explain = self.facts if is_settled else self.reasons
+                yield from self._describe(formula, scope, tuple(explain(definition.body, inner)))
             case Literal():
                 return
             case _:
@@ -439,7 +443,7 @@ class _Explanation:
         """Return a bound name as it was written. The lowering numbers a name that hides another, as in `p_2`."""
         written = re.findall(r"\w+", self._text(expression))
         plain = re.sub(r"_\d+$", "", expression.name)
-        return plain if plain in written and expression.name not in written else expression.name
+        return plain if plain in written and expression.name not in written else expression.name.removesuffix("·")
 
     def _element(self, element: Value, domain: Domain, scope: EvaluationScope) -> str:
         """Format the value of a bound name, and mark a process that is down."""

@@ -95,6 +95,11 @@ CASES = {
     "hook exists": (LOADS.replace("    on Put", "    on recover: pass\n    on Put") + COHERENT, "resets", "`on start`"),
     "hook restores": (RESTORES + RESTARTS, "resets dirty by", "resets count"),
     "hook increments": (RESTORES.replace("count = disk", "count += 1") + RESTARTS, "resets count, dirty by", "stays"),
+    "hook restores and adds": (
+        RESTORES.replace("count = disk", "count = disk, count += 2") + RESTARTS,
+        "resets dirty by",
+        "resets count",
+    ),
     "full while down": (WHILE_DOWN + RESTARTS, FULL, "discards"),
     "reset while down": (WHILE_DOWN + "    reset\n" + RESTARTS, "crashes, which discards", FULL),
     "full while cut": (WHILE_CUT + "    cut up to 1\n    heal up to 1\n", FULL, "discards"),
@@ -139,6 +144,18 @@ def test_suggested_premise_excludes_a_process_that_stays_down(network):
 def test_crash_before_the_start_names_its_scenario():
     spec = STORE + RESTARTS + "invariant unsent: not Client.sent\nscenario outage:\n    Server crashes\n"
     assert "Server crashed in scenario outage" in str(dscheck.check_text(spec + "check c: from outage expect holds\n"))
+
+
+@pytest.mark.parametrize("formula", ["not (silence and Server.stored)", "not (quiet and Server.stored)", "quiet"])
+def test_quiescence_is_explained_without_internal_names(formula):
+    def texts(reasons):
+        for reason in reasons:
+            yield reason.text
+            yield from texts(reason.because)
+
+    timer = "process Clock:\n    timer t\n    on start: start t\n    on timeout t: pass\n"
+    (run,) = dscheck.check_text(f"{STORE}{timer}invariant i: {formula}\n").checks[0].counterexamples
+    assert [text for text in texts(run.why) if not text or "·" in text or "sender" in text] == []
 
 
 def test_text_diagram_shows_a_cut():
