@@ -75,7 +75,7 @@ _WALK_EXTRAS = {
     "fixtures": ", request",
     "handlers": f"""\
     except Deviation as error:
-        if request.node.callspec.id.startswith("{WALK_PREFIX}") and "`require`" not in str(error):
+        if request.node.callspec.id.startswith("{WALK_PREFIX}") and "does not refuse" not in str(error):
             error.add_note("help: if the walk has passed a bound of the model, state it with `require` instead of `if`")
         raise
 """,

@@ -28,9 +28,11 @@ from dscheck.test_generation.labelled import Label, SpecRuns
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.testing.model_based.awaiting import AdapterLoop
 from dscheck.testing.model_based.drivable_steps import AnotherWay, is_among, is_spontaneous, require_run_of_spec
+from dscheck.testing.model_based.int_enums import has_int_enum, with_enum_names
 from dscheck.testing.model_based.refusals import Refusals
 from dscheck.testing.model_based.roles import Roles, WrongAdapter, roles_of
 from dscheck.traces.conformance.checker import conforms
+from dscheck.traces.conformance.constraints import ObservedValue
 from dscheck.traces.events.event import NETWORK, Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.recorder import save_trace
@@ -274,24 +276,26 @@ class Driver:
             raise
         except expected as error:
             outcome = f"raised {error!r}"
-            is_as_declared = True
+            has_returned = False
         except Exception as error:
             if type(error).__module__.startswith(("hypothesis.", "unittest.")):  # as from `assume` or a skip
                 raise
             raise self._missed_refusal(label, f"raised {error!r}") from error
         else:
             outcome = f"returned {reprlib.repr(result)}"
-            is_as_declared = not expected
+            has_returned = True
         try:
-            seen = self.runs.observed(self._values())
+            _, seen = self._observation()
         except Exception as error:
             error.add_note(f"raised by observe() when the forbidden `{label.text}` had {outcome}{self._history()}")
             raise
         changes = self.runs.describe_differences(seen, self._possible)
-        if changes or not is_as_declared:
-            raise self._missed_refusal(label, outcome, changes)
+        if changes or (has_returned and expected):
+            raise self._missed_refusal(label, outcome, changes, has_returned=has_returned)
 
-    def _missed_refusal(self, label: Label, outcome: str, changes: str = "") -> Deviation:
+    def _missed_refusal(
+        self, label: Label, outcome: str, changes: str = "", *, has_returned: bool = False
+    ) -> Deviation:
         """Save the trace with a forbidden call as its last step, and return the failure."""
         guard, values = describe_guard(self.runs.system, label, next(iter(self._possible)))
         errors = " or ".join(error.__name__ for error in self.refusals.expected[label.rule])
@@ -305,7 +309,10 @@ class Driver:
         }
         table = "\n".join(f"  {name:<8}  {text}" for name, text in rows.items() if text)
         history = self._history() or "\nin the initial state"
-        message = f"the implementation does not refuse `{label.text}`\n{table}{history}\n{_BOUND_HELP}"
+        if has_returned:
+            message = f"the implementation does not refuse `{label.text}`\n{table}{history}\n{_BOUND_HELP}"
+        else:  # The code knows this guard, so it is no bound of the model, and a `require` would hide the bug.
+            message = f"the implementation does not refuse `{label.text}` cleanly\n{table}{history}"
         self._record(label)
         if self._save_to is None:
             return Deviation(partial(str, message))
@@ -351,17 +358,24 @@ class Driver:
                     _add(after, label.successor, broken | self._broken(state, label.successor))
         self._possible = after
 
-    def _values(self) -> dict[str, Any]:
+    def _observation(self) -> tuple[dict[str, Any], Sequence[ObservedValue]]:
+        """Call `observe`. Return its values as the trace records them, and resolved to variables of the spec."""
         __tracebackhide__ = True
         if (observed := self.loop.call(self.adapter.observe)) is None:
             raise nothing_observed(self.runs)
-        return deepcopy(dict(observed))  # The implementation may mutate them later.
+        values = deepcopy(dict(observed))  # The implementation may mutate them later.
+        seen = self.runs.observed(values)
+        if not any(has_int_enum(one.recorded) for one in seen):
+            return values, seen
+        named = [
+            ObservedValue(one.slot, one.name, with_enum_names(one.recorded, one.domain), one.domain) for one in seen
+        ]
+        return {one.name: one.recorded for one in named}, named
 
     def _observe(self) -> None:
         __tracebackhide__ = True
         self._take_spontaneous_steps()
-        values = self._values()
-        seen = self.runs.observed(values)
+        values, seen = self._observation()
         self.observations += 1
         self.has_compared |= bool(seen)
         if self._roles.spontaneous:

@@ -125,6 +125,15 @@ def test_any_other_reaction_fails(drive, kind, reaction, entry, expected):
         drive(kind(reaction, entry))
 
 
+@pytest.mark.parametrize(
+    ("reaction", "is_suggested"), [("counts", True), ("counts, raises", False), ("crashes", False)]
+)
+def test_require_is_suggested_only_if_the_code_accepts_the_call(drive, reaction, is_suggested):
+    with pytest.raises(Deviation) as failure:
+        drive(Door(reaction))
+    assert ("`require`" in str(failure.value)) == is_suggested
+
+
 def test_the_saved_trace_of_a_missed_refusal_is_rejected(drive, tmp_path):
     with pytest.raises(Deviation, match="next  dscheck verify"):
         drive(Door(""), save_to=tmp_path / "run.jsonl")
@@ -146,6 +155,7 @@ def test_a_violated_property_is_reported_before_any_refusal(drive):
     [
         pytest.param(TIMER, ["P enter", "P timeout t"], id="timer"),
         pytest.param(TIMED, ["P enter", "P timeout t"], id="real time"),
+        pytest.param(TIMER.replace("not busy", "not running(t)"), ["P enter", "P timeout t"], id="running timer"),
         pytest.param(MAIL, ["P enter"], id="spontaneous delivery"),
         pytest.param(CHOICE, ["P enter (side = 1)"], id="choose"),
         pytest.param(f"{DOOR}faults:\n    crash up to 1 of P\n", ["P enter", "P crashes"], id="crash"),
