@@ -204,6 +204,17 @@ def test_unsettled_spontaneous_steps_are_an_error(drive):
         drive(Door(), spec=MAIL, settled=False)
 
 
+def test_a_call_that_cannot_be_awaited_is_no_refusal(drive):
+    door = Door(entry=TypeError)
+    door.enter = AsyncDoor().enter
+
+    async def in_running_loop():
+        drive(door, [], DOOR.replace("not busy", "busy"))
+
+    with pytest.raises(WrongAdapter, match="event loop"):
+        asyncio.run(in_running_loop())
+
+
 def test_a_choice_without_a_default_is_an_error(drive):
     door = Door(entry=TypeError)
     door.enter = lambda process, side: None
