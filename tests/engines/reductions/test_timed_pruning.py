@@ -21,6 +21,7 @@ pytestmark = pytest.mark.second_tier
 
 CASES = ROOT / "tests" / "cases" / "pruning"
 MODELS = ROOT / "bench" / "models"
+# A failing `assert` ends the walks that let `dead` omit a delivery, so a new case should violate an invariant.
 SMALL_CASES = sorted({path.stem for path in CASES.glob("*.dsc")} - {"deep_branch", "endless_hull", "spurious_goal"})
 LEASE = MODELS / "ballot_lease.dsc"
 
@@ -107,6 +108,10 @@ def test_time_that_a_scenario_stores_or_a_constraint_reads_is_not_reset(name):
     text = show_reductions(CASES / "scenario_times.dsc", CheckOptions(checks=(name,)))
     assert "Node.logged_at is kept" in text
     assert "Node.held_at is reset" in text
+
+
+def test_condition_from_a_compound_assignment_is_shown_as_an_expression():
+    assert "holders == holders - {sender}" in show_reductions(MODELS / "cache_leases.dsc", CheckOptions())
 
 
 def test_plain_hull_refutes_a_goal_that_only_the_pruned_hull_reaches(monkeypatch):
