@@ -24,6 +24,7 @@ from dscheck.engines.reductions.clock_reads import ClockReads
 from dscheck.engines.reductions.symmetry import are_instances_symmetric
 from dscheck.engines.relabelling import marked
 from dscheck.language.order_of_ids import without_order
+from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.analysis.traversal import EXPRESSION_CLASSES, inner_fields
 from dscheck.model.domains import (
     Domain,
@@ -82,8 +83,9 @@ def tie_breaking_clock(system: System) -> Variable:
         raise Refused("the check starts from a scenario")
     if ids.size == 1 or not system.lowered_from.checked.processes[ids.process].ordered:
         raise Refused(f"{ids.process} is not an `ordered` set of several processes")
-    if any(variable.role == "knowledge" for variable in system.variables):
-        raise Refused("messages carry happens-before information for `->`")
+    if knowledge := {variable.name for variable in system.variables if variable.role == "knowledge"}:
+        span = next((prop.span for prop in system.properties if read_by(system, prop) & knowledge), None)
+        raise Prevented("messages carry happens-before information for `->`", span)
     if read := next(reads.in_effects(system.initial), None):
         raise Prevented("the initial timestamps are equal", read.span)
     for prop in system.properties:

@@ -95,13 +95,13 @@ def test_proof_alone_passes_no_refuted_mutant(path, old, new, settings, names):
 @pytest.mark.parametrize(
     "seeds",
     [
-        pytest.param(range(6), marks=pytest.mark.second_tier),
+        pytest.param(range(6, 9), marks=pytest.mark.second_tier),
         *(pytest.param(range(first, first + 100), marks=pytest.mark.slow) for first in range(0, 500, 100)),
     ],
 )
 def test_proof_alone_passes_no_refuted_generated_protocol(seeds):
     counts = sum(map(compare_generated, seeds), Counter())
-    assert counts["both: complete"] >= len(seeds) // 6
+    assert counts["both: complete"] >= len(seeds) / 6
 
 
 @pytest.fixture

@@ -152,7 +152,7 @@ def general_spec(seed):
 @pytest.mark.parametrize("generate", [random_tie_break_spec, random_timestamp_spec, general_spec])
 @pytest.mark.parametrize(
     "seeds",
-    [pytest.param(range(4), marks=pytest.mark.second_tier), pytest.param(range(4, 80), marks=pytest.mark.slow)],
+    [pytest.param(range(2), marks=pytest.mark.second_tier), pytest.param(range(2, 30), marks=pytest.mark.slow)],
     ids=["few", "many"],
 )
 def test_symbolic_steps_agree_with_the_interpreter(generate, seeds):

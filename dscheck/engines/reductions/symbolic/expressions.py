@@ -129,6 +129,8 @@ class Evaluator:
         terms = self.terms
         left = self.evaluate(connective.left, scope, Bool())
         continues = terms.negated(left.value) if connective.kind == "or" else left.value
+        if continues is terms.false:  # The right side may read a budget that the system does not have.
+            return Evaluated(terms.literal(connective.kind != "and", Bool()), left.fails)
         right = self.evaluate(connective.right, scope, Bool())
         fails = terms.any_of(left.fails, terms.all_of(continues, right.fails))
         if connective.kind == "and":
