@@ -278,7 +278,7 @@ def _slow_boot(search: TimedSearch) -> Doubt:
 
 
 def _boot_remedy(search: TimedSearch) -> str:
-    line = "a line that each node prints after it has started its timers"
+    line = "a line that each node prints after its boot has started the timers"
     if search.settings.declarations:
         return f'Declare {line}:\n  event up = "…" as "observes=true"'
     return f"Add `observes=true` to {line}."
