@@ -47,6 +47,7 @@ class Attempt:
         pause_after: the states after which the order continues. If that lists the attempt again, its search resumes.
         pauses_only_if_wide: whether that pause waits, at most for one turn, until the levels grow quickly.
         result: that of its last turn; None before the first, and if the engine has refused it.
+        suggests_bug: whether its violation is worth a note although it is not basic, since it refutes no guess.
         has_begun: whether it has had a turn.
         is_paused: whether its search can resume.
         extent: its counts at the last pause between two levels.
@@ -64,6 +65,7 @@ class Attempt:
     pause_after: int | None = None
     pauses_only_if_wide: bool = False
     result: Exploration | None = None
+    suggests_bug: bool = False
     has_begun: bool = False
     is_paused: bool = False
 

@@ -293,5 +293,6 @@ def _pruned_attempts(pruning: "Pruning | None", problem: SearchProblem, context:
         with suppress(OutOfMemory, MemoryError), guarded(context.limits()):
             is_refined = attempt.result is not None and pruning.refine_from(attempt.result)
         if not is_refined:
+            attempt.suggests_bug = attempt.has_violation
             return
         context.log.record(pruning.refusals)

@@ -53,12 +53,13 @@ def prove_or_search(order: Order, problem: SearchProblem, context: ReductionCont
 
 
 def _with_possible_violation(exact: Exploration, attempts: Sequence[Attempt]) -> Exploration:
-    failed = next((attempt for attempt in attempts if attempt.is_basic and attempt.has_violation), None)
+    violated = (attempt for attempt in attempts if attempt.has_violation)
+    failed = next((attempt for attempt in violated if attempt.is_basic or attempt.suggests_bug), None)
     if failed is None or exact.end in FINISHED or exact.violations:
         return exact
     return with_notes(
         exact,
-        f"the reduction `{failed.reductions[0]}` found a possible violation, which the exact search has not reached; "
+        f"the reduction `{failed.reductions[-1]}` found a possible violation, which the exact search has not reached; "
         "try `--search guided`, or select fewer properties with `only`",
     )
 

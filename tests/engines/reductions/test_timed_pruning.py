@@ -114,6 +114,14 @@ def test_condition_from_a_compound_assignment_is_shown_as_an_expression():
     assert "holders == holders - {sender}" in show_reductions(MODELS / "cache_leases.dsc", CheckOptions())
 
 
+@pytest.mark.parametrize(("max_states", "has_note"), [(20, False), (600, True)])
+def test_unknown_result_reports_a_violation_that_only_a_pruned_proof_has_reached(max_states, has_note):
+    options = {"constants": {"faults.pause": "1", "within.decides": "4"}, "limits": Limits(max_states=max_states)}
+    check, _ = checked(CASES / "early_votes.dsc", "prompt", reduce=WITH_HULLS, **options)
+    assert check.met is None
+    assert any("possible violation" in note for note in check.notes) == has_note
+
+
 def test_plain_hull_refutes_a_goal_that_only_the_pruned_hull_reaches(monkeypatch):
     monkeypatch.setattr(proof_order, "TIMED_BUDGETS", (100,))
     check, proofs = checked(CASES / "spurious_goal.dsc", "c", reduce=WITH_HULLS, limits=Limits(max_states=300_000))
