@@ -180,7 +180,7 @@ def test_ranks_give_the_same_counts_on_any_number_of_threads():
 @pytest.mark.second_tier
 @pytest.mark.parametrize("reduce", ["auto", "ranks"])
 def test_a_checkpoint_of_ranks_resumes_with_the_same_counts(reduce, tmp_path, monkeypatch):
-    monkeypatch.setattr(proof_order, "STATES_BEFORE_ANALYSIS", None)
+    monkeypatch.setattr(proof_order, "_ranked_attempts", lambda basic, *_: iter([basic]))
     spec = tmp_path / "lock.dsc"
     spec.write_text(LOCK + "\ncheck c: ENTRIES = 3 expect holds", "utf-8")
     options = CheckOptions(reduce=reduce, native=ONE_THREAD, limits=Limits(max_states=500_000))
