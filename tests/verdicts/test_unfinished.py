@@ -40,7 +40,7 @@ def stopped_early(text, reduce="auto"):
         ({}, set(), {"N = every"}),
         ({"modifier": " ordered"}, {("3", "symmetry")}, {"N = every"}),
         (LAMPORT | {"claim": "always reachable back: true"}, {("11", "ranks"), ("11", "symmetry")}, {"N = every"}),
-        (MONOTONIC, {("4", "symmetry")}, set()),
+        (MONOTONIC | {"claim": "bound few: fired(count_up) <= 36"}, {("4", "symmetry"), ("11", "inclusion")}, set()),
         (TIMED, set(), {"timed = false"}),
     ],
 )
