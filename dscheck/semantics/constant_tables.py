@@ -23,13 +23,15 @@ def with_evaluated_tables(system: System) -> System:
     trees = system.rules, system.initial, system.properties, system.constraint, tuple(system.definitions.values())
     if not any(map(_is_table, parts_of(trees))):
         return system
-    rules, initial, properties, constraint, definitions = rewritten_in(trees, _Tables(system).evaluated)
+    evaluated = _Tables(system).evaluated
+    rules, initial, properties, constraint, definitions = rewritten_in(trees, evaluated)
     return replace(
         system,
         rules=rules,
         initial=initial,
         properties=properties,
         constraint=constraint,
+        effect_tests=rewritten_in(system.effect_tests, evaluated),
         definitions=dict(zip(system.definitions, definitions, strict=True)),
     )
 

@@ -8,10 +8,10 @@ from typing import Any, TypeVar, cast, get_args
 from dscheck.model.analysis.traversal import EXPRESSION_CLASSES, inner_fields
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, LetIn
 from dscheck.model.expressions import Bound, Collected, Expression, Invoke, Let, Quantified, Read
-from dscheck.model.system import Definition, Instance, Parameter, Property, Rule
+from dscheck.model.system import Definition, EffectTest, Instance, Parameter, Property, Rule
 from dscheck.model.temporal import Atom, Compound
 
-_HOLDERS = (*get_args(Effect), Rule, Parameter, Property, Instance, Atom, Compound, Definition)
+_HOLDERS = (*get_args(Effect), Rule, Parameter, Property, Instance, Atom, Compound, Definition, EffectTest)
 _Tree = TypeVar("_Tree")
 
 

@@ -21,6 +21,7 @@ from dscheck.engines.strategy import explore_system
 from dscheck.model.lowering import changes, deliveries
 from dscheck.model.lowering.persistent_messages import Mailbox
 from dscheck.results.verdict import Outcome
+from dscheck.semantics.initial_stages import slots_read_by, stages_of
 from dscheck.semantics.step import initial_states, transitions
 from tests.support.fixtures.sweeps import seed_blocks
 from tests.support.generators.voting_rounds import voting_rounds
@@ -99,6 +100,23 @@ def test_no_violation_is_lost(name, fast):
 @pytest.mark.parametrize("name", ["healed_marks", "marked_reply", "resent_deadlock", "discarded"])
 def test_removing_refused_messages_keeps_every_step(name, fast):
     assert_same_steps(name)
+
+
+def test_initial_votes_are_swept_for_each_receiver_separately(fast):
+    (system,) = systems("""protocol Inputs
+message Vote(v: 0..2) kept
+process P[3]:
+    var input: 0..2 in 0..2
+    on start:
+        send Vote(input) to P
+    on 2 Vote(v) when v > input:
+        input = v
+final: true
+""")
+    reduced = eliminate(system, Guesses(system, inboxes_of(system)).dead)
+    assert initial_states(reduced)[0] == list(map(RealRuns(system, reduced)._reduced, initial_states(system)[0]))
+    *_, last = stages_of(reduced)
+    assert len(slots_read_by(reduced, last)) == 4  # The input of one receiver, and its votes from each sender.
 
 
 def test_idle_messages_are_kept_for_liveness():
