@@ -26,13 +26,13 @@ from dscheck.engines.reductions.symbolic.values import Term, Terms
 from dscheck.engines.reductions.visibility import Observation, local_parts
 from dscheck.model.analysis.failures import can_fail
 from dscheck.model.analysis.read_sets import foreign_reads, read_by, written_by
-from dscheck.model.analysis.traversal import effects_in, free_names
+from dscheck.model.analysis.traversal import free_names
 from dscheck.model.domains import Bag, Int, Map, Message, Set, element_of
-from dscheck.model.effects import If
+from dscheck.model.effects import Effects, ForEach, If, LetIn
 from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Expression, Read
 from dscheck.model.layout import layout_of
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE
-from dscheck.model.lowering.failure_conditions import true_or_failing
+from dscheck.model.lowering.failure_conditions import let, true_or_failing
 from dscheck.model.system import Rule, System, Variable
 
 MAX_TESTS = 10
@@ -92,8 +92,7 @@ def _tests(system: System, handler: Rule) -> list[Expression]:
     """Select tests that never fail, and that are symmetric if the spec is. None reads a clock, which ranking lowers."""
     own, sender = (Bound(parameter.name, parameter.domain) for parameter in handler.parameters[:2])
     variables = local_variables(system, handler)
-    branches = [effect for effect in effects_in(handler.body) if isinstance(effect, If) and effect.branch is not None]
-    tests = [branch.test for branch in branches if free_names(branch.test) <= {"self", "sender", "message"}]
+    tests = [test for test in _branch_tests(handler.body) if free_names(test) <= {"self", "sender", "message"}]
     for rule in _rivals(system, handler):
         tests += (atom for atom in _atoms(rule.guard) if free_names(atom) == {"self"} and not can_fail(atom))
     for variable in variables:
@@ -102,6 +101,20 @@ def _tests(system: System, handler: Rule) -> list[Expression]:
     readable = {variable.name for variable in variables if variable.role != "clock"}
     local = [test for test in tests if read_by(system, test) <= readable and not foreign_reads(system, test)]
     return [true_or_failing(test, system.processes) for test in dict.fromkeys(local)][:MAX_TESTS]
+
+
+def _branch_tests(effects: Effects) -> Iterator[Expression]:
+    """Yield the test of each `if`, with the bindings of the `let` statements and helper calls that it needs."""
+    for effect in effects:
+        match effect:
+            case If(test, then, otherwise):
+                if effect.branch is not None:
+                    yield test
+                yield from _branch_tests((*then, *otherwise))
+            case LetIn(name, value, body):
+                yield from (let(name, value, inner) for inner in _branch_tests(body))
+            case ForEach(name, _, body):
+                yield from (inner for inner in _branch_tests(body) if name not in free_names(inner))
 
 
 def _atoms(formula: Expression) -> list[Expression]:

@@ -72,6 +72,30 @@ MUTANTS = [
     (ROUCAIROL, "        held -= deferred\n", "", "ENTRIES = 2", "mutex"),
 ]
 
+DEFERS = "mode == inside or mode == wanting and before(mine, self, ts, q)"
+# Replacements in Ricart-Agrawala, and the states of the proof. The shipped spelling has 123.
+SPELLINGS = {
+    "counter": (
+        {
+            "granted: set[Node] = {}": "granted: 0..N = 0",
+            "granted = {}": "granted = 0",
+            "granted += {q}": "granted += 1",
+            "granted == others": "granted == N - 1",
+        },
+        123,
+    ),
+    "let": ({f"if {DEFERS}:": f"let defers = {DEFERS}\n        if defers:"}, 123),
+    "list": (
+        {
+            "deferred: set[Node] = {}": "deferred: list[Node, N] = []",
+            "deferred += {q}": "deferred += [q]",
+            "send Reply to deferred": "for k in deferred:\n            send Reply to k",
+            "deferred = {}": "deferred = []",
+        },
+        342,
+    ),
+}
+
 
 def lock(path, old="", new="", settings=""):
     text = (ROOT / path).read_text("utf-8").partition("\ncheck ")[0]
@@ -151,18 +175,16 @@ def test_check_falls_back_to_the_parts_that_apply(old, new, outcome, parts):
 
 
 @pytest.mark.second_tier
-def test_counter_of_replies_reduces_as_much_as_a_set():
-    with_set = counting = lock(RICART, settings="only = mutex")
-    for old, new in {
-        ": set[Node] = {}": ": 0..N = 0",
-        " = {}": " = 0",
-        " += {q}": " += 1",
-        " == others": " == N - 1",
-    }.items():
-        counting = counting.replace(f"granted{old}", f"granted{new}")
-    results = [attempts_alone(system_of(text)) for text in (with_set, counting)]
-    assert "both" in proofs_among(results[1])
-    assert results[1]["both"].statistics.states <= results[0]["both"].statistics.states
+@pytest.mark.parametrize("spelling", SPELLINGS)
+def test_other_spelling_of_a_lock_is_reduced(spelling):
+    replacements, max_states = SPELLINGS[spelling]
+    text = lock(RICART, settings="only = mutex")
+    for old, new in replacements.items():
+        assert old in text
+        text = text.replace(old, new)
+    results = attempts_alone(system_of(text))
+    assert "both" in proofs_among(results)
+    assert results["both"].statistics.states <= max_states
 
 
 @pytest.mark.second_tier

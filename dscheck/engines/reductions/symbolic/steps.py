@@ -6,7 +6,7 @@ from typing import NamedTuple
 from dscheck.engines.errors import Prevented
 from dscheck.engines.ranking import NOW
 from dscheck.engines.reductions.symbolic.expressions import Evaluator, Local, Scope
-from dscheck.engines.reductions.symbolic.values import Term, is_small
+from dscheck.engines.reductions.symbolic.values import Term, is_short, is_small
 from dscheck.model.analysis.read_sets import is_own
 from dscheck.model.domains import Bool, Domain, element_of
 from dscheck.model.effects import Assert, Choose, Count, Effect, Effects, ForEach, If, LetIn, Note, Require, Write
@@ -94,7 +94,7 @@ class Step:
                 self._run(then, scope, terms.all_of(path, truth))
                 self._run(otherwise, scope, terms.all_of(path, terms.negated(truth)))
             case ForEach(name, over, body):
-                if not is_small(over.domain):
+                if not (is_small(over.domain) or is_short(over.domain)):
                     raise Prevented(f"a loop of `{self._rule.name}` cannot be unrolled", over.span)
                 for element, is_there in terms.entries(self._value(over, scope, path), over.domain):
                     self._run(body, scope.bind(name, element, element_of(over.domain)), terms.all_of(path, is_there))

@@ -20,6 +20,7 @@ from dscheck.model.domains import (
     Enum,
     Id,
     Int,
+    List,
     Map,
     Message,
     Optional,
@@ -151,8 +152,15 @@ class Terms:
         return self.unknown(("in", domain), Bool(), element, collection)
 
     def entries(self, collection: Term, domain: Domain) -> list[tuple[Term, Term]]:
-        """Return each possible element of a collection that `is_small`, in order, and the formula that it is there."""
+        """Return each possible element of a collection, in order, and the formula that it is there.
+
+        The domain satisfies `is_small` or `is_short`.
+        """
         of = element_of(domain)
+        if isinstance(domain, List):
+            assert domain.capacity is not None
+            length = self.unknown(("length", domain), Int(0, domain.capacity), collection)
+            return [(self.unknown(("item", domain, at), of, collection), length > at) for at in range(domain.capacity)]
         elements = [self.literal(value, of) for value in sorted(members(of))]
         return [(element, self.contains(collection, domain, element)) for element in elements]
 
@@ -217,6 +225,11 @@ class Terms:
 def _general_class(term: Term) -> Any:
     """Return the Python class of the terms that have the sort of this one, which may be a numeral."""
     return {z3.IntNumRef: z3.ArithRef, z3.BitVecNumRef: z3.BitVecRef}.get(type(term), type(term))
+
+
+def is_short(domain: Domain) -> bool:
+    """Return whether a domain is a list with so few positions that a loop over it can be unrolled."""
+    return isinstance(domain, List) and domain.capacity is not None and domain.capacity <= _MAX_UNROLLED
 
 
 def is_small(domain: Domain) -> bool:
