@@ -93,6 +93,36 @@ TRAPS = {
         "final": "Sink.seen",
         "rest": "shared var flag: bool = false",
     },
+    "last item of a list": {"go": "for item in [true, seen]:\n            assert item"},
+    "loop over a shorter list": {
+        "sink": "var items: list[bool, 2] = []",
+        "ping": "items = [true]",
+        "go": "phase = 3\n        for item in items:\n            phase = 1",
+    },
+    "named test": {"ping": "let is_late = phase == 1\n        if is_late:\n            phase = 3"},
+    "stops a timer": {
+        "sink": "timer t[0..1] after silence\n    on timeout t[k]:\n        phase = 3",
+        "go": "start t[1]",
+        "ping": "stop t[1]",
+        "final": "Sink.phase == 3",
+    },
+    "partition": {"network": "order unordered\n    cut up to 1", "final": "Sink.seen or Sink.phase == 0"},
+    "recovery": {
+        "rest": "faults:\n    crash up to 1 of Sink\n    recover up to 1 of Sink",
+        "final": "not (up(Sink) and Sink.seen and Sink.phase == 0)",
+    },
+    "condition of a bound": {"rest": "bound b: not Sink.seen implies delivered(Go) <= 0"},
+    "trigger of liveness": {"rest": "progress p: Sink.phase == 1 and not Sink.seen ~> false"},
+    "repairs a failing invariant": {
+        "sink": "var known: map[0..1, bool] = {}",
+        "ping": "known[0] = true",
+        "rest": "invariant i: Sink.phase == 0 or Sink.known[0] == Sink.known[0]",
+    },
+    "counts a lost message": {
+        **PONG,
+        "go": "if not seen and crashed(Source):\n            send Pong to Source",
+        "rest": "faults:\n    crash up to 1 of Source\nbound b: sent(Pong) <= 0",
+    },
     "choice": {"ping": "choose late in {false, phase == 1}:\n            assert not late"},
 }
 REPLY_ORDER = """protocol ReplyOrder

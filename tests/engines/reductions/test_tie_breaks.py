@@ -5,6 +5,7 @@ import pytest
 from dscheck.base.diagnostics import Refused
 from dscheck.engines.errors import Prevented
 from dscheck.engines.reductions.ranked_abstractions import RankedAbstractions
+from dscheck.model.constraints import constrained
 from dscheck.model.start_states import starting_in
 from dscheck.semantics.step import initial_states
 from tests.support.oracles.agreement import system_of
@@ -32,7 +33,7 @@ DISTINCT_TAGS = "p.tags == {} or q.tags == {} or p.tags[p] != q.tags[q]"
 
 
 def system_with(claim, members=""):
-    return system_of(TEMPLATE.format(claim=claim, members=members))
+    return constrained(system_of(TEMPLATE.format(claim=claim, members=members)))
 
 
 @pytest.mark.parametrize(
@@ -67,9 +68,33 @@ def test_observing_a_tie_fails_the_proof(claim):
 
 
 @pytest.mark.parametrize(
+    "declaration",
+    [
+        "final: not has_tie()",
+        "step untied: not has_tie()",
+        "bound b: has_tie() implies fired(pick) <= 1",
+        "bound b: fired(pick) <= (1 if has_tie() else 3)",
+        "progress untied: has_tie() ~> false",
+        (
+            "bound b: fired(pick) <= 2\n"
+            "check c: constraint (count(k in Node if k.mine != none) < 2 or has_tie()) expect holds"
+        ),
+    ],
+)
+def test_tie_fails_the_proof_in_every_kind_of_formula(declaration):
+    has_tie = "def has_tie() = exists p in Node, q in Node: are_ready(p, q) and p.mine == q.mine"
+    system = system_with("true", f"\n{has_tie}\n{declaration}")
+    assert exact_search(system).violations
+    results = attempts_alone(system)
+    assert "ties" in results
+    assert not proofs_among(results)
+
+
+@pytest.mark.parametrize(
     ("claim", "members", "line"),
     [
         ("p < q", "", 10),
+        ("(s, p if s == s else none) != (t, p)", "", 10),
         ("p != 1", "", 10),
         ("(p, s) < (q, t)", "", 10),
         ("len({k.mine for k in {p, q}}) == 2", "", 10),
