@@ -188,6 +188,28 @@ def test_a_removal_of_few_votes_waits_for_a_larger_search(spec, is_deferred):
     assert any(foreseen) == is_deferred
 
 
+def test_a_broadcast_that_one_receiver_keeps_does_not_count_as_removed(fast):
+    (system,) = systems("""protocol Broadcast
+message Vote kept
+process Chair:
+    on start:
+        send Vote to Member
+        send Vote to Clerk
+process Member[3]:
+    var done: bool = true
+    on Vote when not done:
+        done = true
+process Clerk:
+    var odd: bool = false
+    on Vote:
+        odd = not odd
+""")
+    foreseen = []
+    with listening(lambda _, later: foreseen.append(later)):
+        assert Guesses(system, inboxes_of(system)).dead
+    assert any(foreseen)
+
+
 MUTANTS = [
     (dead_votes.mailbox_inboxes, " or not may_omit_steps", "", assert_same_steps, "idle_liveness"),
     (dead_votes.mailbox_inboxes, "(system.properties, discarded)", "discarded", assert_met, "stuck_message"),
