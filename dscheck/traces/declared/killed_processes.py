@@ -226,6 +226,8 @@ class KilledProcesses:
                 continue
             if not is_killed:
                 of_claimants.add(line.shape)
+            if line.process and claim.process and line.process != claim.process and line.shape not in of_claimants:
+                continue  # A master process reports the death of its worker.
             has_same_id = line.process == claim.process and line.process not in ("", _ID_IN_CONTAINER)
             if self._usual_start_ups or has_same_id or line.shape in of_claimants:
                 positions.append(at)
@@ -289,7 +291,9 @@ class KilledProcesses:
             own = processes[claim]
             # Up to the next start-up line or other id, `outlived_crashes` has seen its lines.
             is_interrupted = bisect_right(interruptions, claim) < bisect_right(interruptions, own[-1])
-            if is_interrupted and newest > claim and own[-1] >= before.stop and own[0] not in found:
+            # Before a reacquisition it needs a restart, which a master that replaces its worker does not show.
+            may_be_unseen = is_interrupted or crash.seq in self._reacquisitions
+            if may_be_unseen and newest > claim and own[-1] >= before.stop and own[0] not in found:
                 found.add(own[0])
                 places = [lines[at].place for at in (*range(before.start, claim), *own)]
                 yield Survivor(crash, lines[own[-1]], places)
@@ -311,11 +315,12 @@ class KilledProcesses:
         processes = {}
         by_id: dict[str, list[int]] = {}
         claim = -1
+        of_replaced = set(self._start_ups_of_replaced_processes())
         for start, stop in pairwise((0, *self._starts(is_cautious=False), len(lines))):
             start_up = next((line for line in lines[start:stop] if line.start_up or line.is_recovery), None)
             if start_up and start_up.place not in self._doubtful_starts:
                 has_old_id = start_up.process in by_id and by_id[start_up.process][0] <= claim
-                if has_old_id:
+                if has_old_id and start_up.place not in of_replaced:
                     by_id = {}
             for at in range(start, stop):
                 line = lines[at]
@@ -325,3 +330,24 @@ class KilledProcesses:
                     processes[at] = by_id.setdefault(line.process, [])
                     processes[at].append(at)
         return processes
+
+    def _start_ups_of_replaced_processes(self) -> Iterator[Place]:
+        """Yield the start-up lines that show no reuse of an id, since a new id prints the banner after that crash.
+
+        A signal handler may print `restarting`, and its process then goes on beside the replacement.
+        """
+        usual = self._usual_start_ups
+        old_ids = {"", _ID_IN_CONTAINER}
+        # SIGKILL after SIGTERM is a second report of one crash.
+        kills = (before.stop for _, before in self._crashes if not self._claims.isdisjoint(before))
+        bounds = (0, *kills, len(self._lines))
+        for before, after in pairwise(self._lines[start:stop] for start, stop in pairwise(bounds)):
+            old_ids.update(line.process for line in before)
+            start_ups = [line for line in after if line.start_up and not line.is_recovery]
+            if usual:
+                banners = [line for line in start_ups if line.shape == usual[0]]
+            else:
+                banners = [line for line in start_ups if "restart" not in line.start_up]
+            if banners and banners[0].process not in old_ids:
+                familiar = {banners[0].shape, *usual}
+                yield from (line.place for line in start_ups if line.shape not in familiar)

@@ -11,6 +11,7 @@ TASK = "backup process started"
 HELD = "a enters, a writes, a dies, b enters"
 BACK = f"b leaves, a {UP}, a enters"
 REPLACED = f"a/7 {UP}, a/7 wins, a dies, a/8 {UP}"
+FORKED = f"a/5 {UP}, a/7 enters, a dies"
 CASES = {
     "holder goes on": (f"a {UP}, {HELD}, a flushes, {BACK}", "unknown"),
     "holder goes on, without the first start": (f"{HELD}, a writes, {BACK}", "unknown"),
@@ -25,6 +26,20 @@ CASES = {
     "replacement leads": (f"b yields, {REPLACED}, a/8 wins, a/7 commits", "unknown"),
     "replacement before the kill": (f"a/7 {UP}, a/7 wins, a/8 {UP}, a dies, b wins, a/7 commits", "unknown"),
     "id outranks a task": (f"a/7 wins, a/7 idles, a/7 {TASK}, a dies, b wins, a/7 commits, a/8 {UP}", "unknown"),
+    "old id says restart": (f"a/7 {UP}, a/7 wins, a dies, a/7 restarting, a/8 {UP}, b wins, a/7 commits", "unknown"),
+    "the same, no first start": (f"a/7 wins, a dies, a/7 restarting, a/8 {UP}, b wins, a/7 commits", "unknown"),
+    "old id starts a task": (f"a/7 wins, a dies, a/8 {UP}, a/7 {TASK}, b wins, a/7 commits", "unknown"),
+    "reused id has a child": (f"a/7 wins, a dies, b wins, a/7 {UP}, a/8 {TASK}, a/7 idles", "accepted"),
+    "id comes back unreported": (f"{REPLACED}, b wins, a/7 {UP}, a/7 idles", "accepted"),
+    "master reaps": (f"{FORKED}, b enters, a/5 reaps, b leaves, a/8 enters", "warned"),
+    "child goes on": (
+        "a/7 enters, a/6 writes, a/7 idles, a dies, b enters, a/6 writes, b leaves, a/8 enters",
+        "unknown",
+    ),
+    "worker goes on": (f"{FORKED}, b enters, a/7 writes, b leaves, a/8 enters, a/5 idles", "unknown"),
+    "worker drains": (f"{FORKED}, a/7 writes, b enters, b leaves, a/8 enters, a/5 idles", "accepted"),
+    "two signals": (f"a/7 wins, a dies, a/7 restarting, a dies, a/8 {UP}, b wins, a/7 commits", "unknown"),
+    "replacement starts twice": (f"{REPLACED}, a/8 {UP}, b wins, a/7 commits", "unknown"),
     "container": (f"a/1 {UP}, a/7 wins, a dies, b wins, a/1 {UP}, a/7 idles, a/8 idles", "accepted"),
     "id comes back": (f"{REPLACED}, b wins, a dies, a/7 {UP}, a/7 idles", "accepted"),
     "id acquires again": ("a/7 enters, a dies, b enters, b leaves, a/7 enters, a/9 idles", "accepted"),
