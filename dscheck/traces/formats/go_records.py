@@ -16,8 +16,9 @@ KEYS = frozenset(
     {"Time", "Action", "Package", "Test", "Elapsed", OUTPUT, "OutputType", "ImportPath", "FailedBuild"}
     | {"Key", "Value", "Path"}  # of `t.Attr` and `t.ArtifactDir`
 )
+_TEST_NAME = r'(?:[^\s"]|"[^\s"]*+")*+'  # `%q` may name a subtest, but an unpaired quote ends a logger's message.
 # Under -v, one of these directly follows a print without a newline.
-STATUS = lazy_pattern(r'(?:=== (?:RUN  |PAUSE|CONT |NAME ) [^\s"]*+|--- (?:PASS|FAIL|SKIP): \S++ \([\d.]++s\))$')
+STATUS = lazy_pattern(rf"(?:=== (?:RUN  |PAUSE|CONT |NAME ) {_TEST_NAME}|--- (?:PASS|FAIL|SKIP): \S++ \([\d.]++s\))$")
 _OWN_LINE = lazy_pattern(r" *+(?:=== [A-Z]++ |--- [A-Z]++: )|(?:PASS|FAIL|exit status \d++)$|(?:ok  |FAIL)\t")
 _ACTIONS = "start|run|pause|cont|pass|bench|fail|output|skip|attr|artifacts|build-output|build-fail"
 _ACTION = lazy_pattern(rf'"Action": ?"(?:{_ACTIONS})"')
@@ -49,8 +50,11 @@ def may_have_records(data: bytes) -> bool:
     return b"{" in data and b'"Action"' in data and _ACTION.search(data.decode()) is not None
 
 
-def split_status(text: str) -> tuple[str, str]:
+def split_status(text: str, test: str = "") -> tuple[str, str]:
     """Separate a print without a newline from the status line that follows it. The second part is empty without one.
+
+    Args:
+        test: the name of the running test, if it is known.
 
     >>> split_status("sent 1--- PASS: TestA (0.00s)")
     ('sent 1', '--- PASS: TestA (0.00s)')
@@ -58,9 +62,15 @@ def split_status(text: str) -> tuple[str, str]:
     status = STATUS.search(text) if "=== " in text or "--- " in text else None
     printed = text[: status.start()] if status else ""
     is_prefix = printed.endswith(("\t", ": ", "| ", "] ", "> ", "Z "))  # `a_test.go:9: ` before a child's output
-    if is_prefix or not printed.strip():
+    if not printed.strip() or (is_prefix and not _starts_sibling(text[len(printed) :], test)):
         return text, ""
     return printed, text[len(printed) :]
+
+
+def _starts_sibling(status: str, test: str) -> bool:
+    """Return whether a status line begins another subtest of the same parent."""
+    parent = test.rpartition("/")[0]
+    return status.startswith(f"=== RUN   {parent}/") and status != f"=== RUN   {test}"
 
 
 class _OpenLine(NamedTuple):

@@ -173,7 +173,7 @@ class _Output:
         start = 0  # of the lines that no part has yet
         for at in self._significant(lines):
             container, text = _unwrapped(lines[at])
-            printed, appended = split_status(text) if self._of_tests else (text, "")
+            printed, appended = split_status(text, self._current.test) if self._of_tests else (text, "")
             if appended:  # `done=== RUN   TestB` is the last line of the test before it.
                 self._current.add(lines[start:at], first_line + start)
                 yield from self._resume()

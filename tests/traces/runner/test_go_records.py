@@ -11,6 +11,7 @@ from dscheck.traces.reading.thresholds import AT_ONCE, fast_path
 
 RUN = "=== RUN   TestA\n"
 PASS = "--- PASS: TestA (0.00s)\n"
+ROW = "=== RUN   TestA/a\n"
 SHIPS = 'event e = "ships {id}"\n'
 ONCE = f"{SHIPS}rule once: forall a, b in e: a.id == b.id implies a == b\n"
 LONG = "x" * 2500
@@ -45,6 +46,10 @@ CASES = {
     "part ends in an escape": (ONCE, [f'ships "a{ESCAPES}1"\n', f'ships "a{ESCAPES}2"\n'], "accepted"),
     "no newline before a result": (ONCE, ["ships 1\n", "ships 1", PASS], "rejected"),
     "no newline before a test": (ONCE, ["ships 1", "=== RUN   TestB\n", "ships 1\n"], "accepted"),
+    "no newline before a quoted name": (ONCE, ["ships 1\n", "ships 1", '=== RUN   TestA/"b"\n'], "rejected"),
+    "status in a message": (ONCE, ["ships 1\n", 'child said "=== RUN   TestB"\n', "ships 1\n"], "rejected"),
+    "prompt before a sibling": (ONCE, [ROW, "ships 1 [ok] ", "=== RUN   TestA/b\n", "ships 1\n"], "accepted"),
+    "child repeats the subtest": (ONCE, [ROW, "ships 1\n", f"    a_test.go:9: {ROW}", "ships 1\n"], "rejected"),
     "no newline at the end": (ONCE, ["ships 1\n", "ships 1"], "rejected"),
     "output of a child": (ONCE, ["ships 1\n", "    a_test.go:9: === RUN   TestB\n", "ships 1\n"], "rejected"),
     "colours": (ONCE, ["ships 1\n", "ships \x1b[1m1\x1b[0m\n"], "rejected"),
