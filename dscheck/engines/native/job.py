@@ -241,7 +241,8 @@ class RunningSearch:
         for name, finding in zip(queries.invariants, findings, strict=False):
             if finding is not None:
                 parent = self.search.parent(finding.position)
-                before[name] = None if parent is None else self.model.unpack(self.search.state(parent))
+                packed = None if parent is None else self.search.state(parent)
+                before[name] = None if packed is None else self.model.unpack(packed)
         return before
 
     def close(self) -> None:

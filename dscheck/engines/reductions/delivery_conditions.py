@@ -320,7 +320,8 @@ class _Delivery:
         zero = self._terms.integer(0)
         yield from second.state.values()
         for counter in self._system.counters:
-            yield first.counts.get(counter, zero) + second.counts.get(counter, zero)
+            increments: list[Term] = [step.counts.get(counter, zero) for step in (first, second)]
+            yield increments[0] + increments[1]
         for variable in self._system.variables:
             if variable.role == "channel":
                 yield self._sent_to_anyone(variable, (first, second))

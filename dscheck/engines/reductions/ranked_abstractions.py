@@ -18,7 +18,7 @@ from dscheck.engines.reductions.tie_breaks import tie_breaking_clock, without_ti
 from dscheck.model.analysis.branches import hidden_outcomes
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.traversal import parts_of
-from dscheck.model.expressions import Apply, Failure, Invoke
+from dscheck.model.expressions import Apply, Expression, Failure, Invoke
 from dscheck.model.lowering.context import BOOL, conjunction, negation
 from dscheck.model.lowering.failure_conditions import failure_condition
 from dscheck.model.system import Property, System, Variable
@@ -122,7 +122,7 @@ def _without_goals(system: System) -> Iterator[Property]:
         if prop.claim is not Claim.WITNESS:
             yield prop
             continue
-        tests = []
+        tests: list[Expression] = []
         for formula in filter(can_fail, filter(None, (prop.condition, prop.limit))):
             if any(isinstance(part, Invoke) for part in parts_of(formula)):
                 tests.append(Apply("==", (formula, formula), BOOL))
