@@ -19,6 +19,7 @@ KEYS = frozenset(
 _TEST_NAME = r'(?:[^\s"]|"[^\s"]*+")*+'  # `%q` may name a subtest, but an unpaired quote ends a logger's message.
 # Under -v, one of these directly follows a print without a newline.
 STATUS = lazy_pattern(rf"(?:=== (?:RUN  |PAUSE|CONT |NAME ) {_TEST_NAME}|--- (?:PASS|FAIL|SKIP): \S++ \([\d.]++s\))$")
+_T_LOG = lazy_pattern(r" ++[^\s:]+\.go:\d++: ")  # `t.Log` always ends its line.
 _OWN_LINE = lazy_pattern(r" *+(?:=== [A-Z]++ |--- [A-Z]++: )|(?:PASS|FAIL|exit status \d++)$|(?:ok  |FAIL)\t")
 _ACTIONS = "start|run|pause|cont|pass|bench|fail|output|skip|attr|artifacts|build-output|build-fail"
 _ACTION = lazy_pattern(rf'"Action": ?"(?:{_ACTIONS})"')
@@ -62,15 +63,19 @@ def split_status(text: str, test: str = "") -> tuple[str, str]:
     status = STATUS.search(text) if "=== " in text or "--- " in text else None
     printed = text[: status.start()] if status else ""
     is_prefix = printed.endswith(("\t", ": ", "| ", "] ", "> ", "Z "))  # `a_test.go:9: ` before a child's output
-    if not printed.strip() or (is_prefix and not _starts_sibling(text[len(printed) :], test)):
+    if not printed.strip() or (is_prefix and not _starts_next_subtest(printed, text[len(printed) :], test)):
         return text, ""
     return printed, text[len(printed) :]
 
 
-def _starts_sibling(status: str, test: str) -> bool:
-    """Return whether a status line begins another subtest of the same parent."""
-    parent = test.rpartition("/")[0]
-    return status.startswith(f"=== RUN   {parent}/") and status != f"=== RUN   {test}"
+def _starts_next_subtest(printed: str, status: str, test: str) -> bool:
+    """Return whether a status line after a print leaves a subtest for another one of the same top-level test."""
+    top_level, _, subtest = test.partition("/")
+    if not subtest or _T_LOG.match(printed):
+        return False
+    started = status.removeprefix("=== RUN   ")
+    is_running = f"{test}/".startswith(f"{started}/")
+    return started.startswith(f"{top_level}/") and not is_running
 
 
 class _OpenLine(NamedTuple):

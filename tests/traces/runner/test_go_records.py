@@ -49,6 +49,18 @@ CASES = {
     "no newline before a quoted name": (ONCE, ["ships 1\n", "ships 1", '=== RUN   TestA/"b"\n'], "rejected"),
     "status in a message": (ONCE, ["ships 1\n", 'child said "=== RUN   TestB"\n', "ships 1\n"], "rejected"),
     "prompt before a sibling": (ONCE, [ROW, "ships 1 [ok] ", "=== RUN   TestA/b\n", "ships 1\n"], "accepted"),
+    "prompt in a nested subtest": (ONCE, ["=== RUN   TestA/b/c\n", "ships 1 [ok] ", ROW, "ships 1\n"], "accepted"),
+    "child runs a sibling": (ONCE, [ROW, "ships 1\n", "    a_test.go:9: === RUN   TestA/b\n", "ships 1\n"], "rejected"),
+    "child repeats the parent": (
+        ONCE,
+        ["=== RUN   TestA/a/b\n", "ships 1\n", f"child: {ROW}", "ships 1\n"],
+        "rejected",
+    ),
+    "event ends in a prompt": (
+        ONCE,
+        [ROW, "ships [1] \n", "ships [1] ", "=== RUN   TestA/b\n", "ships 2\n"],
+        "rejected",
+    ),
     "child repeats the subtest": (ONCE, [ROW, "ships 1\n", f"    a_test.go:9: {ROW}", "ships 1\n"], "rejected"),
     "no newline at the end": (ONCE, ["ships 1\n", "ships 1"], "rejected"),
     "output of a child": (ONCE, ["ships 1\n", "    a_test.go:9: === RUN   TestB\n", "ships 1\n"], "rejected"),
