@@ -5,7 +5,7 @@ A *claim* is a line that takes a lock or a leader's role. Each method takes time
 
 from array import array
 from bisect import bisect_left, bisect_right
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache, cached_property, partial
@@ -39,11 +39,13 @@ class Survivor(NamedTuple):
     """A killed process whose id still appears after its replacement has started.
 
     Attributes:
+        last_certain_line: the last one that cannot be another process's remark about it.
         places: those of its lines, and of the node's other lines from the previous crash to its last claim.
     """
 
     crash: Event
     last_line: Line
+    last_certain_line: Line
     places: list[Place]
 
 
@@ -161,25 +163,35 @@ class KilledProcesses:
         """
         lines = self._lines
         output = self._output
-        starts = self._starts(is_cautious=is_cautious)
-        start_set = set(starts)
+        start_set = set(self._starts(is_cautious=is_cautious))
         ends = cache(partial(output.ends_of_lives, self._node, self._doubtful_starts if is_cautious else ()))
         elsewhere = [deque(output.lines_of(name)) for name in self._other_logs]
         for crash, at in self._crashes_before_restarts(start_set):
             following = lines[at] if at < len(lines) else None
             if reacquisition := self._reacquisitions.get(crash.seq):
-                rank = bisect_left(starts, at)
-                shows_restart = rank < len(starts) and not is_later(self._trace, lines[starts[rank]], reacquisition[1])
-                if not shows_restart:  # Any of these lines may be the first of the new process.
+                restart = self._restart_before(reacquisition[1], at, is_cautious=False)
+                if restart is None:  # Any of these lines may be the first of the new process.
                     continue
                 if not is_cautious:
-                    if last := self._last_certain_line(at, starts[rank]):
+                    if last := self._last_certain_line(at, restart):
                         yield OutlivedCrash(crash, lines[at], last)
+                    continue
+                if self._restart_before(reacquisition[1], at, is_cautious=True) is None:
+                    if at < restart:  # The reacquisition confirms a doubtful start, but not the lines before it.
+                        yield OutlivedCrash(crash, lines[at], lines[restart - 1])
                     continue
             if following and at not in start_set:
                 yield OutlivedCrash(crash, following, None if elsewhere else ends()[at])
             elif is_report(crash) and (sign := self._line_elsewhere(elsewhere, crash, following)):
                 yield OutlivedCrash(crash, sign, None)
+
+    def _restart_before(self, event: Event, start: int, *, is_cautious: bool) -> int | None:
+        """Return the position of the first restart from a position on, unless it follows an event."""
+        starts = self._starts(is_cautious=is_cautious)
+        rank = bisect_left(starts, start)
+        if rank == len(starts) or is_later(self._trace, self._lines[starts[rank]], event):
+            return None
+        return starts[rank]
 
     def _crashes_before_restarts(self, starts: set[int]) -> Iterator[tuple[Event, int]]:
         """Yield each crash with the position of the next line, unless a supervisor has already restarted the node."""
@@ -210,10 +222,12 @@ class KilledProcesses:
     def _of_running_processes(self) -> Sequence[int]:
         """The positions of the lines that may show a running process.
 
-        If the log lacks the first start, an unfamiliar `replaying the WAL` may be the banner, however early it is.
+        An unfamiliar `replaying the WAL` shortly before a restart may be the banner. If the log lacks the first start,
+        it may be so however early it is.
         """
         after_crashes = {before.stop for _, before in self._crashes}
         of_claimants = set()
+        since_claim: set[int] = set()
         claim = None
         is_killed = False
         positions = array("q")
@@ -221,6 +235,7 @@ class KilledProcesses:
             is_killed |= at in after_crashes
             if at in self._claims:
                 claim = line
+                since_claim.clear()
                 is_killed = False
             if claim is None or at in self._crash_lines:
                 continue
@@ -229,9 +244,38 @@ class KilledProcesses:
             if line.process and claim.process and line.process != claim.process and line.shape not in of_claimants:
                 continue  # A master process reports the death of its worker.
             has_same_id = line.process == claim.process and line.process not in ("", _ID_IN_CONTAINER)
-            if self._usual_start_ups or has_same_id or line.shape in of_claimants:
+            is_familiar = line.shape in of_claimants or line.shape in since_claim
+            if is_familiar or (has_same_id and not self._may_be_remark(line)) or not self._may_be_banner(at):
                 positions.append(at)
+                since_claim.add(line.shape)
         return positions
+
+    def _may_be_banner(self, at: int) -> bool:
+        """Return whether the unfamiliar line at a position may belong to the next restart."""
+        if not self._usual_start_ups:
+            return True
+        line = self._lines[at]
+        starts = self._starts(is_cautious=False)
+        rank = bisect_right(starts, at)
+        if line.is_declared or rank == len(starts):
+            return False
+        return self._output.may_lead_up_to(line, self._lines[starts[rank]])
+
+    def _may_be_remark(self, line: Line) -> bool:
+        """Return whether a line's id may be that of another process, as in a single `removed stale pid file pid=7`."""
+        if line.is_declared or self._logger_adds_ids:
+            return False
+        return self._counts_by_id_and_shape[line.process, line.shape] == 1
+
+    @cached_property
+    def _logger_adds_ids(self) -> bool:
+        """Whether each line has the id of its writer. Reports and undated lines may bypass the logger."""
+        own = (line for at, line in enumerate(self._lines) if at not in self._crash_lines and not line.is_recovery)
+        return all(line.process for line in own if line.time is not None)
+
+    @cached_property
+    def _counts_by_id_and_shape(self) -> Counter[tuple[str, int]]:
+        return Counter((line.process, line.shape) for line in self._lines if line.process)
 
     def _line_elsewhere(self, logs: Sequence[deque[Line]], crash: Event, restart: Line | None) -> Line | None:
         """Return a line of `n1/orders.log` after `n1/election.log` has ended. Drop the lines before the crash."""
@@ -296,7 +340,8 @@ class KilledProcesses:
             if may_be_unseen and newest > claim and own[-1] >= before.stop and own[0] not in found:
                 found.add(own[0])
                 places = [lines[at].place for at in (*range(before.start, claim), *own)]
-                yield Survivor(crash, lines[own[-1]], places)
+                certain = next(at for at in reversed(own) if not self._may_be_remark(lines[at]))
+                yield Survivor(crash, lines[own[-1]], lines[certain], places)
 
     def _may_have_survivors(self) -> bool:
         """Return whether the node has several ids, and not simply one for each life."""

@@ -17,7 +17,7 @@ from dscheck.traces.declared.translation import origins_of
 from dscheck.traces.events.event import Fact, Place, Trace
 from dscheck.traces.events.packed_events import at_nodes, nodes_in, packed
 from dscheck.traces.events.role_names import is_leader
-from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, unconfirmed, warned
 from dscheck.traces.formats.service_logs.log_lines import PID
 from dscheck.traces.rules.guessed_nodes import OtherNodes
 
@@ -83,18 +83,41 @@ def unless_process_survives(
                 names.setdefault((node, place), name)
     if not survivors:
         return acceptance
-    last_lines = {name: survivor.last_line for name, survivor in survivors.items()}
-    other = check(with_crash_effects(_with_processes_as_nodes(trace, names, last_lines)))
-    cited = [survivors[witness.node] for witness in other.core if witness.node in survivors]
-    if other.outcome is TraceOutcome.ACCEPTED or not cited:
+
+    def check_until(last_lines: Mapping[str, Line]) -> tuple[TraceFinding, str | None]:
+        """Return the result if the survivors end at these lines, and the one that prevents an acceptance."""
+        finding = check(with_crash_effects(_with_processes_as_nodes(trace, names, last_lines)))
+        cited = [witness.node for witness in finding.core if witness.node in survivors]
+        return finding, cited[-1] if cited and finding.outcome is not TraceOutcome.ACCEPTED else None
+
+    possible_ends = {name: survivor.last_line for name, survivor in survivors.items()}
+    certain_ends = {name: survivor.last_certain_line for name, survivor in survivors.items()}
+    other, rival = check_until(possible_ends)
+    if rival is None:
         return acceptance
-    crash, last_line, _ = cited[-1]
+    if certain_ends != possible_ends:
+        other, certain_rival = check_until(certain_ends)
+        if certain_rival is None:
+            return warned(acceptance, _possible_remark(survivors[rival]))
+        rival = certain_rival
+    crash = survivors[rival].crash
+    last_line = certain_ends[rival]
     problem = (
         f"The result depends on the crash of `{crash.node}` ({crash.place}), but its process {last_line.process} "
         f"still prints at {last_line.place}."
     )
     remedy = "If a new process has the same id, mark its first line with `action=recover`. Otherwise this is the bug."
     return unconfirmed(other, "paused node", Doubt(Cause.AMBIGUOUS, problem, remedy, last_line.place))
+
+
+def _possible_remark(survivor: Survivor) -> Omission:
+    line = survivor.last_line
+    reason = (
+        f"The result depends on taking {line.place} for a remark about the killed process {line.process}. "
+        f"If that process printed it, it outlived its crash ({survivor.crash.place})."
+    )
+    remedy = "If another process printed it, log that id under another key, such as `old_pid`."
+    return Omission("other reading", reason, remedy, place=line.place)
 
 
 def contested_nodes(trace: Trace) -> list[str]:

@@ -8,12 +8,27 @@ from tests.traces.runner.test_logged_crashes import FIELDS, RULES
 
 UP = "Starting server"
 TASK = "backup process started"
+STALE = "removed stale pid file"
 HELD = "a enters, a writes, a dies, b enters"
 BACK = f"b leaves, a {UP}, a enters"
 REPLACED = f"a/7 {UP}, a/7 wins, a dies, a/8 {UP}"
 FORKED = f"a/5 {UP}, a/7 enters, a dies"
 CASES = {
-    "holder goes on": (f"a {UP}, {HELD}, a flushes, {BACK}", "unknown"),
+    "holder goes on": (f"a {UP}, {HELD}, a flushes, b idles, b idles, {BACK}", "unknown"),
+    "holder goes on until its restart": (f"a {UP}, {HELD}, a writes, {BACK}", "unknown"),
+    "holder drains for too long": (f"a {UP}, a enters, a dies, a drains, b enters, a drains, {BACK}", "unknown"),
+    "holder has an event": (f"a {UP}, {HELD}, a wins, {BACK}", "unknown"),
+    "new banner": (f"a {UP}, {HELD}, a replays, {BACK}", "warned"),
+    "new banner before a recovery": (f"a {UP}, {HELD}, a replays, a returns, b leaves, a enters", "warned"),
+    "stale id": (f"{REPLACED}, a listens, b wins, a/7 {STALE}", "warned"),
+    "stale id before the banner": (
+        f"a/7 {UP}, a listens, a/7 enters, a dies, b enters, a/7 {STALE}, a/8 {UP}, b leaves, a/8 enters",
+        "warned",
+    ),
+    "master names its worker": (f"{FORKED}, b enters, a/7 reaped, a forks, b leaves, a/8 enters, a/5 idles", "warned"),
+    "old id repeats a line": (f"{REPLACED}, a listens, a/7 commits, b wins, a/7 commits, a/7 {STALE}", "unknown"),
+    "old id has an event": (f"{REPLACED}, a listens, b wins, a/7 enters", "unknown"),
+    "line before a task": (f"a main process started, {HELD}, a flushes, b leaves, a {TASK}, a enters", "warned"),
     "holder goes on, without the first start": (f"{HELD}, a writes, {BACK}", "unknown"),
     "possible banner": (f"{HELD}, a replays, {BACK}", "warned"),
     "usual banner": (f"a loads, a {UP}, {HELD}, a loads, {BACK}", "accepted"),
