@@ -67,6 +67,7 @@ def test_the_c_runtime_has_no_dependency_cycle() -> None:
         TopologicalSorter(needs).prepare()  # raises CycleError, which names the cycle
 
 
+@pytest.mark.second_tier
 def test_the_architecture_page_names_existing_files_and_definitions() -> None:
     additions = (ROOT / "CONTRIBUTING.md").read_text("utf-8").partition("## Where to add things")[2].partition("## ")[0]
     text = (ROOT / "ARCHITECTURE.md").read_text("utf-8") + additions

@@ -55,6 +55,7 @@ def test_options(function, recorded_calls):
     )
 
 
+@pytest.mark.second_tier
 def test_store_option_requires_the_native_engine(recorded_calls):
     dscheck.check("x", engine="native", store="tree")
     assert recorded_calls[0][1].native == NativeOptions(store="tree")

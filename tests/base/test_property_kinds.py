@@ -53,6 +53,7 @@ def test_every_kind_has_a_description():
     assert KINDS.keys() == set(get_args(PropertyKind))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("kind", CASES)
 def test_a_reduction_that_does_not_preserve_a_property_names_it(kind):
     notes = checked(kind, "expect holds", reduce="all").notes

@@ -53,6 +53,7 @@ def test_example_spec_is_formatted(spec, dscheck):
     assert dscheck("format", "--check", "specs/mutex.dsc") == (0, "", "")
 
 
+@pytest.mark.second_tier
 def test_output_is_deterministic(spec, dscheck):
     texts = {
         "\n".join(line for line in dscheck("check", ".")[1].splitlines() if not line.endswith(" s")) for _ in range(3)
@@ -85,6 +86,7 @@ def test_json(spec, dscheck):
         validate(json.loads(out), SCHEMA)
 
 
+@pytest.mark.second_tier
 def test_errors_are_all_reported_with_their_locations(spec, dscheck):
     text = spec.read_text()
     spec.write_text(text.replace("when mode == idle:", "when moed == idle:").replace("Client[N]:", "Client[N]"))

@@ -41,6 +41,7 @@ def test_a_saved_report_renders_like_the_original(form, saved, capsys):
         assert at_once == from_saved
 
 
+@pytest.mark.second_tier
 def test_single_run_format_reports_omitted_runs(saved, capsys):
     assert run(["report", str(saved), "--format", "mermaid"]) == 0
     output = capsys.readouterr()

@@ -87,6 +87,7 @@ def test_name_selects_a_block(dscheck, command):
     assert selected(dscheck, command, "sheet.dsc::right") == {"sheet.dsc": ["right"]}
 
 
+@pytest.mark.second_tier
 @pytest.mark.skipif("sys.platform == 'win32'", reason="Windows forbids colons in file names")
 def test_path_may_contain_the_separator(dscheck):
     for name in ("x::y.dsc", "a.dsc::one"):

@@ -205,6 +205,7 @@ def test_the_spec_of_the_header_is_found_beside_the_trace(trace, dscheck):
     assert dscheck("verify", trace(turns(2), "logs/run.jsonl", spec="door.dsc", set={"N": 4}))[0] == 0
 
 
+@pytest.mark.second_tier
 def test_diagnostics_of_the_spec_named_in_the_header(trace, dscheck):
     Path("door.dsc").write_text(SPEC, "utf-8")
     name = trace(turns(2), spec="door.dsc")
@@ -311,6 +312,7 @@ def test_json(trace, dscheck):
     assert [error["file"] for error in data["errors"]] == ["gone"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("where", ["traces.checks.delivery.check", "traces.runner.verification.with_known_facts"])
 def test_an_internal_error_keeps_the_other_results(where, trace, dscheck, monkeypatch):
     room, _, name = f"dscheck.{where}".rpartition(".")

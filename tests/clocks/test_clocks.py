@@ -48,6 +48,7 @@ def test_merge_is_the_least_upper_bound(a, b, c):
     assert a.counts.meet(b.counts).at_most(a.counts)
 
 
+@pytest.mark.second_tier
 @given(counts)
 def test_zero_entries_are_ignored(count):
     whole = {process: count.get(process, 0) for process in PROCESSES}

@@ -4,12 +4,15 @@ import doctest
 import subprocess
 import sys
 
+import pytest
+
 import dscheck.clocks
 
 # The top-level package installs the notebook display hook, which imports nothing else.
 TOP_LEVEL = {"dscheck", "dscheck.results", "dscheck.results.notebook_display"}
 
 
+@pytest.mark.second_tier
 def test_importing_the_clocks_loads_nothing_else_of_dscheck():
     code = "import sys, dscheck.clocks; print(*(name for name in sys.modules if name.startswith('dscheck')))"
     run = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)

@@ -52,6 +52,7 @@ def result_of(text, settings=None):
     return result
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("line", "settings", "drops"),
     [

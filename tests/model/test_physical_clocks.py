@@ -265,11 +265,13 @@ def test_pruned_state_is_checked_against_an_invariant_that_compares_times(engine
     assert check_text(text, CheckOptions(engine=engine)).checks[0].met
 
 
+@pytest.mark.second_tier
 def test_saved_counterexample_with_an_observation_is_met():
     saved = report_as_scenarios(check_text(f"{AGEING}check c: expect holds\n", CheckOptions()))
     assert check_text(AGEING + saved, CheckOptions(checks=("c_young",))).checks[0].met
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "is_met"),
     [

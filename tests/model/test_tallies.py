@@ -224,6 +224,7 @@ def test_dead_votes_leave_the_channels_and_the_tally():
     assert reduced.statistics.states == 5
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("replacements", "declarations"),
     [

@@ -37,6 +37,7 @@ def test_any_text_in_a_body(text: str) -> None:
     ask(HEAD + "        " + text)
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(st.binary(max_size=200))
 def test_any_bytes(tmp_path_factory: pytest.TempPathFactory, data: bytes) -> None:

@@ -281,6 +281,7 @@ def test_a_run_is_a_code_flow_step_by_step(samples):
 # --- github ------------------------------------------------------------------------------------
 
 
+@pytest.mark.second_tier
 @given(st.text())
 def test_escaped_texts_are_read_back_as_they_were(text):
     """Unescaping as GitHub's runner does restores the text, and no delimiter remains unescaped."""

@@ -218,6 +218,7 @@ def test_reductions_keep_the_variables_that_only_enabled_reads(reduce):
     assert [run.length for run in check.counterexamples] == [2]
 
 
+@pytest.mark.second_tier
 @engines
 @pytest.mark.parametrize(("fairness", "expected"), [("", "violated"), ("fair", "violated"), ("strong fair", "holds")])
 def test_only_strong_fairness_makes_a_restarted_timer_expire(engine, fairness, expected):
@@ -329,6 +330,7 @@ def test_explanation_of_a_goal_omits_the_test_of_range():
     assert [reason.text for reason in run.why[2].because] == ["owner", "q"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("implication", "left"),
     [

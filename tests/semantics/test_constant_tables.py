@@ -21,6 +21,7 @@ process P:
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("guard", "is_evaluated"),
     [

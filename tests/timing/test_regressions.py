@@ -121,6 +121,7 @@ def test_a_constant_cannot_move_a_param_out_of_its_bounds() -> None:
     assert [reason.name for reason in result.claims[0].reasons] == ["param p"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("condition", ["max(n, 2) <= 3", "abs(n) > 3", "(n if n > 3 else 7) == 5"])
 def test_parameter_dependent_result_inside_a_function_is_unknown(condition: str) -> None:
     result = solve_block(f"""

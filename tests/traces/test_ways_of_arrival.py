@@ -107,6 +107,7 @@ def test_full_disk_gives_unknown_only_if_a_pipe_is_read_again(tmp_path, monkeypa
         assert run(["verify", str(pipe), *options.split()]) == code
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("seconds", "code"), [((1, 2, 3, 4), 0), ((1, 3, 2, 4), 2)])
 def test_conversion_does_not_drop_the_only_times_that_show_a_violation(tmp_path, seconds, code):
     steps = ["a hold=true ts=1", "a hold=false ts=2", "b hold=true ts=3", "b hold=false ts=4"]

@@ -50,6 +50,7 @@ def test_a_file_of_blocks_alone_has_no_check():
     assert [block.line for block in report.blocks] == [5, 10, 16]
 
 
+@pytest.mark.second_tier
 def test_blocks_come_before_the_checks():
     report = dscheck.check_text(BLOCKS + PROCESS + CHECKS)
     assert names(report) == ["sheet", "lease", "all", "one", "two"]

@@ -114,6 +114,7 @@ def test_limit_keeps_a_confirmed_violation(claim, stage, monkeypatch):
     assert result.counterexamples[0].steps[-1].time
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("claim", "stage"),
     [

@@ -54,6 +54,7 @@ def test_random_counterexample_is_shrunk(claim, name, length, tmp_path, capsys):
     ) == (1, [(name, length)])
 
 
+@pytest.mark.second_tier
 def test_random_runs_find_a_deadlock_with_timestamps(capsys):
     code, check = run_check(capsys, "simulate", SPECS / "ricart_agrawala.dsc", "--judge", "--check", "tied")
     assert (code, check["outcome"]) == (0, "deadlock")

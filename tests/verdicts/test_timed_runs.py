@@ -192,6 +192,7 @@ def test_random_runs_report_only_possible_violations():
     assert times(run)[-1] == "101"
 
 
+@pytest.mark.second_tier
 def test_impossible_deadlock_and_failure_give_unknown():
     assert only_check(ONE_CLOCK.replace("final: true", "final: not P.early")).met is None
     assert only_check(ONE_CLOCK.replace("early = running(short)", "assert not running(short)")).met is None
@@ -203,6 +204,7 @@ def test_step_whose_guard_fails_happens_at_its_deadline():
     assert times(run) == ["100"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("line", "met"), [("refused P timeout long", True), ("P timeout long", False)])
 def test_scenario_takes_only_steps_that_one_clock_allows(line, met):
     assert only_check(f"{ONE_CLOCK}scenario s:\n    {line}\n").met is met
@@ -335,6 +337,7 @@ scenario s:
     assert [(arrow.start, arrow.fate) for arrow in diagram_of(run).arrows] == [(0, ""), (1, "lost")]
 
 
+@pytest.mark.second_tier
 def test_independent_check_rejects_wrong_times():
     position = Position(SourceFile("retry.dsc", RETRY), RunLink(check="late"))
     position = Position(position.system.source, nearest(position, "fast", Limits())[0])
@@ -354,6 +357,7 @@ def test_independent_check_rejects_wrong_times():
             confirm(replace(found, real=real, readings=readings))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("name", "expected"),
     [

@@ -48,6 +48,7 @@ check c: deadlock = false expect holds""")
 TICK = "fair action tick: odd = not odd"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("actions", "is_named"),
     [

@@ -69,6 +69,7 @@ def test_a_name_that_would_change_the_spec_is_refused(word, new):
         rename_spans(document, name_at(document.parsed, TEXT.index(word)), new)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("line", "typed", "offered", "not_offered"),
     [

@@ -189,6 +189,7 @@ def test_the_outline(client):
     assert [symbol["name"] for symbol in names["Client"]["children"]] == ["mode", "ask", "on Grant", "enter"]
 
 
+@pytest.mark.second_tier
 def test_format(client):
     client.open(SPEC.replace("    var mode: idle | waiting | inside = idle", "  var mode:idle|waiting|inside=idle\n"))
     params = {

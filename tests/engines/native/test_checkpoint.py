@@ -264,6 +264,7 @@ def test_a_damaged_index_is_reported(name: str, text: str, saved: Path, error_of
     assert "is damaged" in error_of("resume", saved)
 
 
+@pytest.mark.second_tier
 def test_missing_parts_are_reported(saved: Path, error_of: Callable[..., str]) -> None:
     for name in ("command.json", "01-01-everything/state.json"):
         text = (saved / name).read_text()

@@ -97,6 +97,7 @@ def test_no_violation_is_lost(name, fast):
     assert_met(name)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["healed_marks", "marked_reply", "resent_deadlock", "discarded"])
 def test_removing_refused_messages_keeps_every_step(name, fast):
     assert_same_steps(name)
@@ -140,6 +141,7 @@ def test_generated_protocols_have_the_unreduced_results(seeds, tmp_path):
     assert "has fewer states" in labels
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("liveness", "how"),
     [("", {}), (ENDS, {}), ("", {"engine": "reference"}), ("", {"native": NativeOptions(store="compact", workers=2)})],

@@ -104,6 +104,7 @@ def test_one_state_remains_per_orbit():
     assert (orbits(system), less.statistics.states, whole.statistics.states) == (97, 97, 363)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("size", "necklaces"), [(2, 3), (4, 6), (6, 14), (7, 20)])
 def test_a_ring_is_only_rotated(size, necklaces):
     (system,) = systems(f"""protocol Beads

@@ -36,6 +36,7 @@ def system_with(claim, members=""):
     return constrained(system_of(TEMPLATE.format(claim=claim, members=members)))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("claim", "members"),
     [
@@ -51,6 +52,7 @@ def test_pairs_with_their_issuers_are_symmetric(claim, members):
     assert proofs_among(attempts_alone(system_with(claim, members))) == {"ties"}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "claim",
     [

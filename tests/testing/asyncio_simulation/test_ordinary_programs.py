@@ -81,6 +81,7 @@ def test_a_node_starts_after_a_server_that_first_calls_another(after):
         assert_explored(scenario, delay=0.1, pause=1, bound=0, samples=20)
 
 
+@pytest.mark.second_tier
 def test_after_must_name_an_earlier_node():
     with pytest.raises(ValueError, match="'redis', which is not a node"):
         assert_explored(lambda world: world.node("a", echo, after="redis"))

@@ -45,6 +45,7 @@ def scenario_with(wake, *, is_shared=True, fails=False):
     return scenario
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("is_shared", [True, False])
 @pytest.mark.parametrize("wake", [directly, by_timer, from_a_job])
 def test_waking_is_noted_only_between_nodes(wake, is_shared):

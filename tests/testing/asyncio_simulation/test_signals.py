@@ -87,6 +87,7 @@ def test_each_node_has_its_own_handlers():
     assert signal.getsignal(signal.SIGINT) is before
 
 
+@pytest.mark.second_tier
 def test_an_alarm_for_the_handler_of_a_node_is_unknown():
     async def main(node):
         signal.signal(signal.SIGALRM, print)

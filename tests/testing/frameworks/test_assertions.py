@@ -41,6 +41,7 @@ def test_holds():
     dscheck.assert_holds(LOCK, "mutex", "cost", settings={"network.order": "unordered"})
 
 
+@pytest.mark.second_tier
 def test_holds_of_all_properties_when_none_is_named():
     text = text_of(dscheck.assert_holds, LOCK)
     assert text.startswith(f"{LOCK} does not hold: in_order is violated")

@@ -135,6 +135,7 @@ def run_in_thread(program):
     thread.join()
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("program", [discarded_assertions.in_task, *discarded_assertions.EXPECTING])
 def test_assertions_in_the_threads_of_an_adapter_follow_the_same_rules(spec, program):
     counter = Counter()

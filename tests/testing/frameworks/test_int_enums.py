@@ -26,6 +26,7 @@ process P[2]:
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("declaration", "right", "wrong"),
     [

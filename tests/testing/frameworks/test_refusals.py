@@ -253,6 +253,7 @@ def test_a_guard_without_a_value_forbids_nothing(drive):
     assert calls_of(drive, "(a in 0..1) when xs[a] == 1")[0] == [(0, 0), (1, 0)]
 
 
+@pytest.mark.second_tier
 def test_a_sample_of_many_calls_violates_each_conjunct_alone(drive):
     calls, notes = calls_of(drive, "(a in 2..30, b in 0..30) when a <= n and b != 17")
     assert len(set(calls)) == len(calls) == MAX_CALLS

@@ -19,6 +19,7 @@ def causality(folder, events, keys):
     return dscheck.verify(folder / "run.log", rules=folder / "events.dsc", checks=["causality"]).traces[0].findings[0]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("keys", "received", "outcome"),
     [

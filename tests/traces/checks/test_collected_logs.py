@@ -448,6 +448,7 @@ def test_shared_file_with_a_pattern_is_one_window_if_it_has_dates(tmp_path, line
     assert dscheck.verify(path, mapping=mapping).outcome == outcome
 
 
+@pytest.mark.second_tier
 def test_report_says_how_to_join_the_elections_of_services(tmp_path):
     (path := tmp_path / "all.log").write_text(compose(CASES["elections of two programs"][0]))
     (rule,) = re.findall("`(group = .*?)`", " ".join(str(dscheck.verify(path)).split()))

@@ -483,6 +483,7 @@ LEASES = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("header", "events", "exit_code"), LEASES.values(), ids=LEASES)
 def test_lease(verify, header, events, exit_code):
     report = verify(header, events)

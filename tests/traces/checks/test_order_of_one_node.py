@@ -211,6 +211,7 @@ def test_a_fully_numbered_rotation_shows_that_the_newest_line_is_first() -> None
     )
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("layout", "exit_code"),
     [
@@ -529,6 +530,7 @@ def test_a_failure_belongs_to_the_last_write_in_any_rotation(tmp_path: Path, cut
     assert dscheck.verify(str(tmp_path), checks="causality").exit_code() == 1
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("term", "time", "exit_code"), [(4, 3, 1), (6, 3, 0), (4, 1, 0), (6, 1, 1)])
 def test_seq_restarts_without_repeating_if_rotations_and_timestamps_agree(
     tmp_path: Path, term: int, time: int, exit_code: int

@@ -237,6 +237,7 @@ HISTORIES = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", HISTORIES)
 def test_linearizability_uses_each_source_of_order(name):
     records, options, outcome = HISTORIES[name]

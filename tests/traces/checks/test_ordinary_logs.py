@@ -114,6 +114,7 @@ def test_falling_term_does_not_hide_two_leaders(tmp_path):
     assert {member.place.line for member in finding.core} == {1, 2, 3, 4}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("last", "outcome"),
     [

@@ -394,6 +394,7 @@ def test_space_before_a_colon_hides_no_doubt(line: str) -> None:
     assert dscheck.verify(read_source(source_of(text, "t"), "native")[0]).exit_code() == 3
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("streams", [False, True])
 @pytest.mark.parametrize("header", [{"tags": {1, 2}}, {"words": {1: "leader"}}])
 def test_a_recorders_header_need_not_be_json(tmp_path: Path, header: dict[str, Any], streams: bool) -> None:

@@ -180,6 +180,7 @@ def test_service_log_with_restarts_and_unsigned_lines(file, lines, expected, tmp
         assert verdict(conformance(tmp_path / checked, spec=tmp_path / "spec.dsc")) == expected
 
 
+@pytest.mark.second_tier
 def test_unsigned_line_belongs_to_the_node_of_its_container(tmp_path):
     lines = [(10, "node=A action=arm"), (15, 'node=A msg="cache is warm"'), (9000, 'msg="pool is idle"')]
     (tmp_path / "spec.dsc").write_text(PING)

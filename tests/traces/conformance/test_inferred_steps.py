@@ -72,6 +72,7 @@ def rejection(folder, spec, log, **constants):
     return finding
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("spec", "log", "present", "absent"), CASES.values(), ids=CASES)
 def test_rejection_names_its_cause(spec, log, present, absent, tmp_path):
     finding = rejection(tmp_path, SPECS / f"{spec}.dsc", log, N=3)

@@ -145,6 +145,7 @@ process Shop:
     assert conformance(records, spec(text)).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("last", "outgrown"), [("resign", {"TERMS": 8}), ("resign resign", None)])
 def test_a_bound_is_named_only_if_nothing_else_is_wrong(spec, last, outgrown):
     records = [{"node": "Node[0]", "action": name} for name in ["campaign"] * 5 + last.split()]

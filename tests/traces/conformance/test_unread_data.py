@@ -153,6 +153,7 @@ check all: expect holds
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("header", "fields", "steps", "outcome", "text"),
     [

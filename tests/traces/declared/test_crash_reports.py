@@ -203,6 +203,7 @@ def test_shared_log(tmp_path, lines, outcome, start, form):
     assert report.outcome == outcome, str(report)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("writer", "outcome"), [(1, "unknown"), (2, "accepted")])
 def test_shared_log_without_events(tmp_path, writer, outcome):
     logs = f"election.log: {SHARED} | orders.log: @2 node 1 commits, @8 node {writer} commits"
@@ -279,6 +280,7 @@ def test_subject_with_another_name_than_its_file(tmp_path, logs, outcome):
     assert report.outcome == outcome, str(report)
 
 
+@pytest.mark.second_tier
 def test_remedy_for_an_unresolved_subject(tmp_path):
     logs = "server-n1.log: @1 wins | server-n2.log: @4 n1 died, @5 wins"
     report = verified(tmp_path, OWN + 'event died = "{node} died" as "action=crash"', logs)

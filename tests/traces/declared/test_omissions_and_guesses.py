@@ -117,6 +117,7 @@ def test_multicast_does_not_cover_messages_of_another_kind(tmp_path):
     assert finding_of(tmp_path, rules, "0 ships; 1 ships; 1 ships", spec).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 def test_multicast_in_another_branch_is_not_one_to_an_empty_set(tmp_path):
     branches = "if shipped:\n            send Done to others\n        else:\n            send Update(self) to others\n"
     spec = re.sub(r"for q in .*\n.*\n.*\n", branches, FAN_OUT)
@@ -193,6 +194,7 @@ def test_ids_that_name_no_node_do_not_reject(tmp_path, ids, nodes, outcome):
     )
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("clocks", "mapping", "outcome"),
     [

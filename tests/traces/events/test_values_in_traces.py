@@ -153,6 +153,7 @@ network:
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "message"),
     [

@@ -101,6 +101,7 @@ def test_message_of_a_jaeger_log_is_its_name(outcome):
     assert outcome(json.dumps({"data": [{"spans": spans}]})) == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("unit", ["msec", "MS", "in milliseconds", "sec"])
 def test_spellings_of_the_unit_of_a_column(outcome, unit):
     assert outcome(f'node,ts ({unit}),vc\na,5000,"{{""a"":1}}"\nb,10,"{{""a"":1,""b"":1}}"\n', skew="1s") == "rejected"

@@ -210,7 +210,7 @@ DOUBTED = {
     "lost lines of a native trace": '{"format":"dscheck-trace/1"}\n' + LEADERS + LOSS,
     "lost lines of a ShiViz log": SHIVIZ + LOSS,
     "lost lines of a Jepsen log": jepsen_log(1, 1) + LOSS,
-    "Jepsen operation without tabs": jepsen_log(1, 1) + "2\t:invoke\t:read\tnil\n2   :ok   :read   5\n",
+    "damaged Jepsen operation without tabs": jepsen_log(1, 1) + "2\t:invoke\t:read\tnil\n2   :okk   :read   5\n",
     "logger's record late in a native trace": LEADERS * 1000 + '{"Node":"b","role":"leader","term":1}\n',
     "completion of another kind": operation(1, "a", "write", 1)
     + operation(2, "b", "read", 1)
@@ -267,6 +267,7 @@ def test_dates_decide_the_order_of_numbered_rotations(verified, numbers, start, 
     assert verified(files).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("utc", "east"), [("+0000", "+0100"), ("UTC", "CET")])
 def test_zone_after_a_space_is_read_in_logs_of_patroni(verified, utc, east):
     def log(node, zone, *times):

@@ -15,6 +15,7 @@ def child(number, parent, name, start, end):
     return span("a", name, start, end, spanId=f"{number:02x}", parentSpanId=f"{parent:02x}")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["hold lock", "acquire lock"])
 def test_work_is_linear_in_the_depth_of_a_chain(verify, monkeypatch, name):
     def lookups(depth):

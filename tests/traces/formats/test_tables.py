@@ -223,6 +223,7 @@ def test_operations_that_touch_are_concurrent(read: str, outcome: str, tmp_path)
     assert dscheck.verify(table, time_unit="ms").outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("rows", "skew", "outcome"),
     [

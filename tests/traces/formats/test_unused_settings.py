@@ -87,6 +87,7 @@ def test_setting_that_may_matter_prevents_an_acceptance(tmp_path, text, options,
     assert reason in " ".join(finding.reason for finding in report.traces[0].findings)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("one", "other", "exit_code"), MERGED.values(), ids=MERGED)
 def test_merged_files_in_different_units(tmp_path, one, other, exit_code):
     assert verified(tmp_path, one, other).exit_code() == exit_code

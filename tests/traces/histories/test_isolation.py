@@ -45,6 +45,7 @@ def outcome_of(history, level, **options):
     return dscheck.verify(history, checks=checks, isolation=level, **options).outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("text", "levels", "anomaly"),
     [

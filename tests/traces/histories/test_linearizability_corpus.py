@@ -58,6 +58,7 @@ def test_key_value_logs(name: str) -> None:
     assert found.data["object"] == "kv"
 
 
+@pytest.mark.second_tier
 def test_the_order_of_the_largest_log_explains_it() -> None:
     from dscheck.traces.histories.linearizability.checker import decide
 
@@ -79,6 +80,7 @@ def test_every_history_of_knossos(verdict: str) -> None:
             assert dscheck.verify(path, initial=0).outcome is TraceOutcome.UNKNOWN
 
 
+@pytest.mark.second_tier
 def test_the_lock_of_etcd_was_held_twice() -> None:
     found = check_trace(CORPUS / "knossos/mutex/etcd.edn", REJECTED)
     assert found.data["object"] == "lock"
@@ -90,6 +92,7 @@ def test_transactions_over_several_registers() -> None:
     assert "--initial" in check_trace(path, REJECTED).reason
 
 
+@pytest.mark.second_tier
 def test_linearizable_histories_are_sequentially_consistent() -> None:
     for path in sorted((CORPUS / "knossos/cas-register/good").glob("*.edn"))[:10]:
         assert sequential.run(trace_of(path), VerifyOptions(initial=0)).outcome is ACCEPTED

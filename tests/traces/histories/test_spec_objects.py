@@ -659,6 +659,7 @@ check part: N = 2, only = {bounded} expect holds
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("has_model", [False, True])
 @pytest.mark.parametrize(
     ("header", "ticks", "note", "is_said"),

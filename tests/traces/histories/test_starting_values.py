@@ -202,6 +202,7 @@ def test_operations_that_touch_in_a_table_are_concurrent(tmp_path, start, outcom
     assert any("overlap" in text for text in found.assumptions) == (outcome == "accepted")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("layout", "result", "exit_code"),
     [

@@ -167,6 +167,7 @@ def test_stated_text_leaves_a_mapping_partial(key, number, outcome, verify):
     assert verify(lines, rules=rule, mapping=mapping).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("layout", ['{"who": "NODE", "msg": "won 2"}', "10:00:01 INFO raft: now NODE won 2"])
 def test_proposed_node_finds_two_leaders(layout, verify):
     rules = 'event won = "won {term}" as "role=leader term={term}"\n'

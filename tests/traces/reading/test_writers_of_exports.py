@@ -547,6 +547,7 @@ def test_second_rule_for_the_level_need_not_fit(fields, outcome, verify):
     assert verify(dotted_log([(1, fields, "up")]), rules=NO_ERRORS, mapping=mapping).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("first", ["loaded epoch=0", "role=follower epoch=0"])
 @pytest.mark.parametrize(("label", "outcome"), [("2", "accepted"), ("1", "rejected")])
 def test_events_in_prose_read_the_label(first, label, outcome, verify):

@@ -66,6 +66,7 @@ def finding_of(folder, rules, log=LOG):
     return report.traces[0].findings[0]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("rules", "lines", "why"), CASES.values(), ids=CASES)
 def test_why_has_the_false_part_and_its_values(tmp_path, rules, lines, why):
     finding = finding_of(tmp_path, rules)

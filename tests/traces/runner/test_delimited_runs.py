@@ -99,6 +99,7 @@ def test_run_with_a_damaged_event_is_not_skipped(tmp_path, beside):
     assert not verified(tmp_path, f'{healthy}; RUN; {beside}{{"node":"a","role":"leader","ter; ok').ok
 
 
+@pytest.mark.second_tier
 def test_each_run_is_also_checked_by_the_times_of_its_logger(tmp_path):
     holds = [("a", "true", 1), ("b", "true", 3), ("a", "false", 2), ("b", "false", 4)]
     run = "; ".join(f"@{at} INFO node={node} lock=L hold={hold} ts={ts}" for at, (node, hold, ts) in enumerate(holds))

@@ -71,6 +71,7 @@ CASES = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("rules", "prints", "outcome"), CASES.values(), ids=CASES)
 def test_both_outputs_have_one_verdict(tmp_path, rules, prints, outcome):
     for lines in ([RUN, *prints], records([RUN, *prints])):
@@ -87,6 +88,7 @@ def test_parts_are_joined_by_package_across_blocks(tmp_path, monkeypatch, prefix
     assert {event.place.line for event in report.traces[0].findings[0].core} == {3, 9}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("rule", "outcome"),
     [

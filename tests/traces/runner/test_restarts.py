@@ -73,6 +73,7 @@ def outcome_of(report) -> str:
     return "warned" if has_warning else report.outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("steps", "outcome"), CASES.values(), ids=CASES)
 def test_end_of_a_killed_process(tmp_path, steps, outcome):
     for rules, wordings in (("", FIELDS), (RULES, {})):
@@ -87,6 +88,7 @@ def test_end_of_a_killed_process(tmp_path, steps, outcome):
 LEADERS = "n1.log: @1 INFO role=leader | n2.log: @1 INFO role=follower, @9 INFO role=leader"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("kills", "outcome"),
     [

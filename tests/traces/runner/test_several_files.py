@@ -83,6 +83,7 @@ def test_unrelated_files_are_checked_separately(files, why, written):
     assert one.files == tuple(names)
 
 
+@pytest.mark.second_tier
 def test_packed_files_are_one_trace_too(written, monkeypatch):
     names = written(
         a=[{"node": "a", "ts": at, "vc": {"a": at}, "vars": {"x": at}} for at in range(1, 9)],

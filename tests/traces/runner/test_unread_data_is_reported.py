@@ -37,6 +37,7 @@ def renewed(kind):
     ]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("header", "ignored", "harmless", "name"),
     [

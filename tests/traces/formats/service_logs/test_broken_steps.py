@@ -105,6 +105,7 @@ def test_line_of_two_containers(verified, prefix):
     assert verified(f"{one}role=leader term=2", f"{one}starting{two}role=leader term=2").outcome == "unknown"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("line", "expected"),
     [

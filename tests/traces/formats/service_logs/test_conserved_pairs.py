@@ -51,6 +51,7 @@ def line_with(start, given):
     return f'{{"log":{json.dumps(line)}, "stream": "stdout", {members("envelope")[1:]}' if places["envelope"] else line
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("variable", "fields"),
     [("tz", "ts=2025-03-14T10:00:00 tz=UTC"), ("timezone", "time=10:00:00 timezone=Z"), ("other", '{"other": {}}')],
@@ -160,6 +161,7 @@ def test_other_text_does_not_hide_a_lost_event(verified_text, end):
     assert verified_text(f"a-1 | kind=send msg_id=1 peer=b-1\n{end}")[0] == "unknown"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("before", "members", "written"),
     [
@@ -254,6 +256,7 @@ def test_a_repeated_key_counts_in_any_case_and_anywhere_on_a_path(verified_text,
     assert verified_text("\n".join((*lines, "")), rules)[0] == "unknown"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("pair", "rules"),
     [

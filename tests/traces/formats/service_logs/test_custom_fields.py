@@ -261,6 +261,7 @@ def test_a_split_line_with_an_event_is_doubted_wherever_it_is_cut():
         assert trace.unparsed or pair not in events, (pair, cut)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("texts", "words"),
     [

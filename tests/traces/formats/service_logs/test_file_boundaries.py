@@ -32,6 +32,7 @@ def verified(tmp_path):
     return verify
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("line", [SECOND_LEADER, AS_JSON])
 @pytest.mark.parametrize("cut", [-2, -5, -9, -12, -17, -25])
 def test_line_split_by_a_rotation(verified, line, cut):
@@ -39,6 +40,7 @@ def test_line_split_by_a_rotation(verified, line, cut):
     assert report.outcome in ("unknown", "rejected")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("end", "start", "expected"),
     [
@@ -64,18 +66,21 @@ def test_repetition_after_a_rotation(verified, last, expected):
     assert verified({"app.log.1": older, "app.log": newer}).outcome == expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["app-2025-03-14-{}.log", "app.2025-03-14.{}.log", "app.log.2025-03-14.{}"])
 def test_rotations_of_one_day_are_in_numerical_order(verified, name):
     files = {name.format(9): "INFO node=a lc=7\n", name.format(10): "INFO node=a lc=5\n"}
     assert verified(files | {"app.log": "INFO node=a lc=8\n"}).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["raft-7001000{}.log", "app-20250314-10.0.0.{}.log", "app_20250314_700{}.log"])
 def test_address_in_a_file_name_is_no_time(verified, name):
     files = {name.format(1): role(1, "", 2), name.format(2): role(2, "", 2), "z.log": role(3, "", 3)}
     assert verified(files, merge=True).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("time", ["10-{}", "10.{}", "100{}00123", "9-0{}-00", "10-0{}-00_123456", "17419464{}0"])
 def test_time_or_counter_in_a_file_name_is_no_node(verified, time):
     files = {f"a-2025-03-14-{time.format(number)}.log": role(number, "", 2) for number in (1, 2)}
@@ -94,6 +99,7 @@ def test_empty_rotation(verified, empty):
     assert (report.outcome, report.errors) == ("accepted", ())
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("compress", [gzip.compress, bz2.compress, lzma.compress])
 def test_compressed_file_appended_to_text(verified, compress):
     text = TWO_TERMS + "a line that is not an event, among many more\n" * 100
@@ -117,6 +123,7 @@ def test_announcement_in_a_file_without_roles(verified):
     assert report.outcome == "unknown"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("older", "clock", "expected"), [("b.log.1", 3, "rejected"), ("b.log.1", 8, "accepted"), ("c.log", 3, "unknown")]
 )

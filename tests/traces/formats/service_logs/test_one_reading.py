@@ -44,6 +44,7 @@ def test_names_that_were_written_differently_stay_apart(verified):
     assert verified(text + in_json("c", "jobs:", 2, 5) + in_json("d", "jobs:", 40, 50)).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("written", "read", "result"),
     [("x.", '"x."', "None"), ("x:", '"x:"', "None"), (r"C:\new", r'"C:\new"', "None"), (r'"\x00"', r'"\\x00"', "1")],
@@ -113,6 +114,7 @@ WRITE_AND_READ = "node=a kind=invoke f=write {0}={1}\nnode=a kind=ok\nnode=a kin
 SEND_AND_RECEIVE = "node=a kind=send peer=b {0}={1}\nnode=b kind=recv peer=a {0}={2}"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("log", "key", "mapping"),
     [

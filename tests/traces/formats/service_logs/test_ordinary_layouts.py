@@ -87,6 +87,7 @@ def verify(tmp_path):
     return verified
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("layout", LAYOUTS)
 @pytest.mark.parametrize(("steps", "outcome"), [(HEALTHY, "accepted"), (OVERLAP, "rejected")])
 def test_layout_keeps_the_verdict(verify, layout, steps, outcome):
@@ -113,6 +114,7 @@ def test_message_of_a_logger_is_no_message_of_the_spec(verify, tmp_path, second,
     assert verify({"a.log": log}, spec=spec).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("fields", "outcome"), [('"role": "primary"', "accepted"), ('"role": "leader", "term": 2', "unknown")]
 )
@@ -222,6 +224,7 @@ def test_earlier_term_of_a_message_is_an_assumption(verify, term, is_assumed):
     assert any("by_heard_terms" in finding.data for finding in result.answered) == is_assumed
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "outcome"),
     [
@@ -243,6 +246,7 @@ def test_unreadable_value_of_a_field_is_not_skipped(verify, pair):
     assert verify({"a.log": f"{ELECTION}level=info msg=step node=b {pair}\n"}).errors
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("pairs", ["member_id=17 role=member", "node=ip-10-0-0-1 action=cordon"])
 @pytest.mark.parametrize(("role", "outcome"), [("follower", "accepted"), ("leader", "rejected")])
 def test_unrelated_line_does_not_choose_the_node(verify, pairs, role, outcome):

@@ -41,6 +41,7 @@ def test_moscow_had_another_offset_in_2013(verified):
     assert verified(sections("2013-03-14 {} {}", *times)).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "line",
     [

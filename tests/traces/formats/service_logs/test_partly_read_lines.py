@@ -32,6 +32,7 @@ def says(result, words):
     return any(words in note for note in result.notes)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "layout",
     [
@@ -47,6 +48,7 @@ def test_date_is_preferred_to_a_duration(verified, layout):
     assert verified(sections(OVERLAP, layout)).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "minute",
     [
@@ -66,6 +68,7 @@ def test_whole_zone_is_read(verified, minute):
     assert verified(sections(times)).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("minute", "zone", "outcome"),
     [

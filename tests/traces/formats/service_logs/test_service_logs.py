@@ -41,6 +41,7 @@ def printed_mapping(report):
     return textwrap.dedent(block[0])
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("term", "verdict"), [("2", "rejected"), ("3", "accepted")])
 @pytest.mark.parametrize("name", [name for name, case in CASES.items() if not case.get("prose")])
 def test_verdict(write, name, term, verdict):

@@ -248,6 +248,7 @@ def test_further_line_keeps_its_distance_over_midnight(written, collected, first
     assert [event.time // 10**9 - start for event in trace.events] == [0, 10]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("layout", ["log", "json", "header"])
 @pytest.mark.parametrize(
     ("times", "bounds"), [((5, 5, 7, 9), {"skew": 0, "delay_min": "500us"}), ((5, 15, 18, 7), {"drift_ppm": 1})]

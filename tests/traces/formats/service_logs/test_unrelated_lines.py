@@ -43,6 +43,7 @@ def verify(tmp_path):
     return verified
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("line", UNRELATED)
 @pytest.mark.parametrize(("steps", "outcome"), [(HEALTHY, "accepted"), (OVERLAP, "rejected")])
 def test_unrelated_line_keeps_the_verdict(verify, steps, outcome, line):

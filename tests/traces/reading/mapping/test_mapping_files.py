@@ -200,6 +200,7 @@ def test_shipped_mappings_parse_and_are_documented() -> None:
         assert spec is None or Path(spec).is_file()
 
 
+@pytest.mark.second_tier
 @needs_corpus
 @pytest.mark.parametrize("name", ["election_no_rollback", "rollback_same_seqno"])
 def test_logs_of_a_ledger_are_behaviours(name: str) -> None:
@@ -266,6 +267,7 @@ def test_corrupted_ledger_log_is_rejected(
     assert len(found.reason.splitlines()) + len(found.core) <= 20
 
 
+@pytest.mark.second_tier
 @needs_corpus
 def test_the_log_of_termination_detection() -> None:
     report = verify([str(CORPUS / "ewd998" / "EWD998ChanTrace.ndjson")], options_for("ewd998"))
