@@ -5,6 +5,9 @@
 Three workers take turns with a lock, or five nodes hold elections; the other lines are requests. `varied` has 2,000
 kinds of message with random names, and the node in every line. `linear` is the JSON log at ten times the size.
 `recorder` times one event. For a log of text, the loop decodes the same records written as JSON.
+
+An irrelevant line is only counted, unless a mapping makes every line count, as `carry` does. A recorder's stream is
+several times slower once it has a value that is not built in: it then looks for different values recorded alike.
 """
 
 import json

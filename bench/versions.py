@@ -8,6 +8,10 @@
 An argument is a group, a row, or FILE:CHECK, which runs with default options. Every command starts from an empty cache,
 unless `--filled-cache` is given. Times are CPU seconds with nothing subtracted, including any compiler; `--wall`
 measures wall-clock time instead. A value of `--reduce` is stopped when it has taken twice as long as `auto`.
+
+Times include guided search, and the exact searches around a proof; the states are those of the proof. `auto` also pays
+for the search that runs until an analysis ends. Start-up and the first levels use one thread. Where each timed state
+has only one zone, merging takes time and memory without saving states, and `--reduce symmetry` avoids it.
 """
 
 import argparse
