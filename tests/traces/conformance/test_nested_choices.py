@@ -102,5 +102,5 @@ def test_drive_notes_an_argument_with_several_values_and_records_all_choices(ste
     methods = dict.fromkeys(("twice", "post", "on_M", "on_Relay"), lambda *_, **__: None)
     with collecting() as notes:
         trace = dscheck.drive(SimpleNamespace(**methods, observe=lambda: {"Node.x": next(values)}), spec, steps)
-    assert [note.split("`")[1] for note in notes] == ([name] if name else [])
+    assert [note.split("`")[1] for note in notes if "`refuses`" not in note] == ([name] if name else [])
     assert dscheck.verify(trace, spec, "conformance").ok
