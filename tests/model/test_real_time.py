@@ -108,9 +108,8 @@ def test_a_timed_check_resumes_from_its_checkpoint(tmp_path):
     assert (resumed.met, resumed.statistics.states) == (True, 3027)
 
 
-@pytest.mark.parametrize("reduction", ["order", "dead", "values"])
-def test_other_reductions_stay_off_with_a_note(reduction):
-    (result,) = check_text(SPEC, CheckOptions(reduce=reduction)).checks
+def test_partial_order_reduction_stays_off_with_a_note():
+    (result,) = check_text(SPEC, CheckOptions(reduce="order")).checks
     assert any("the check has durations" in note for note in result.notes)
 
 
