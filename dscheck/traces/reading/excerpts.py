@@ -93,6 +93,7 @@ def _excerpt(blocks: Iterable[LineBlock], lines: Collection[int]) -> Iterator[tu
 
 def _entries(source: Source, form: str, options: ReadOptions, lines: Collection[int]) -> dict[int, LogEntry]:
     reader = entry_reader(source, form, options, SkippedLines(source.name, permitted=True))
+    reader.go.expose(["Action"])  # A rule may cite a record of `go test -json` that prints nothing, such as `fail`.
     found = defaultdict(list)
     for line in reader.lines(_all_lines):
         if line[0] in lines:

@@ -105,6 +105,12 @@ def test_rules_read_the_members_of_records(tmp_path, rule, outcome):
             assert checked(tmp_path, lines, SHIPS + rule).outcome == outcome
 
 
+def test_record_without_output_is_quoted(tmp_path):
+    report = checked(tmp_path, records([RUN, "ships 1\n"]), SHIPS + 'rule r: forall a in lines: a.Action != "fail"')
+    (witness,) = report.traces[0].findings[0].core
+    assert "fail" in witness.quote
+
+
 def test_time_of_the_record_orders_fields(tmp_path):
     claims = ("node=a role=leader", "node=a role=follower", "node=b role=leader")
     assert checked(tmp_path, records([RUN, *(f"{SLOG} {claim}\n" for claim in claims)])).ok
