@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.record import mutable, record
-from dscheck.engines.reductions.interface import SearchProblem
+from dscheck.engines.reductions.interface import ReductionContext, SearchProblem
 from dscheck.engines.turns import Extent
 from dscheck.search.exploration import Exploration
 
@@ -97,3 +97,11 @@ class HeadStart:
 
 # The next item is requested when the previous attempt has ended or paused, so it may depend on its result.
 Order = Iterator[Attempt | HeadStart]
+
+
+@record
+class Prover:
+    """A reduction that only proves. `order` returns its attempts without running a long analysis, or is `Refused`."""
+
+    name: str
+    order: Callable[[SearchProblem, ReductionContext], Order]

@@ -4,7 +4,8 @@ from collections.abc import Iterator
 
 from dscheck.base.options import PRUNING_REDUCTIONS
 from dscheck.engines.reductions import symmetry
-from dscheck.engines.reductions.interface import Prover, Reduction, ReductionContext
+from dscheck.engines.reductions.attempts import Prover
+from dscheck.engines.reductions.interface import Reduction, ReductionContext
 
 
 def reductions_for(context: ReductionContext, *, is_timed: bool) -> Iterator[type[Reduction] | Prover]:
