@@ -9,13 +9,13 @@ from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache, cached_property, partial
-from itertools import accumulate, pairwise
+from itertools import accumulate, groupby, pairwise
 from pathlib import Path
 from typing import NamedTuple
 
 from dscheck.traces.declared.crashes import events_of_crashed_nodes
 from dscheck.traces.declared.node_output import NodeOutput, is_later, is_report
-from dscheck.traces.declared.restarts import Line, first_start
+from dscheck.traces.declared.restarts import Line, first_start, opening_of
 from dscheck.traces.declared.subjects import writers_in
 from dscheck.traces.events.event import CRASH, Event, Place, Trace
 from dscheck.traces.events.role_names import is_leader
@@ -41,12 +41,14 @@ class Survivor(NamedTuple):
     Attributes:
         last_certain_line: the last one that cannot be another process's remark about it.
         places: those of its lines, and of the node's other lines from the previous crash to its last claim.
+        is_inferred: that claim lacks an id, so another process may have made it.
     """
 
     crash: Event
     last_line: Line
     last_certain_line: Line
     places: list[Place]
+    is_inferred: bool = False
 
 
 def is_claim(event: Event) -> bool:
@@ -58,6 +60,10 @@ def follows_election(start: Line, previous: Line, output: NodeOutput) -> bool:
     """Return whether an apparent restart may be a new leader or holder that prints `starting worker`."""
     is_certain = start.is_declared or (start.process, start.place.file) != (previous.process, previous.place.file)
     return not is_certain and previous.is_declared and output.is_soon_after(start, previous)
+
+
+def _has_same_id(line: Line, other: Line) -> bool:
+    return line.process == other.process and line.process not in ("", _ID_IN_CONTAINER)
 
 
 def killed_processes(trace: Trace, output: NodeOutput) -> dict[str, "KilledProcesses"]:
@@ -131,6 +137,11 @@ class KilledProcesses:
         return [line.shape for line in first_start(self._lines) if line.start_up]
 
     @cached_property
+    def _opening(self) -> set[int]:
+        """The shapes of the lines before the first event, which a new process is likely to repeat."""
+        return {line.shape for line in opening_of(self._lines)}
+
+    @cached_property
     def _doubtful_starts(self) -> dict[Place, int]:
         """The lines that only resemble a start-up, as `backup process started` does, with their positions."""
         usual = self._usual_start_ups
@@ -171,6 +182,8 @@ class KilledProcesses:
             if reacquisition := self._reacquisitions.get(crash.seq):
                 restart = self._restart_before(reacquisition[1], at, is_cautious=False)
                 if restart is None:  # Any of these lines may be the first of the new process.
+                    if is_cautious and (work := self._work_with_same_id.get(reacquisition[1].place)):
+                        yield OutlivedCrash(crash, work[0], work[-1])
                     continue
                 if not is_cautious:
                     if last := self._last_certain_line(at, restart):
@@ -218,6 +231,39 @@ class KilledProcesses:
             return self._lines[at]
         return None
 
+    def _lines_after_claims(self) -> Iterator[tuple[int, Line, bool, bool]]:
+        """Yield each position with its latest claim, whether a crash lies between, and whether claimants print it."""
+        after_crashes = {before.stop for _, before in self._crashes}
+        of_claimants = set()
+        claim = None
+        is_killed = False
+        for at, line in enumerate(self._lines):
+            is_killed |= at in after_crashes
+            if at in self._claims:
+                claim = line
+                is_killed = False
+            if claim is not None and at not in self._crash_lines:
+                if not is_killed:
+                    of_claimants.add(line.shape)
+                yield at, claim, is_killed, line.shape in of_claimants
+
+    @cached_property
+    def _work_with_same_id(self) -> dict[Place, list[Line]]:
+        """By the place of a claim, the lines before it in which a killed claimant seems to continue its work.
+
+        That proves nothing, because a container with an init process gives its program the same id each time.
+        """
+        found = {}
+        work: list[Line] = []
+        for at, claim, is_killed, is_usual in self._lines_after_claims():
+            line = self._lines[at]
+            if line is claim and work:
+                found[claim.place] = work
+                work = []
+            elif is_killed and is_usual and _has_same_id(line, claim) and line.shape not in self._opening:
+                work.append(line)
+        return found
+
     @cached_property
     def _of_running_processes(self) -> Sequence[int]:
         """The positions of the lines that may show a running process.
@@ -225,27 +271,20 @@ class KilledProcesses:
         An unfamiliar `replaying the WAL` shortly before a restart may be the banner. If the log lacks the first start,
         it may be so however early it is.
         """
-        after_crashes = {before.stop for _, before in self._crashes}
-        of_claimants = set()
+        announces_starts = any(line.start_up or line.is_recovery for line in self._lines)
         since_claim: set[int] = set()
-        claim = None
-        is_killed = False
         positions = array("q")
-        for at, line in enumerate(self._lines):
-            is_killed |= at in after_crashes
-            if at in self._claims:
-                claim = line
+        for at, claim, _, is_usual in self._lines_after_claims():
+            line = self._lines[at]
+            if line is claim:
                 since_claim.clear()
-                is_killed = False
-            if claim is None or at in self._crash_lines:
-                continue
-            if not is_killed:
-                of_claimants.add(line.shape)
-            if line.process and claim.process and line.process != claim.process and line.shape not in of_claimants:
+            if line.process and claim.process and line.process != claim.process and not is_usual:
                 continue  # A master process reports the death of its worker.
-            has_same_id = line.process == claim.process and line.process not in ("", _ID_IN_CONTAINER)
-            is_familiar = line.shape in of_claimants or line.shape in since_claim
-            if is_familiar or (has_same_id and not self._may_be_remark(line)) or not self._may_be_banner(at):
+            if claim.process and not line.process and not announces_starts and line.shape in self._opening:
+                continue  # The new process may print `polling` long before a line shows its id.
+            is_familiar = is_usual or line.shape in since_claim
+            shows_id = _has_same_id(line, claim) and not self._may_be_remark(line)
+            if is_familiar or shows_id or not self._may_be_banner(at):
                 positions.append(at)
                 since_claim.add(line.shape)
         return positions
@@ -330,9 +369,11 @@ class KilledProcesses:
         found = set()
         for crash, before in self._crashes:
             claim = next((at for at in reversed(before) if at in self._claims), None)
-            if claim is None or claim not in processes or lines[claim].process in reused:
+            if claim is None:
                 continue
-            own = processes[claim]
+            own = processes.get(claim) or processes.get(self._announced_ids.get(claim, -1))
+            if own is None or lines[own[0]].process in reused:
+                continue
             # Up to the next start-up line or other id, `outlived_crashes` has seen its lines.
             is_interrupted = bisect_right(interruptions, claim) < bisect_right(interruptions, own[-1])
             # Before a reacquisition it needs a restart, which a master that replaces its worker does not show.
@@ -340,8 +381,30 @@ class KilledProcesses:
             if may_be_unseen and newest > claim and own[-1] >= before.stop and own[0] not in found:
                 found.add(own[0])
                 places = [lines[at].place for at in (*range(before.start, claim), *own)]
-                certain = next(at for at in reversed(own) if not self._may_be_remark(lines[at]))
-                yield Survivor(crash, lines[own[-1]], lines[certain], places)
+                certain = next((at for at in reversed(own) if not self._may_be_remark(lines[at])), claim)
+                if claim in processes:
+                    yield Survivor(crash, lines[own[-1]], lines[certain], places)
+                elif certain >= before.stop:
+                    life = range(claim + 1, interruptions[bisect_right(interruptions, claim)])
+                    events = [lines[claim]]
+                    events += [lines[at] for at in life if lines[at].is_declared and at not in self._crash_lines]
+                    places += [line.place for line in events]
+                    yield Survivor(crash, lines[certain], events[-1], places, is_inferred=True)
+
+    @cached_property
+    def _announced_ids(self) -> dict[int, int]:
+        """By the position of a claim, that of the latest line such as `Starting server pid=7`.
+
+        It is the first line of the opening with an id, and counts only if it later shows the id of a replacement.
+        """
+        lines = self._lines
+        shape = next((line.shape for line in opening_of(lines) if line.process), None)
+        positions = [at for at, line in enumerate(lines) if line.shape == shape and line.process]
+        found: dict[int, int] = {}
+        runs = [next(run) for _, run in groupby(positions, key=lambda at: lines[at].process)]
+        for start, stop in pairwise(runs):
+            found |= dict.fromkeys(self._claims.intersection(range(start, stop)), start)
+        return found
 
     def _may_have_survivors(self) -> bool:
         """Return whether the node has several ids, and not simply one for each life."""

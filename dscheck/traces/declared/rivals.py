@@ -98,7 +98,7 @@ def unless_process_survives(
     if certain_ends != possible_ends:
         other, certain_rival = check_until(certain_ends)
         if certain_rival is None:
-            return warned(acceptance, _possible_remark(survivors[rival]))
+            return warned(acceptance, _possible_survival(survivors[rival]))
         rival = certain_rival
     crash = survivors[rival].crash
     last_line = certain_ends[rival]
@@ -110,8 +110,15 @@ def unless_process_survives(
     return unconfirmed(other, "paused node", Doubt(Cause.AMBIGUOUS, problem, remedy, last_line.place))
 
 
-def _possible_remark(survivor: Survivor) -> Omission:
+def _possible_survival(survivor: Survivor) -> Omission:
     line = survivor.last_line
+    if survivor.is_inferred:
+        event = survivor.last_certain_line.place
+        reason = (
+            f"The process {line.process} still prints at {line.place}. "
+            f"If it also printed {event}, it outlived its crash ({survivor.crash.place})."
+        )
+        return Omission("other reading", reason, "Log the `pid` with each lock and role.", place=line.place)
     reason = (
         f"The result depends on taking {line.place} for a remark about the killed process {line.process}. "
         f"If that process printed it, it outlived its crash ({survivor.crash.place})."

@@ -13,7 +13,33 @@ HELD = "a enters, a writes, a dies, b enters"
 BACK = f"b leaves, a {UP}, a enters"
 REPLACED = f"a/7 {UP}, a/7 wins, a dies, a/8 {UP}"
 FORKED = f"a/5 {UP}, a/7 enters, a dies"
+ANNOUNCED = f"a/7 {UP}, a wins, a/7 commits, a dies"
+WORKED = "a/7 enters, a/7 writes, a dies"
+POLLED = "a polls, a/7 enters, a polls, a writes, a dies, b enters"
 CASES = {
+    "claim lacks the id": (f"{ANNOUNCED}, a/8 {UP}, b wins, a/7 commits", "warned"),
+    "acquire lacks the id": (f"a/7 {UP}, a enters, a/7 writes, a dies, a/8 {UP}, b enters, a/7 writes", "warned"),
+    "announced id ends in time": (f"{ANNOUNCED}, a/8 {UP}, a/7 commits, b wins, a/8 idles", "accepted"),
+    "announced id is stale": (f"{ANNOUNCED}, a/8 {UP}, b wins, a/7 {STALE}", "accepted"),
+    "announced id resigns": (
+        f"c wins, c dies, {ANNOUNCED}, a yields, a/8 {UP}, b wins, a/7 idles, a/7 idles",
+        "accepted",
+    ),
+    "announced master": (
+        f"a/5 {UP}, a enters, a/5 idles, a dies, a/8 forked, b enters, a/5 idles, b leaves, a enters",
+        "accepted",
+    ),
+    "same id works on": (f"{WORKED}, b enters, a/7 writes, b leaves, a/7 enters", "warned"),
+    "same id drains": (f"{WORKED}, a/7 writes, b enters, a/7 connects, b leaves, a/7 enters", "accepted"),
+    "same id repeats its opening": (f"a/7 writes, {WORKED}, b enters, a/7 writes, b leaves, a/7 enters", "accepted"),
+    "id of a container": ("a/1 enters, a/1 idles, a dies, b enters, a/1 idles, b leaves, a/1 enters", "accepted"),
+    "polls before its new id": (f"{POLLED}, a polls, b leaves, a/8 enters", "warned"),
+    "writes before its new id": (f"{POLLED}, a writes, b leaves, a/8 enters", "unknown"),
+    "polls with its old id": (
+        "a/7 polls, a/7 enters, a/7 polls, a dies, b enters, a/7 polls, b leaves, a/8 enters",
+        "unknown",
+    ),
+    "polls before its start-up line": (f"{POLLED}, a polls, a {UP}, b leaves, a/8 enters", "unknown"),
     "holder goes on": (f"a {UP}, {HELD}, a flushes, b idles, b idles, {BACK}", "unknown"),
     "holder goes on until its restart": (f"a {UP}, {HELD}, a writes, {BACK}", "unknown"),
     "holder drains for too long": (f"a {UP}, a enters, a dies, a drains, b enters, a drains, {BACK}", "unknown"),
