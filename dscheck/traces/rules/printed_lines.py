@@ -154,13 +154,17 @@ class PrintedLines:
 
     @cached_property
     def lines(self) -> list[PrintedLine]:
-        """The lines, built on first use, after all are added. The inputs are kept, since a limit may interrupt this."""
+        """The lines, built on first use, after all are added."""
         unnamed = self._single
         if self._of_blocks:
             ranks = {number: rank for rank, number in enumerate(self.listed)}
             unnamed = list(chain(unnamed, *(build() for build in self._of_blocks)))
             unnamed.sort(key=lambda one: ranks[one[0].number] if ranks else one[0].number)
-        return list(starmap(self._named, unnamed))
+        # A limit may interrupt at any point, so the result is stored before its inputs are freed.
+        lines = self.lines = list(starmap(self._named, unnamed))
+        self._single = []
+        self._of_blocks = []
+        return lines
 
     def _named(self, line: PrintedLine, text: str, events: Sequence[Match]) -> PrintedLine:
         for match in events:
