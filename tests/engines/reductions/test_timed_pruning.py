@@ -6,9 +6,11 @@ import pytest
 
 from dscheck.base.limits import LimitReached, OutOfMemory, OutOfTime, SearchEnd
 from dscheck.base.options import CheckOptions, Limits, NativeOptions
+from dscheck.engines.errors import Prevented
 from dscheck.engines.native.job import RunningSearch
 from dscheck.engines.reductions import proof_order, race
 from dscheck.engines.reductions.timed_pruning import Pruning
+from dscheck.engines.reductions.timed_rules import refuse_timed_observers
 from dscheck.engines.strategy import explore_system, restarts
 from dscheck.pipeline import check_paths, resume
 from dscheck.pipeline.show import show_reductions
@@ -46,6 +48,16 @@ def test_no_proof_loses_a_run(name):
         exact = explore_system(system, reduce="none")
         for reduce in (WITH_HULLS, WITHOUT_HULLS):
             compare(system, exact, reduce)
+
+
+@pytest.mark.parametrize(
+    "name",
+    ["late_deadlock", "late_final", "late_step", "observed_quiet", "quiet_deadline", "silent_timer", "stamped_resend"],
+)
+def test_messages_stay_if_the_time_of_a_step_is_observed(name):
+    for system in systems((CASES / f"{name}.dsc").read_text("utf-8")):
+        with pytest.raises(Prevented):
+            refuse_timed_observers(system)
 
 
 @pytest.mark.parametrize("seeds", seed_blocks(6, 1_100, 25))

@@ -21,6 +21,10 @@ CASES = {
     "acquire lacks the id": (f"a/7 {UP}, a enters, a/7 writes, a dies, a/8 {UP}, b enters, a/7 writes", "warned"),
     "announced id ends in time": (f"{ANNOUNCED}, a/8 {UP}, a/7 commits, b wins, a/8 idles", "accepted"),
     "announced id is stale": (f"{ANNOUNCED}, a/8 {UP}, b wins, a/7 {STALE}", "accepted"),
+    "announced id falls silent": (
+        f"a/7 {UP}, a/7 idles, a/7 idles, a wins, a dies, a/8 {UP}, b wins, a/7 {STALE}",
+        "accepted",
+    ),
     "announced id resigns": (
         f"c wins, c dies, {ANNOUNCED}, a yields, a/8 {UP}, b wins, a/7 idles, a/7 idles",
         "accepted",
@@ -37,6 +41,11 @@ CASES = {
     "writes before its new id": (f"{POLLED}, a writes, b leaves, a/8 enters", "unknown"),
     "polls with its old id": (
         "a/7 polls, a/7 enters, a/7 polls, a dies, b enters, a/7 polls, b leaves, a/8 enters",
+        "unknown",
+    ),
+    "polls before its recovery": (f"{POLLED}, a polls, a returns, b leaves, a/8 enters", "unknown"),
+    "polls without any old id": (
+        "a polls, a enters, a/7 idles, a polls, a dies, b enters, a polls, b leaves, a/8 enters",
         "unknown",
     ),
     "polls before its start-up line": (f"{POLLED}, a polls, a {UP}, b leaves, a/8 enters", "unknown"),
