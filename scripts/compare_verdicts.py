@@ -49,7 +49,8 @@ def main() -> int:
             "-o",
             f"testpaths={' '.join(TESTS)}",
         ]
-        subprocess.run([*pytest, *plugin, *for_pytest], cwd=ROOT, check=False)
+        # A trace may name its spec by an absolute path, and pytest deletes its own folders after three further runs.
+        subprocess.run([*pytest, *plugin, f"--basetemp={folder / 'temporary'}", *for_pytest], cwd=ROOT, check=False)
     if not any(inputs.glob("*/call.json")):
         parser.error(f"there is no input in {inputs}; select tests that verify traces, without --reuse")
     current = folder / "working-tree.json"
