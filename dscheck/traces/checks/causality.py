@@ -186,7 +186,12 @@ def _check_clocks(trace: Trace) -> TraceFinding:
     try:
         fault = _clock_fault(trace, columns, matching, counts, unchecked, data)
         if fault is None or fault.kind in _DOUBTS:
-            fault = _sequence_fault(trace, columns) or _order_fault(trace, columns, matching, counts) or fault
+            uses_vectors = "vector clocks" in counts and not (fault and fault.kind == _NO_ENTRY)
+            fault = (
+                _sequence_fault(trace, columns)
+                or _order_fault(trace, columns, matching, counts, uses_vectors=uses_vectors)
+                or fault
+            )
     except TableTooLarge as error:
         doubt = Doubt(Cause.UNFINISHED, f"{error}.", "Verify a shorter trace, or use a machine with more memory.")
         return unknown(CHECK, TOO_LARGE, doubt, counts=counts)
@@ -443,15 +448,17 @@ def _sequence_fault(trace: Trace, columns: Columns) -> Fault | None:
     return Fault(GAP, reason, core if previous is None else (*core, witness(previous, f"event {previous.seq}")))
 
 
-def _order_fault(trace: Trace, columns: Columns, matching: Matching, counts: dict[str, int]) -> Fault | None:
+def _order_fault(
+    trace: Trace, columns: Columns, matching: Matching, counts: dict[str, int], *, uses_vectors: bool
+) -> Fault | None:
     """Find a cycle of messages, or an effect that precedes its cause in a file that declares an order."""
     edges = matching.edges()
-    all_have_vectors = counts.get("vector clocks") == len(trace.events)
+    all_have_vectors = uses_vectors and counts["vector clocks"] == len(trace.events)
     if edges:
         counts["messages"] = len(edges)
     if not all_have_vectors:
         cyclic: HappensBefore | NoOrder | None = message_cycle(columns, edges)
-        mixes_clocks_and_messages = edges and "vector clocks" in counts
+        mixes_clocks_and_messages = edges and uses_vectors
         if cyclic is None and mixes_clocks_and_messages:
             cyclic = happens_before(trace)
         if isinstance(cyclic, NoOrder) and cyclic.cycle:
@@ -461,7 +468,7 @@ def _order_fault(trace: Trace, columns: Columns, matching: Matching, counts: dic
     # By transitivity, it suffices to compare immediate causes.
     follows = np.flatnonzero(np.diff(columns.node) == 0)
     pairs = [(columns.index[follows + 1], columns.index[follows]), (edges.deliveries, edges.sends)]
-    if "vector clocks" in counts:
+    if uses_vectors:
         if isinstance(order := happens_before(trace), NoOrder):
             raise TableTooLarge(order.reason)
         effect_rows, cause_rows = order.edges_between_nodes()

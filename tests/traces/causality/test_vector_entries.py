@@ -9,14 +9,15 @@ import dscheck
 RULES = 'event io = "site {node} {k} {id} with {v}" as "kind={k} msg={id} vc={v}"\n'
 
 
-def causality(folder, events, keys):
+def causality(folder, events, keys, **options):
     lines = (
         f"site {text} with {json.dumps(dict(zip(keys, clock, strict=True)), separators=',:')}\n"
         for text, clock in events
     )
     (folder / "run.log").write_text("".join(lines), "utf-8")
     (folder / "events.dsc").write_text(RULES, "utf-8")
-    return dscheck.verify(folder / "run.log", rules=folder / "events.dsc", checks=["causality"]).traces[0].findings[0]
+    report = dscheck.verify(folder / "run.log", rules=folder / "events.dsc", checks=["causality"], **options)
+    return report.traces[0].findings[0]
 
 
 @pytest.mark.second_tier
@@ -35,6 +36,12 @@ def causality(folder, events, keys):
 )
 def test_keys_may_spell_the_nodes_otherwise(keys, received, outcome, tmp_path):
     assert causality(tmp_path, [("0 send a", (1, 0, 0)), ("1 recv a", received)], keys.split()).outcome == outcome
+
+
+@pytest.mark.parametrize("order", ["per-node", "causal", "total"])
+def test_misnamed_keys_are_reported_in_every_order(order, tmp_path):
+    events = [("0 send a", (1, 0)), ("1 recv a", (1, 1))]
+    assert causality(tmp_path, events, ["east", "west"], order=order).kind == "no own entry"
 
 
 def test_unclosed_clock_cites_the_first_wrong_merge(tmp_path):
