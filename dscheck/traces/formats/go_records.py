@@ -5,6 +5,7 @@ See https://pkg.go.dev/cmd/test2json.
 """
 
 import json
+from collections import deque
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
@@ -91,30 +92,37 @@ class RecordJoiner:
     """Puts each printed line into the first of its records. The others become blank, so all keep their numbers."""
 
     def __init__(self) -> None:
-        self._open: dict[str, _OpenLine] = {}  # by package
-        self._held: list[list[str]] = []  # the blocks since the oldest of those began
+        self._open: dict[tuple[str, str], _OpenLine] = {}  # by container and package
+        self._held: deque[list[str]] = deque()  # the blocks since the oldest of those began
 
     def add(self, data: bytes) -> Iterator[bytes]:
         """Take the next block of whole lines, and yield each block that is complete."""
         if not self._open and not (may_have_records(data) and _may_have_parts(data)):
             yield data
             return
-        lines = data.decode().split("\n")
+        yield from map(_encoded, self.add_lines(data.decode().split("\n")))
+
+    def add_lines(self, lines: list[str], container: str = "") -> Iterator[list[str]]:
+        """Like `add`, for the decoded lines of one container."""
         self._held.append(lines)
         for at, line in enumerate(lines):
             may_be_part = self._open or not line.endswith(_WHOLE_END) or line.endswith(_QUOTED_END)
             if may_be_part and (record := go_record(line)):
-                self._add_record(record, lines, at)
+                self._add_record(record, container, lines, at)
         yield from self._complete_blocks()
 
     def finish(self) -> Iterator[bytes]:
         """End the open lines, and yield the remaining blocks."""
+        return map(_encoded, self.finish_lines())
+
+    def finish_lines(self) -> Iterator[list[str]]:
+        """Like `finish`, after `add_lines`."""
         for package in list(self._open):
             self._close(package)
         yield from self._complete_blocks()
 
-    def _add_record(self, record: GoRecord, lines: list[str], at: int) -> None:
-        package = str(record.members.get("Package"))
+    def _add_record(self, record: GoRecord, container: str, lines: list[str], at: int) -> None:
+        package = (container, str(record.members.get("Package")))
         text = record.members.get(OUTPUT, "")
         if package in self._open and (OUTPUT not in record.members or _OWN_LINE.match(text)):
             self._close(package)
@@ -126,15 +134,19 @@ class RecordJoiner:
         elif text and not text.endswith("\n") and not STATUS.match(text):
             self._open[package] = _OpenLine(record, lines, at, [text])
 
-    def _close(self, package: str) -> None:
+    def _close(self, package: tuple[str, str]) -> None:
         first, block, position, parts = self._open.pop(package)
         if len(parts) > 1:
             members = first.members | {OUTPUT: "".join(parts)}
             block[position] = first.prefix + json.dumps(members, separators=(",", ":"), ensure_ascii=False)
 
-    def _complete_blocks(self) -> Iterator[bytes]:
+    def _complete_blocks(self) -> Iterator[list[str]]:
         while self._held and all(line.block is not self._held[0] for line in self._open.values()):
-            yield "\n".join(self._held.pop(0)).encode(errors="backslashreplace")
+            yield self._held.popleft()
+
+
+def _encoded(lines: list[str]) -> bytes:
+    return "\n".join(lines).encode(errors="backslashreplace")
 
 
 def _may_have_parts(data: bytes) -> bool:

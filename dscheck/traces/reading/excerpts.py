@@ -12,7 +12,7 @@ from dscheck.traces.formats.json_text import object_or_none, starts_array_of_obj
 from dscheck.traces.formats.readers import EXPORTS, choose
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import LineBlock, Source, open_source, source_of
-from dscheck.traces.reading.entries import LogEntry
+from dscheck.traces.reading.entries import LogEntry, all_lines
 from dscheck.traces.reading.log_formats import LOG_FORMATS, entry_reader
 from dscheck.traces.reading.skipped_lines import SkippedLines
 
@@ -95,12 +95,8 @@ def _entries(source: Source, form: str, options: ReadOptions, lines: Collection[
     reader = entry_reader(source, form, options, SkippedLines(source.name, permitted=True))
     reader.go.expose(["Action"])  # A rule may cite a record of `go test -json` that prints nothing, such as `fail`.
     found = defaultdict(list)
-    for line in reader.lines(_all_lines):
+    for line in reader.lines(all_lines):
         if line[0] in lines:
             found[line[0]].append(line)
     entries = {number: reader.entry(own[0]) for number, own in found.items() if len(own) == 1}
     return {number: entry for number, entry in entries.items() if entry is not None}
-
-
-def _all_lines(blocks: Iterable[LineBlock]) -> Iterator[tuple[int, str]]:
-    return chain.from_iterable(block.lines() for block in blocks)

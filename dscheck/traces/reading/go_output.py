@@ -4,15 +4,16 @@ The other members of a record become the envelope of its line.
 """
 
 import re
+from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from json import JSONDecoder
 from typing import Any
 
-from dscheck.traces.formats.go_records import KEYS, OUTPUT, go_record, may_have_records, split_status
+from dscheck.traces.formats.go_records import KEYS, OUTPUT, RecordJoiner, go_record, may_have_records, split_status
 from dscheck.traces.formats.service_logs.log_envelopes import MAPPED_LABELS, WRAPPER, LoggedLine
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER
 from dscheck.traces.formats.sources import LineBlock, plain_text
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.traces.reading.skipped_lines import SkippedLines
 
 RECORD_TIME = "@record time"  # in an envelope; unlike a collector's, it outranks the logger's time
 ESCAPED_RECORD = '\\"Action\\":\\"output\\"'  # within the JSON of Docker or a collector
@@ -25,7 +26,6 @@ _USUAL_RECORD = lazy_pattern(
 )
 _QUOTED_KEY = lazy_pattern(rf"""(?:{"|".join(sorted(KEYS))})\\?["']""")
 _KEYS_OF_RESULTS = KEYS - {"Time", "Package", "Test", OUTPUT}
-_MIN_SPLIT_BYTES = 1020  # Go splits after 1,024 bytes, but not within a character.
 _DECODER = JSONDecoder()
 
 
@@ -123,21 +123,30 @@ class GoOutput:
             envelope[WRAPPER] = members
         return envelope
 
-    def within_envelopes(self, lines: Iterable[LoggedLine], skipped: SkippedLines) -> Iterator[LoggedLine]:
+    def within_envelopes(self, lines: Iterable[LoggedLine]) -> Iterator[LoggedLine]:
         """Decode the records that Docker, a collector or an array has wrapped. The source could not join those."""
-        for number, envelope, line in lines:
+        for number, envelope, line in _joined(lines):
             record = go_record(line)
             if record is None:
                 yield number, envelope, line
                 continue
-            output = record.members.get(OUTPUT, "")
-            if not output.endswith("\n") and len(output.encode(errors="replace")) >= _MIN_SPLIT_BYTES:
-                skipped.doubt(number, "has a part of a long line; pass the output of `go test` itself")
             time, text = self._time_and_text(line)
             own = self._envelope(time, record.members)
             for key in own.keys() & envelope.keys():
                 own[key] = envelope[key] | own[key]
             yield number, envelope | own, plain_text(text)
+
+
+def _joined(lines: Iterable[LoggedLine]) -> Iterator[LoggedLine]:
+    """Put each printed line into the first of its records, and leave the others blank."""
+    joiner = RecordJoiner()
+    waiting: deque[tuple[int, dict[str, Any]]] = deque()
+    for number, envelope, line in lines:
+        waiting.append((number, envelope))
+        for (text,) in joiner.add_lines([line], envelope.get(CONTAINER, "")):
+            yield *waiting.popleft(), text
+    for (text,) in joiner.finish_lines():
+        yield *waiting.popleft(), text
 
 
 def _unescaped(text: str) -> str | None:

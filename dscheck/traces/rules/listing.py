@@ -5,7 +5,6 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import replace
-from itertools import chain
 from typing import NamedTuple
 
 from dscheck.base.record import record
@@ -18,7 +17,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import WRAPPER
 from dscheck.traces.formats.service_logs.log_lines import TEXT, TextRecord, syslog_header
 from dscheck.traces.formats.sources import open_source
 from dscheck.traces.reading.detection.log_fields import LEVEL_KEYS, TEXT_KEYS, is_time_key
-from dscheck.traces.reading.entries import EntryReader, LogEntry, entry_of_text
+from dscheck.traces.reading.entries import EntryReader, LogEntry, all_lines, entry_of_text
 from dscheck.traces.reading.log_formats import LOG_FORMATS, entry_reader
 from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.reading.table_entries import entries_of, is_table_of_entries
@@ -170,7 +169,7 @@ def _kinds_of_lines(reader: EntryReader) -> Counter[_Kind]:
     """Count the entries of a log. Of the lines that differ only in their numbers and ids, only the first is parsed."""
     counts: Counter[_Kind] = Counter()
     known: dict[tuple[str, ...], _Kind] = {}
-    for line in reader.lines(lambda blocks: chain.from_iterable(block.lines() for block in blocks)):
+    for line in reader.lines(all_lines):
         _, envelope, text, _, _ = line
         labels = envelope.get(WRAPPER, ())
         shape = _DATA.sub("0", text), *labels

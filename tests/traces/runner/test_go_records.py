@@ -7,6 +7,8 @@ import pytest
 
 import dscheck
 from dscheck.traces.formats import sources
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER
+from dscheck.traces.reading.go_output import GoOutput
 from dscheck.traces.reading.thresholds import AT_ONCE, fast_path
 
 RUN = "=== RUN   TestA\n"
@@ -116,7 +118,19 @@ def test_time_of_the_record_orders_fields(tmp_path):
     assert checked(tmp_path, records([RUN, *(f"{SLOG} {claim}\n" for claim in claims)])).ok
 
 
-@pytest.mark.parametrize(("text", "outcome"), [("ships 1\n", "rejected"), (f"ships {LONG}\n", "unknown")], ids=len)
-def test_records_within_those_of_docker(tmp_path, text, outcome):
-    envelopes = ({"log": line, "stream": "stdout"} for line in records([RUN, "ships 1\n", text]))
-    assert checked(tmp_path, [json.dumps(one) + "\n" for one in envelopes], ONCE).outcome == outcome
+@pytest.mark.second_tier
+@pytest.mark.parametrize("is_long", [False, True])
+@pytest.mark.parametrize("name", [name for name, case in CASES.items() if "=== RUN" not in "".join(case[1])])
+def test_one_test_within_the_records_of_docker_or_an_array(tmp_path, name, is_long):
+    rules, prints, outcome = CASES[name]
+    lines = records([RUN, *prints])
+    of_docker = [json.dumps({"log": line, "stream": "stdout"}) + "\n" for line in lines]
+    with fast_path(AT_ONCE) if is_long else nullcontext():
+        for wrapped in (of_docker, [f"[\n{','.join(lines)}]\n"]):
+            assert checked(tmp_path, wrapped, rules, order="total").outcome == outcome
+
+
+def test_parts_are_joined_by_container_up_to_the_end():
+    parts = {name: records([name * 1500])[:-1] for name in "ab"}
+    lines = [(at, {CONTAINER: name}, parts[name][at // 2].strip()) for at, name in enumerate("abab")]
+    assert [text for _, _, text in GoOutput(()).within_envelopes(lines)] == ["a" * 1500, "b" * 1500, "", ""]
