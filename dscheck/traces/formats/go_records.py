@@ -117,25 +117,25 @@ class RecordJoiner:
 
     def finish_lines(self) -> Iterator[list[str]]:
         """Like `finish`, after `add_lines`."""
-        for package in list(self._open):
-            self._close(package)
+        for stream in list(self._open):
+            self._close(stream)
         yield from self._complete_blocks()
 
     def _add_record(self, record: GoRecord, container: str, lines: list[str], at: int) -> None:
-        package = (container, str(record.members.get("Package")))
+        stream = (container, str(record.members.get("Package")))
         text = record.members.get(OUTPUT, "")
-        if package in self._open and (OUTPUT not in record.members or _OWN_LINE.match(text)):
-            self._close(package)
-        if package in self._open:
-            self._open[package].parts.append(text)
+        if stream in self._open and (OUTPUT not in record.members or _OWN_LINE.match(text)):
+            self._close(stream)
+        if stream in self._open:
+            self._open[stream].parts.append(text)
             lines[at] = ""
             if text.endswith("\n"):
-                self._close(package)
+                self._close(stream)
         elif text and not text.endswith("\n") and not STATUS.match(text):
-            self._open[package] = _OpenLine(record, lines, at, [text])
+            self._open[stream] = _OpenLine(record, lines, at, [text])
 
-    def _close(self, package: tuple[str, str]) -> None:
-        first, block, position, parts = self._open.pop(package)
+    def _close(self, stream: tuple[str, str]) -> None:
+        first, block, position, parts = self._open.pop(stream)
         if len(parts) > 1:
             members = first.members | {OUTPUT: "".join(parts)}
             block[position] = first.prefix + json.dumps(members, separators=(",", ":"), ensure_ascii=False)

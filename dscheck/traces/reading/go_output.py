@@ -9,7 +9,15 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from json import JSONDecoder
 from typing import Any
 
-from dscheck.traces.formats.go_records import KEYS, OUTPUT, RecordJoiner, go_record, may_have_records, split_status
+from dscheck.traces.formats.go_records import (
+    KEYS,
+    OUTPUT,
+    GoRecord,
+    RecordJoiner,
+    go_record,
+    may_have_records,
+    split_status,
+)
 from dscheck.traces.formats.service_logs.log_envelopes import MAPPED_LABELS, WRAPPER, LoggedLine
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER
 from dscheck.traces.formats.sources import LineBlock, plain_text
@@ -82,13 +90,12 @@ class GoOutput:
             if text and ("\\" in text or '"' in text):
                 text = _unescaped(text)
             if text is None:
-                time, text = self._time_and_text(line)
+                time, text = self._time_and_text(line, go_record(line))
             times.append(time)
             lines[at] = text
         return list(_as_blocks(lines, block.first_line))
 
-    def _time_and_text(self, line: str) -> tuple[Any, str]:
-        record = go_record(line)
+    def _time_and_text(self, line: str, record: GoRecord | None) -> tuple[Any, str]:
         if record is None or any(matches(line) for matches in self._of_whole_records):
             return None, line
         prefix, members = record
@@ -130,7 +137,7 @@ class GoOutput:
             if record is None:
                 yield number, envelope, line
                 continue
-            time, text = self._time_and_text(line)
+            time, text = self._time_and_text(line, record)
             own = self._envelope(time, record.members)
             for key in own.keys() & envelope.keys():
                 own[key] = envelope[key] | own[key]
