@@ -182,8 +182,8 @@ class KilledProcesses:
             if reacquisition := self._reacquisitions.get(crash.seq):
                 restart = self._restart_before(reacquisition[1], at, is_cautious=False)
                 if restart is None:  # Any of these lines may be the first of the new process.
-                    if is_cautious and (work := self._work_with_same_id.get(reacquisition[1].place)):
-                        yield OutlivedCrash(crash, work[0], work[-1])
+                    if is_cautious and (work := self._work_before(reacquisition[1], at)):
+                        yield OutlivedCrash(crash, *work)
                     continue
                 if not is_cautious:
                     if last := self._last_certain_line(at, restart):
@@ -247,22 +247,25 @@ class KilledProcesses:
                     of_claimants.add(line.shape)
                 yield at, claim, is_killed, line.shape in of_claimants
 
+    def _work_before(self, event: Event, start: int) -> tuple[Line, Line] | None:
+        """Return the first and last line of `_work_with_same_id` from a position up to an event."""
+        work = self._work_with_same_id
+        first = bisect_left(work, start)
+        stop = bisect_left(work, True, lo=first, key=lambda at: is_later(self._trace, self._lines[at], event))
+        return (self._lines[work[first]], self._lines[work[stop - 1]]) if first < stop else None
+
     @cached_property
-    def _work_with_same_id(self) -> dict[Place, list[Line]]:
-        """By the place of a claim, the lines before it in which a killed claimant seems to continue its work.
+    def _work_with_same_id(self) -> list[int]:
+        """The positions of the lines in which a killed claimant seems to continue its work.
 
         That proves nothing, because a container with an init process gives its program the same id each time.
         """
-        found = {}
-        work: list[Line] = []
+        positions = []
         for at, claim, is_killed, is_usual in self._lines_after_claims():
             line = self._lines[at]
-            if line is claim and work:
-                found[claim.place] = work
-                work = []
-            elif is_killed and is_usual and _has_same_id(line, claim) and line.shape not in self._opening:
-                work.append(line)
-        return found
+            if is_killed and is_usual and _has_same_id(line, claim) and line.shape not in self._opening:
+                positions.append(at)
+        return positions
 
     @cached_property
     def _of_running_processes(self) -> Sequence[int]:
@@ -395,7 +398,7 @@ class KilledProcesses:
     def _announced_ids(self) -> dict[int, int]:
         """By the position of a claim, that of the latest line such as `Starting server pid=7`.
 
-        It is the first line of the opening with an id, and counts only if it later shows the id of a replacement.
+        That wording is the first of the opening to have an id. It counts only if it recurs with another id.
         """
         lines = self._lines
         shape = next((line.shape for line in opening_of(lines) if line.process), None)

@@ -34,6 +34,8 @@ CASES = {
         "accepted",
     ),
     "same id works on": (f"{WORKED}, b enters, a/7 writes, b leaves, a/7 enters", "warned"),
+    "same id leads first": (f"b yields, {WORKED}, b enters, a/7 writes, b leaves, a/7 wins, a/7 enters", "warned"),
+    "same id drains twice": (f"{WORKED}, b enters, b leaves, {WORKED}, a/7 writes", "accepted"),
     "same id drains": (f"{WORKED}, a/7 writes, b enters, a/7 connects, b leaves, a/7 enters", "accepted"),
     "same id repeats its opening": (f"a/7 writes, {WORKED}, b enters, a/7 writes, b leaves, a/7 enters", "accepted"),
     "id of a container": ("a/1 enters, a/1 idles, a dies, b enters, a/1 idles, b leaves, a/1 enters", "accepted"),
