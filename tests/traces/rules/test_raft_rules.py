@@ -200,6 +200,20 @@ def test_stated_size_fails_only_for_larger_runs(tmp_path, log, expected):
     assert failures(tmp_path, log, rules) == expected
 
 
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [(WIN, set()), (f"1 votes for 2 in term 2; {WIN}", {"one_vote"}), (f"{WIN}; 2 wins term 2", {"elected"})],
+)
+def test_rules_that_the_guide_keeps_check_a_lab_with_only_elections(tmp_path, lines, expected):
+    guide = (ROOT / "docs" / "raft.md").read_text("utf-8")
+    rules = RULES
+    for kind, names in re.findall(r"^- the (event|rule)s (.*)", guide, re.MULTILINE):
+        for name in re.findall(r"`(\w+)`", names):
+            rules = re.sub(rf"^(?:optional )?{kind} {name}\b.*\n(?: .*\n)*", "", rules, flags=re.MULTILINE)
+    assert failures(tmp_path, only_test(f"{lines}; 0 counts the vote of 1 in term 2"), rules) == expected
+
+
 @pytest.mark.parametrize("call", ["log.Printf(", "logging.info(f"])
 def test_guide_prints_the_shipped_templates(call):
     printed = re.findall(rf'^{re.escape(call)}"(.*)"', (ROOT / "docs" / "raft.md").read_text("utf-8"), re.MULTILINE)
