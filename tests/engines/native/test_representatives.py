@@ -62,7 +62,8 @@ def walk(system, *, steps, threads=1):
     for _ in range(steps):
         if state is None or random.random() < 0.03:
             state = random.choice(symmetry.initial)
-        raw = [successor for _, successor, _, _ in reference.edges(state) if successor is not None]
+        successors = [successor for _, successor, _, _ in reference.edges(state) if successor is not None]
+        raw = list(map(reference.normalise, successors))  # Every search shifts the timestamps before it permutes.
         expected = [symmetry.canonical(successor)[0] for successor in raw]
         packed = [model.follow(model.pack(state), [number])[0] for number in range(len(raw))]
         assert list(map(model.unpack, packed)) == expected
