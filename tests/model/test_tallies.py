@@ -115,6 +115,17 @@ process Chair:
 RESENDING = ("on start:", "fair action vote:")
 # A second handler competes for each quorum, and disables the first until the chair resumes.
 RIVAL = ("# properties", "    on 2 Vote(v) when x == 0: x = 3\n    fair action again when x == 3: x = 0")
+# The chair needs three votes until both have been delivered, and then only two.
+FALLING = [
+    (
+        "    on 2",
+        """    var needed: 2..3 = 3
+    timer patience after silence
+    on start: start patience
+    on timeout patience: needed = 2
+    on (needed)""",
+    )
+]
 PROGRESS = "network: capacity 1 drop\neventually p: Chair.x == 1"
 # Each case has replacements in `VOTES`, further declarations, and the violated properties.
 CASES = {
@@ -125,6 +136,7 @@ CASES = {
         "",
         {"range"},
     ),
+    "a threshold falls after the last vote": (FALLING, "invariant p: Chair.x == 0", {"p"}),
     "a guard protects a threshold": ([("on 2", "on (x)"), ("x < 2", "x > 0")], "", set()),
     "a failing guard needs a quorum": ([("on 2", "on 3"), ("x < 2", "1 / x == 1")], "", set()),
     "a failing guard is reported": ([("x < 2", "1 / x == 1")], "", {"division"}),

@@ -68,13 +68,12 @@ class Attempt:
     suggests_bug: bool = False
     has_begun: bool = False
     is_paused: bool = False
+    extent: Extent = Extent(0, 0, 0)
 
     @property
     def can_continue(self) -> bool:
         """Whether its search has not ended."""
         return self.is_paused or not self.has_begun
-
-    extent: Extent = Extent(0, 0, 0)
 
     @property
     def has_proved(self) -> bool:

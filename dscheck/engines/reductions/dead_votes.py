@@ -40,6 +40,8 @@ def mailbox_inboxes(system: System, *, may_omit_steps: bool) -> Iterator[Inbox]:
     for mailbox in mailboxes:
         swept = tuple(one for one in mailbox.removable if one.role != "due" or one.name not in observed)
         if observed.isdisjoint(one.name for one in swept):
+            # `IdleDeliveries` would find no idle delivery that clears a due mark. Saying so here also spares the
+            # search the `stuttering_invariants`, whose violation would end the reduction.
             must_refuse = mailbox.has_due_marks or not may_omit_steps
             yield Inbox(swept[0], mailbox.kind, may_wait=True, sets=swept, must_refuse=must_refuse)
 

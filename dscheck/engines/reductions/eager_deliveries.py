@@ -25,6 +25,7 @@ from dscheck.engines.ranking import CARRIED_FIELD, POSITIONS, carries_bound, ret
 from dscheck.engines.reductions.local_states import Process, with_local_guards
 from dscheck.engines.reductions.message_removal import stuttering_invariants
 from dscheck.engines.reductions.partial_order import check_applicable, is_isolated, waits_for_others
+from dscheck.engines.reductions.ranked_assumptions import GUESSES, KNOWN_SENDER, OVERSHOOT, OWN_MESSAGE
 from dscheck.engines.reductions.visibility import Observation
 from dscheck.model.analysis.read_sets import reads_in
 from dscheck.model.analysis.rewriting import map_effects, rewritten_in
@@ -37,11 +38,6 @@ from dscheck.model.system import Rule, System
 from dscheck.search.components import on_cycles
 
 _NO_BOUND = Literal(0, Stamp())
-# Like `tie_breaks.UNBROKEN_TIE`, each guess is recognised by its kind of failure.
-_OWN_MESSAGE = Failure("capacity", "the guess that no process sends to itself is wrong")
-_KNOWN_SENDER = Failure("choice", "the guess that a sender is added to a set only once is wrong")
-_OVERSHOOT = Failure("range", "the guess that a counter never passes its awaited value is wrong")
-GUESSES: tuple[Failure, ...] = (_OWN_MESSAGE, _KNOWN_SENDER, _OVERSHOOT)
 
 
 class EagerDeliveries(NamedTuple):
@@ -181,25 +177,25 @@ def _with_guesses(system: System, rule: Rule, guesses: Collection[Failure]) -> R
     def checking_insertion(effect: Effect) -> Effects | None:
         match effect:
             case Write(_, _, Apply("union", (Read() as old, Apply("set", (Bound("sender") as added,))))):
-                return Assert(negation(Apply("in", (added, old), BOOL)), _KNOWN_SENDER), effect
+                return Assert(negation(Apply("in", (added, old), BOOL)), KNOWN_SENDER), effect
         return None
 
     def checking_count(effect: Effect) -> Effects | None:
         match effect:
             case Write(_, _, Narrow(Apply("+" | "-", (Read() as counter, Literal(1))))):
-                return *(Assert(negation(test), _OVERSHOOT) for test in _awaited_values(system, counter)), effect
+                return *(Assert(negation(test), OVERSHOOT) for test in _awaited_values(system, counter)), effect
         return None
 
     if rule.kind != "arrival":
         return rule
     body = rule.body[1:]  # The first effect takes the message.
-    if _KNOWN_SENDER in guesses:
+    if KNOWN_SENDER in guesses:
         body = map_effects(body, checking_insertion)
-    if _OVERSHOOT in guesses:
+    if OVERSHOOT in guesses:
         body = map_effects(body, checking_count)
     own, sender = (Bound(parameter.name, parameter.domain) for parameter in rule.parameters[:2])
-    if _OWN_MESSAGE in guesses and own.domain == sender.domain:
-        body = (Assert(Apply("!=", (own, sender), BOOL), _OWN_MESSAGE), *body)
+    if OWN_MESSAGE in guesses and own.domain == sender.domain:
+        body = (Assert(Apply("!=", (own, sender), BOOL), OWN_MESSAGE), *body)
     return replace(rule, body=(*rule.body[:1], *body))
 
 

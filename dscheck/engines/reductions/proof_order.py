@@ -1,4 +1,7 @@
-"""The order of all searches that only prove. Each attempt takes turns with the exact search until it ends."""
+"""The order of the attempts that abstract time: ranks for Lamport clocks, and hulls and pruning for real time.
+
+Each attempt only proves, and takes turns with the exact search until it ends.
+"""
 
 from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import suppress
@@ -13,6 +16,7 @@ from dscheck.engines.effort import TooMuchEffort, limited_effort
 from dscheck.engines.reductions.applicability import require_lamport_clocks, require_mergeable_zones
 from dscheck.engines.reductions.attempts import Attempt, HeadStart, Order, TurnSizes
 from dscheck.engines.reductions.interface import ReductionContext, SearchProblem
+from dscheck.engines.reductions.ranked_assumptions import GUESSES, UNBROKEN_TIE, refuted_by
 from dscheck.engines.zone_merging import ZoneMerging
 from dscheck.search.exploration import Coverage, Exploration
 
@@ -103,7 +107,6 @@ class _ReducedRanks:
     """Builds the attempts of `RankedAbstractions`, without what a search has refuted."""
 
     def __init__(self, problem: SearchProblem, context: ReductionContext) -> None:
-        from dscheck.engines.reductions.eager_deliveries import GUESSES
         from dscheck.engines.reductions.ranked_abstractions import RankedAbstractions
 
         self._problem = problem
@@ -137,14 +140,12 @@ class _ReducedRanks:
 
     def drop_refuted(self, attempt: Attempt) -> bool:
         """Omit from later attempts the assertions that this one has violated. Return whether there are any."""
-        from dscheck.engines.reductions.tie_breaks import UNBROKEN_TIE
-
         if attempt.result is None:
             return False
         asserted = list(self._guesses) if attempt.omits_orders else []
         if self._breaks_ties:
             asserted.append(UNBROKEN_TIE)
-        refuted = [failure for failure in asserted if failure.property in attempt.result.failed_in_abstraction]
+        refuted = refuted_by(attempt.result, asserted)
         self._guesses = tuple(guess for guess in self._guesses if guess not in refuted)
         self._breaks_ties &= UNBROKEN_TIE not in refuted
         self._context.log.decisions += (failure.message for failure in refuted)

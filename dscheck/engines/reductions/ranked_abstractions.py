@@ -10,9 +10,10 @@ from functools import cached_property
 from dscheck.base.diagnostics import Refused
 from dscheck.base.property_kinds import Claim
 from dscheck.engines.errors import Prevented
-from dscheck.engines.reductions.eager_deliveries import GUESSES, EagerDeliveries, eager_deliveries
+from dscheck.engines.reductions.eager_deliveries import EagerDeliveries, eager_deliveries
 from dscheck.engines.reductions.lamport_ranks import ranked_system
 from dscheck.engines.reductions.progress_proofs import declared_premise, new_attempt
+from dscheck.engines.reductions.ranked_assumptions import GUESSES
 from dscheck.engines.reductions.symmetry import symmetric_sets, with_strict_failures
 from dscheck.engines.reductions.tie_breaks import tie_breaking_clock, without_ties
 from dscheck.model.analysis.branches import hidden_outcomes

@@ -21,6 +21,7 @@ from dscheck.base.source import Span
 from dscheck.engines.errors import Prevented
 from dscheck.engines.ranking import CARRIED_FIELD, NOW, POSITIONS
 from dscheck.engines.reductions.clock_reads import ClockReads
+from dscheck.engines.reductions.ranked_assumptions import UNBROKEN_TIE
 from dscheck.engines.reductions.symmetry import are_instances_symmetric
 from dscheck.engines.relabelling import marked
 from dscheck.language.order_of_ids import without_order
@@ -48,7 +49,6 @@ from dscheck.model.expressions import (
     Collected,
     Conditional,
     Expression,
-    Failure,
     Literal,
     Narrow,
     Read,
@@ -57,9 +57,6 @@ from dscheck.model.expressions import (
 from dscheck.model.lower import lower
 from dscheck.model.lowering.context import BOOL, conjunction, disjunction
 from dscheck.model.system import Definition, Parameter, Property, Rule, System, Variable
-
-# A proof reports only the kind of a failure, so this has a rare one. Mistaking another for it only wastes an attempt.
-UNBROKEN_TIE = Failure("division", "a tie between timestamps is not broken by the IDs of their issuers")
 
 _ADVICE = "compare pairs of a timestamp and the process that issued it, as in `(s, p) < (t, q)`"
 _TIMESTAMPS = (Stamp(), Optional(Stamp()))

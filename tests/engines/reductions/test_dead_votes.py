@@ -87,6 +87,14 @@ def assert_bisimilar(system):
         states += new
 
 
+def assert_no_stuttering_is_required(name):
+    system = case(name)
+    dead = Guesses(system, inboxes_of(system)).dead
+    assert dead
+    added = added_invariants(system, eliminate(system, dead))
+    assert not any(invariant.startswith(message_removal.STUTTER_PREFIX) for invariant in added)
+
+
 def assert_same_steps(name):
     assert_bisimilar(case(name))
 
@@ -101,6 +109,11 @@ def test_no_violation_is_lost(name, fast):
 @pytest.mark.parametrize("name", ["healed_marks", "marked_reply", "resent_deadlock", "discarded"])
 def test_removing_refused_messages_keeps_every_step(name, fast):
     assert_same_steps(name)
+
+
+@pytest.mark.second_tier
+def test_a_step_property_need_not_allow_stuttering_if_deliveries_clear_due_marks(fast):
+    assert_no_stuttering_is_required("due_step")
 
 
 def test_initial_votes_are_swept_for_each_receiver_separately(fast):
@@ -213,6 +226,7 @@ process Clerk:
 
 
 MUTANTS = [
+    (dead_votes.mailbox_inboxes, "mailbox.has_due_marks or ", "", assert_no_stuttering_is_required, "due_step"),
     (dead_votes.mailbox_inboxes, " or not may_omit_steps", "", assert_same_steps, "idle_liveness"),
     (dead_votes.mailbox_inboxes, "(system.properties, discarded)", "discarded", assert_met, "stuck_message"),
     (dead_votes.mailbox_inboxes, "(system.properties, discarded)", "system.properties", assert_same_steps, "discarded"),

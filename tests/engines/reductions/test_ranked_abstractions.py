@@ -9,6 +9,7 @@ import pytest
 from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.engines.reductions import proof_order
 from dscheck.engines.reductions.description import describe_reductions
+from dscheck.engines.reductions.ranked_assumptions import GUESSES, UNBROKEN_TIE
 from dscheck.pipeline import check_paths, check_text, resume
 from tests.support.fixtures.manual import ROOT
 from tests.support.oracles.agreement import system_of
@@ -172,6 +173,22 @@ def test_check_falls_back_to_the_parts_that_apply(old, new, outcome, parts):
     assert check.outcome == exact.outcome == outcome
     assert check.warnings == exact.warnings
     assert parts_of_proof(check) == parts
+
+
+def test_each_assumption_fails_with_a_different_kind():
+    kinds = [failure.property for failure in (UNBROKEN_TIE, *GUESSES)]
+    assert len(set(kinds)) == len(kinds)
+
+
+@pytest.mark.second_tier
+@pytest.mark.usefixtures("early")
+def test_goal_without_a_witness_is_unknown_at_a_limit():
+    goal = "reachable together: count(p in Node if p.mode == inside) == 2\n"
+    text = lock(RICART, settings="only = together") + goal
+    check = checked(text, replace(OPTIONS, limits=Limits(max_states=500)))
+    assert parts_of_proof(check)
+    assert {prop.name: prop.outcome for prop in check.properties}["together"] == "unknown"
+    assert check.met is None
 
 
 @pytest.mark.second_tier

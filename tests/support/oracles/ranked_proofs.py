@@ -15,8 +15,8 @@ from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits, NativeOptions
 from dscheck.engines.reductions import delivery_conditions, progress_proofs, ranked_abstractions
-from dscheck.engines.reductions.eager_deliveries import GUESSES
 from dscheck.engines.reductions.permutations import Symmetry
+from dscheck.engines.reductions.ranked_assumptions import GUESSES
 from dscheck.engines.reductions.symmetry import with_strict_failures
 from dscheck.engines.registry import run_search
 from dscheck.engines.request import Request
