@@ -11,7 +11,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from enum import StrEnum
 from math import inf
@@ -143,7 +143,7 @@ NO_DEADLINE = Deadline(None)
 
 
 @contextmanager
-def guarded(limits: Limits, clock: Callable[[], float] = time.monotonic) -> Iterator[None]:
+def guarded(limits: Limits, clock: Callable[[], float] = time.monotonic, *, has_grace: bool = True) -> Iterator[None]:
     """Interrupt this thread when the block exceeds `limits.timeout`, measured by `clock`, or `limits.max_memory`.
 
     Signals are unsuitable: only the main thread receives them, and test runners use them for their own timeouts.
@@ -155,7 +155,8 @@ def guarded(limits: Limits, clock: Callable[[], float] = time.monotonic) -> Iter
     over = threading.Event()
     lock = threading.Lock()
     active = True
-    end = inf if limits.timeout is None else clock() + limits.timeout + _GRACE_SECONDS
+    grace = _GRACE_SECONDS if has_grace else 0.0
+    end = inf if limits.timeout is None else clock() + limits.timeout + grace
 
     def watch() -> None:
         reason = _wait_for_limit(over, lambda: end - clock(), limits.max_memory)
@@ -173,6 +174,13 @@ def guarded(limits: Limits, clock: Callable[[], float] = time.monotonic) -> Iter
         active = False  # First, because a pending interrupt can skip the next lines.
         with lock:
             over.set()
+
+
+@contextmanager
+def for_at_most(seconds: float) -> Iterator[None]:
+    """Skip the rest of an optional block after this much CPU time, or when memory runs out."""
+    with suppress(LimitReached), guarded(Limits(timeout=seconds), time.process_time, has_grace=False):
+        yield
 
 
 def _wait_for_limit(

@@ -97,7 +97,8 @@ SET_OPTION = click.option(
     multiple=True,
     callback=_parse_overrides,
     metavar="CONST=VALUE",
-    help="Override a constant, a setting or a timing param, unless the check sets it. May be repeated.",
+    help="Override a constant, a setting or a timing param, unless the check sets it; "
+    "CHECK.CONST=VALUE overrides that too. May be repeated.",
 )
 MAX_MEMORY_OPTION = click.option(
     "--max-memory",

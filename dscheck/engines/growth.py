@@ -5,12 +5,10 @@ clock. It must also be seen to repeat, since `silence` or a deadline may force t
 """
 
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
 from itertools import islice
 from random import Random
 
-from dscheck.base.limits import LimitReached, guarded
-from dscheck.base.options import Limits
+from dscheck.base.limits import for_at_most
 from dscheck.base.property_kinds import Method
 from dscheck.base.record import record
 from dscheck.engines.generated.stepper import GeneratedStepper
@@ -26,7 +24,6 @@ _STEPS = 200  # of each walk
 _MAX_REPETITION = 12  # The maximum length of a repeating sequence.
 _TIMED_ROUNDS = 8  # How often it must repeat in a system with real time.
 _MAX_RETRACED = 20  # states after each step of a repetition
-_TIME_LIMIT = Limits(timeout=1)
 
 
 @record
@@ -51,8 +48,11 @@ class _Repetition:
     state: State
 
 
-def growth_of(system: System, *, is_quick: bool = False) -> Growth | None:
-    """Return a diagnosis of unbounded growth, or None if the walks find none. `is_quick` takes fewer walks."""
+def growth_of(system: System, *, is_quick: bool = False, seconds: float = 2.0) -> Growth | None:
+    """Return a diagnosis of unbounded growth, or None if the walks find none within `seconds` of CPU time.
+
+    `is_quick` takes fewer walks.
+    """
     slots = layout_of(system).slots
     time = [slot for slot, (variable, _) in enumerate(slots) if variable.role == "time"]
     growing = [slot for slot, (variable, _) in enumerate(slots) if is_unbounded(variable.domain) and slot not in time]
@@ -61,7 +61,7 @@ def growth_of(system: System, *, is_quick: bool = False) -> Growth | None:
     if not growing:
         return None
     found: list[_Repetition] = []
-    with suppress(LimitReached), guarded(_TIME_LIMIT):
+    with for_at_most(seconds):
         stepper = GeneratedStepper(system, Formulas())
         for seed in range(_QUICK_WALKS if is_quick else _WALKS):
             found += _repetitions(stepper, growing, time, Random(seed))  # noqa: S311

@@ -4,18 +4,15 @@ States are sampled by random walks up to the depth that the search reached. The 
 entropy of its entries, relative to the sum over all variables. Correlations between entries are ignored.
 """
 
-import time
 from collections import Counter, defaultdict
-from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 from math import log2
 from random import Random
 
-from dscheck.base.explanation_errors import explanatory
-from dscheck.base.limits import LimitReached, guarded
-from dscheck.base.options import Limits
+from dscheck.base.limits import for_at_most
 from dscheck.base.property_kinds import Method
+from dscheck.base.record import record
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.model.constraints import restricted_rules
 from dscheck.model.layout import State, layout_of
@@ -25,41 +22,60 @@ from dscheck.search.small_searches import walk
 from dscheck.search.stepper import Formulas
 
 _SAMPLES = 600
+_MIN_WALK = 5  # steps; a search may be stopped just after it has restarted
 _MAX_WALK = 100  # steps
 _MAX_LISTED = 4
-_TIME_BUDGET = Limits(timeout=1)
+_ROLE_NAMES = {
+    "up": "the crashes",
+    "cut": "the failed links",
+    "paused": "the pauses",
+    "budget": "the fault budgets",
+    "honest": "the choice of Byzantine processes",
+    "knowledge": "the order of events",
+    "counter": "the counts of messages and steps",
+    "reading": "the clock readings",
+}
 _CAPACITY = 2  # messages
 _LIMIT_CHANNELS = (
     f"bound the channels, as in `network.capacity = {_CAPACITY} block`"  # A plain overflow is a violation.
 )
 
 
-@explanatory
-def breakdown_notes(system: System, depth: int, *, was_guided: bool) -> tuple[str, ...]:
-    """Return a note on the largest contributors and one on what to try next; none if no sample could be taken."""
-    states = _sample(replace(system, rules=restricted_rules(system)), min(depth + 1, _MAX_WALK))
+@record
+class Breakdown:
+    """A note on the largest contributors, and one on how to shrink the largest."""
+
+    shares: str
+    remedy: str
+
+
+def breakdown_of(system: System, depth: int, seconds: float) -> Breakdown | None:
+    """Estimate the shares from a sample, or return None if none can be taken in `seconds` of CPU time."""
+    steps = min(max(depth + 1, _MIN_WALK), _MAX_WALK)
+    states = _sample(replace(system, rules=restricted_rules(system)), steps, seconds)
     bits: dict[Variable, float] = defaultdict(float)
     has_long_channel = False
     for slot, (variable, _) in enumerate(layout_of(system).slots):
         counts = Counter(state[slot] for state in states)
         bits[variable] += sum(count / len(states) * log2(len(states) / count) for count in counts.values())
         has_long_channel |= variable.role == "channel" and any(len(messages) > _CAPACITY for messages in counts)
-    largest = sorted(filter(bits.get, bits), key=lambda variable: -bits[variable])[:_MAX_LISTED]
-    if not largest:
-        return ()
-    shares = ", ".join(f"{_name(system, variable)} {bits[variable] / sum(bits.values()):.0%}" for variable in largest)
-    search = "another `--seed`" if was_guided else "`--search guided`"
-    remedy = _remedy(system, largest[0], has_long_channel=has_long_channel)
-    return (
-        f"estimated shares of the state space: {shares}",
-        f"to finish the search, {remedy}; to look for deep bugs, try {search}",
-    )
+    total = sum(bits.values())
+    if not total:
+        return None
+    shares: dict[str, float] = defaultdict(float)
+    for variable in filter(bits.get, bits):
+        shares[_name(system, variable)] += bits[variable] / total
+    names = sorted(shares, key=lambda name: -shares[name])[:_MAX_LISTED]
+    listing = ", ".join(f"{name} {shares[name]:.0%}" for name in names)
+    largest = next(variable for variable in bits if _name(system, variable) == names[0])
+    remedy = _remedy(system, largest, has_long_channel=has_long_channel)
+    return Breakdown(f"estimated shares of the state space: {listing}", f"to finish the search, {remedy}")
 
 
-def _sample(system: System, depth: int) -> list[State]:
+def _sample(system: System, depth: int, seconds: float) -> list[State]:
     states: list[State] = []
     random = Random(0)  # noqa: S311
-    with suppress(LimitReached), guarded(_TIME_BUDGET, time.process_time):
+    with for_at_most(seconds):
         stepper = GeneratedStepper(system, Formulas())
         initial, _ = stepper.initial()
         while initial and len(states) < _SAMPLES:
@@ -69,8 +85,16 @@ def _sample(system: System, depth: int) -> list[State]:
 
 
 def _name(system: System, variable: Variable) -> str:
-    if variable.role != "time" or system.timing is None:
-        return variable.description
+    """Describe a variable in the terms of the spec. Those that the lowering adds for one purpose share a name."""
+    if variable.role in {"kept", "due", "receipts"}:
+        kind = variable.name.split()[-2]  # The name ends with the kind of message and its route.
+        return f"the `{kind}` messages"
+    if variable.role in _ROLE_NAMES:
+        return _ROLE_NAMES[variable.role]
+    if variable.role != "time":
+        return "the history that the properties need" if variable.hidden else variable.description
+    if system.timing is None:
+        return "the timers"
     if variable.name != ZONE:
         return "the missed deadlines" if variable.name == OVERDUE else "the timeouts and messages that wait"
     durations = system.timing.durations
@@ -86,6 +110,8 @@ def _remedy(system: System, variable: Variable, *, has_long_channel: bool) -> st
             return "round the durations to multiples of a large unit, and any drift up, since their ratios cost states"
         case "channel" if not has_long_channel or "network.capacity" in system.settings:
             return "use fewer processes or send fewer messages"
+        case "channel" if system.mailboxes or system.tallies:  # A capacity excludes `kept`, and keeps old votes.
+            return "use fewer processes or fewer rounds"
         case "channel" if any(prop.method is Method.FAIR_CYCLES for prop in system.properties):
             # A full channel that drops or blocks can do so forever, which violates liveness in a correct protocol.
             if system.settings.get("network.order") == "fifo":  # A queue keeps every copy, even with `duplicate`.
@@ -96,9 +122,9 @@ def _remedy(system: System, variable: Variable, *, has_long_channel: bool) -> st
         case "channel":
             return f"{_LIMIT_CHANNELS}, or send fewer messages"
         case "kept" | "due" | "receipts":
-            return "narrow the fields of the persistent messages"
+            return f"use fewer processes, or fewer values in {_name(system, variable)}"
         case "up" | "cut" | "budget" | "honest":
             return "lower the fault budgets, or set `faults.total`"
-        case "variable" | "shared":
+        case "variable" | "shared" if not variable.hidden:
             return f"narrow the type of {variable.description} or bound it with a `constraint`"
     return "use fewer processes or add a `constraint`"

@@ -1,6 +1,6 @@
 """Expands the `check` declarations of a spec into plans, each with a configuration and an expected result."""
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
 
@@ -68,7 +68,8 @@ def plans_of(
 
     Args:
         checked: The spec.
-        overrides: Command-line settings. Each applies to the checks that do not set the same key.
+        overrides: Command-line settings. Each applies to the checks that do not set the same key, and one
+            such as `safe.N` to that check in any case.
         wanted: Selects checks by name. The settings of other checks are not validated.
         scenarios: Whether to add a plan for each scenario, after those of the checks.
 
@@ -76,7 +77,7 @@ def plans_of(
         SpecError: Settings are unknown, have the wrong type or are out of range. All errors are reported
             together.
     """
-    command_line = command_line_overrides(overrides)
+    general = general_overrides(checked, overrides)
     plans: list[Plan] = []
     errors: list[Diagnostic] = []
     declared = [(check, checked.source.line_of(check.span)) for check in checked.checks]
@@ -85,6 +86,9 @@ def plans_of(
         declared += [(_as_check(node), checked.source.line_of(node.span)) for node in checked.scenarios.values()]
     for written, line in declared:
         check = _with_inherited_settings(checked, written)
+        addressed = _addressed_to(checked, check, overrides)
+        check = replace(check, settings=tuple(one for one in check.settings if _key(one) not in addressed))
+        command_line = (*(one for one in general if one.name not in addressed), *command_line_overrides(addressed))
         errors += _open_ranges(checked, check, _effective(check, command_line))
         for member in _expand_sweeps(checked, check, command_line, errors):
             if not wanted(member.name.name):
@@ -110,6 +114,22 @@ def plans_of(
     if errors:
         raise SpecError(checked.source, tuple(errors))
     return tuple(plans)
+
+
+def general_overrides(checked: CheckedSpec, overrides: Mapping[str, syntax.Expression]) -> tuple[Override, ...]:
+    """Return the command-line settings that are not addressed to one check."""
+    addressed = {
+        f"{check.name.name}.{key}" for check in checked.checks for key in _addressed_to(checked, check, overrides)
+    }
+    return tuple(override for override in command_line_overrides(overrides) if override.name not in addressed)
+
+
+def _addressed_to(
+    checked: CheckedSpec, check: syntax.Check, overrides: Mapping[str, syntax.Expression]
+) -> dict[str, syntax.Expression]:
+    """Return the values of `--set CHECK.KEY=…` by their keys, each a constant or a setting that the check has."""
+    keys = {f"{check.name.name}.{key}": key for key in (*checked.constants, *map(_key, check.settings))}
+    return {keys[qualified]: value for qualified, value in overrides.items() if qualified in keys}
 
 
 def _as_check(scenario: syntax.Scenario) -> syntax.Check:
@@ -160,11 +180,11 @@ def _open_ranges(checked: CheckedSpec, check: syntax.Check, given: Sequence[Over
     return [
         Diagnostic("DS0502", "this range depends on a constant that is `every`", bounds.span, help="use fixed bounds")
         for bounds in ranges
-        if opened and isinstance(bounds, syntax.RangeType) and _constants_used(checked, given, bounds) & set(opened)
+        if opened and isinstance(bounds, syntax.RangeType) and constants_used(checked, given, bounds) & set(opened)
     ]
 
 
-def _constants_used(checked: CheckedSpec, given: Sequence[Override], written: syntax.Node) -> set[str]:
+def constants_used(checked: CheckedSpec, given: Sequence[Override], written: syntax.Node) -> set[str]:
     """Return the constants on which `written` depends, directly or through other constants."""
     unvisited = {name: constant.value for name, constant in checked.constants.items()}
     unvisited |= {setting.name: setting.value for setting in given if setting.name in unvisited}
@@ -223,9 +243,21 @@ def unused_override_warnings(
     is_timed = any(isinstance(block, syntax.Timing) for block in checked.blocks.values())
     scope = " outside timing blocks" if is_timed else ""
     return tuple(
-        Diagnostic("", f"--set {key} has no effect{scope}: {who} sets `{key}` itself", severity=Severity.WARNING)
+        Diagnostic(
+            "",
+            f"--set {key} has no effect{scope}: {who} sets `{key}` itself",
+            severity=Severity.WARNING,
+            help=_addressing_help(checked, names, key),
+        )
         for key in unused
     )
+
+
+def _addressing_help(checked: CheckedSpec, selected: Container[str], key: str) -> str:
+    for check in checked.checks:
+        if check.name.name in selected and key in map(_key, check.settings):
+            return f"to override it, name the check: `--set {check.name.name}.{key}=…`"
+    return ""
 
 
 def _key(setting: syntax.Setting) -> str:
@@ -268,7 +300,7 @@ def _sweep_order(
 ) -> Iterator[int]:
     """Yield the positions of the sweeps as written, but each after those on which its bounds depend."""
     given = _effective(check, command_line)
-    pending = {position: _constants_used(checked, given, check.settings[position].value) for position in swept}
+    pending = {position: constants_used(checked, given, check.settings[position].value) for position in swept}
 
     def waits(position: int) -> bool:
         return any(other != position and _key(check.settings[other]) in pending[position] for other in pending)

@@ -31,11 +31,16 @@ def tally_error(checked: CheckedSpec, span: Span | None, what: str, advice: str)
     return SpecError(checked.source, (Diagnostic("DS0507", message, span, help=advice),))
 
 
-def keeping_advice(configuration: Configuration, kind: str) -> str:
-    """Return the remedy for a quorum that needs persistent messages. Not every network allows them."""
+def allows_kept(configuration: Configuration) -> bool:
+    """Return whether the network allows persistent messages."""
     has_limits = configuration.durations.delay is not None or configuration.capacity is not None
     drops = configuration.reset or (configuration.cut and configuration.on_cut == "drop")
-    if has_limits or drops:
+    return not has_limits and not drops
+
+
+def keeping_advice(configuration: Configuration, kind: str) -> str:
+    """Return the remedy for a quorum that needs persistent messages."""
+    if not allows_kept(configuration):
         return counting_advice(kind)
     return f"add `kept` to the declaration of `{kind}`, or {counting_advice(kind)}"
 

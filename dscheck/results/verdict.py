@@ -364,7 +364,13 @@ def check_exit_code(check: CheckResult | BlockResult) -> int:
     """Return the exit code for a single check or block."""
     if check.interrupted:
         return EXIT_INTERRUPTED
-    if check.met is None:
+    return verdict_code(check)
+
+
+def verdict_code(check: CheckResult | BlockResult) -> int:
+    """Return the exit code that matches the verdict. After Ctrl-C only a violation stands, expected or not."""
+    is_violated = check.outcome in {Outcome.VIOLATED, Outcome.DEADLOCK}
+    if check.met is None or (check.interrupted and not is_violated):
         return EXIT_UNKNOWN
     return EXIT_MET if check.met else EXIT_NOT_MET
 

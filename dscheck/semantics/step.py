@@ -7,6 +7,7 @@ without a value ends it as a failing step.
 from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 from functools import cache
+from math import inf
 from typing import TypeAlias, assert_never
 
 from dscheck.base.record import mutable, record
@@ -78,6 +79,23 @@ class Transition:
         return tuple(self.counts.get(counter, 0) for counter in system.counters)
 
 
+class _TooManyPaths(Exception):
+    """The initialisation has more paths than its limit allows."""
+
+
+@mutable
+class _PathLimit:
+    """The number of further paths that the initialisation may have."""
+
+    left: float
+
+    def add(self, paths: int) -> None:
+        """Count new paths, and raise `_TooManyPaths` beyond the limit."""
+        self.left -= paths
+        if self.left < 0:
+            raise _TooManyPaths
+
+
 @mutable
 class _Path:
     """The intermediate result of one path through the effects."""
@@ -89,10 +107,11 @@ class _Path:
     branches: tuple[int, ...] = ()
     failed: Failed | None = None
     timing: tuple[Value, ...] = ()
+    limit: _PathLimit | None = None
 
     def at(self, state: State) -> "_Path":
         """Return this path with a new state."""
-        return _Path(state, self.choices, self.counts, self.notes, self.branches, self.failed, self.timing)
+        return _Path(state, self.choices, self.counts, self.notes, self.branches, self.failed, self.timing, self.limit)
 
 
 # The paths through the stages of the initialisation, as a linked list that begins with the last.
@@ -107,6 +126,14 @@ def initial_states(system: System) -> tuple[list[State], list[Failed]]:
     """Return the distinct unnormalised initial states, and the failures that occurred during initialisation."""
     found = _initialisation(system)
     return found.states.copy(), found.failures.copy()
+
+
+def has_more_starts(system: System, limit: int) -> bool:
+    """Return whether the initial choices have more than `limit` combinations, without listing more than that."""
+    try:
+        return len(_initialisation(system, limit).starts) > limit
+    except _TooManyPaths:
+        return True
 
 
 def initial_choices(system: System, end: Failed | State) -> tuple[Binding, ...]:
@@ -129,8 +156,9 @@ def initial_timing(system: System, state: State) -> tuple[Value, ...]:
 class _Initialisation:
     """All ways through the initial effects of a system, in the order of their choices."""
 
-    def __init__(self, system: System) -> None:
+    def __init__(self, system: System, limit: float = inf) -> None:
         self.system = system
+        self._limit = limit
         undefined: State = (None,) * len(layout_of(system).slots)
         self.starts: list[_Start] = [(undefined, _Path(undefined), None)]
         for stage in stages_of(system):
@@ -148,7 +176,7 @@ class _Initialisation:
             before = tuple([known.get(slot, _UNREAD) for slot in slots])
             return [
                 (path, [(slot, value) for slot, value in enumerate(path.state) if value is not before[slot]])
-                for path in _run(stage.effects, _Path(before), scope)
+                for path in _run(stage.effects, _Path(before, limit=_PathLimit(self._limit)), scope)
             ]
 
         following: list[_Start] = []
@@ -162,13 +190,15 @@ class _Initialisation:
                 for slot, value in writes:
                     after[slot] = value
                 following.append((tuple(after), path, trail))
+            if len(following) > self._limit:
+                raise _TooManyPaths
         self.starts = following
 
 
 _last: _Initialisation | None = None  # The search and every replay need the same one.
 
 
-def _initialisation(system: System) -> _Initialisation:
+def _initialisation(system: System, limit: float = inf) -> _Initialisation:
     global _last  # noqa: PLW0603  (replaced as a whole)
     last = _last
     if (
@@ -176,7 +206,7 @@ def _initialisation(system: System) -> _Initialisation:
         or last.system.initial is not system.initial
         or (last.system.variables, last.system.definitions) != (system.variables, system.definitions)
     ):
-        last = _last = _Initialisation(system)
+        last = _last = _Initialisation(system, limit)
     return last
 
 
@@ -323,6 +353,8 @@ def _execute(effect: Effect, path: _Path, scope: EvaluationScope) -> Iterator[_P
             values = alternatives(over, scope)
             if not values:
                 raise StepFailed(failure, "")
+            if path.limit is not None:
+                path.limit.add(len(values) - 1)
             weights = {} if weight is None else {item: evaluate(weight, scope.bind(name, item)) for item in values}
             total = sum(weights.values())
             for value in values:

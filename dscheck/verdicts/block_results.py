@@ -11,7 +11,7 @@ from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.constants import Numbers, numeric
-from dscheck.model.overrides import command_line_overrides
+from dscheck.model.plans import general_overrides
 from dscheck.model.settings import configure
 from dscheck.results.verdict import BlockKind, BlockResult, Outcome
 
@@ -24,7 +24,7 @@ def configure_blocks(checked: CheckedSpec, overrides: Mapping[str, syntax.Expres
     Raises:
         SpecError: an override is unknown, has the wrong type or is out of range.
     """
-    configuration, diagnostics = configure(checked, command_line_overrides(overrides))
+    configuration, diagnostics = configure(checked, general_overrides(checked, overrides))
     if configuration is None or diagnostics:
         raise SpecError(checked.source, tuple(diagnostics))
     constants = numeric(configuration.constants)

@@ -3,7 +3,7 @@
 import pytest
 
 from dscheck.base.source import SourceFile
-from dscheck.explanations.breakdown import breakdown_notes
+from dscheck.explanations.breakdown import breakdown_of
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
@@ -30,5 +30,5 @@ invariant quiet_start: forall r in Receiver: not r.seen
 def test_a_capacity_is_suggested_only_for_long_unbounded_channels(settings, suggests_capacity):
     checked = read_spec(SourceFile("burst.dsc", f"{SPEC}check c: {settings} expect holds\n"))
     (plan,) = plans_of(checked, {})
-    _, advice = breakdown_notes(lower(checked, plan.configuration), 10, was_guided=False)
+    advice = breakdown_of(lower(checked, plan.configuration), 10, 2).remedy
     assert ("network.capacity" in advice) == suggests_capacity

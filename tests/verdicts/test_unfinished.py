@@ -1,14 +1,16 @@
 """What an unknown result says about reductions and other checks."""
 
 import re
+from dataclasses import replace
 
 import pytest
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import CheckOptions, Limits, NativeOptions
+from dscheck.pipeline import check as pipeline_check
 from dscheck.pipeline import check_text
 from dscheck.report.text.as_text import TextOptions, report_as_text
-from dscheck.verdicts.unfinished import next_step
+from dscheck.verdicts.unfinished.advice import next_step
 
 SPEC = """protocol Counting
 const N = 4
@@ -39,7 +41,7 @@ def stopped_early(text, reduce="auto"):
     [
         ({}, set(), {"N = every"}),
         ({"modifier": " ordered"}, {("3", "symmetry")}, {"N = every"}),
-        (LAMPORT | {"claim": "always reachable back: true"}, {("11", "ranks"), ("11", "symmetry")}, {"N = every"}),
+        (LAMPORT | {"claim": "always reachable back: true"}, {("11", "ranks"), ("11", "symmetry")}, set()),
         (MONOTONIC | {"claim": "bound few: fired(count_up) <= 36"}, {("4", "symmetry"), ("11", "inclusion")}, set()),
         (TIMED, set(), {"timed = false"}),
     ],
@@ -63,7 +65,7 @@ def test_a_check_that_filled_all_memory_is_not_repeated():
     [("", False), ("-v --workers 1", False), ("--max-states=1000", True), ("--timeout 1", True)],
 )
 def test_the_next_command_is_printed_only_if_it_lifts_a_limit(flags, has_next):
-    report = stopped_early(SPEC.format(**PLAIN))
+    report = stopped_early(SPEC.format(**PLAIN).replace("N = 4", "N = 3").replace("9", "30"))
     text = report_as_text(report, TextOptions(arguments=("check", "specs", *flags.split())))
     commands = re.findall(r"next +(dscheck .*)", text)
     assert bool(commands) == has_next
@@ -76,3 +78,71 @@ def test_an_unknown_result_says_that_ranks_could_not_prove_it():
     (check,) = stopped_early(SPEC.format(**PLAIN | LAMPORT | {"claim": claim}), "ranks").checks
     assert check.outcome == "unknown"
     assert any("`ranks`" in note for note in check.notes)
+
+
+def interrupt(*_arguments, **_keywords):
+    raise KeyboardInterrupt
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("has_begun", [True, False])
+def test_an_interrupted_search_gets_advice(has_begun, monkeypatch):
+    if not has_begun:
+        monkeypatch.setattr(pipeline_check, "explore_system", interrupt)
+    text = SPEC.format(**PLAIN | {"modifier": " ordered"})
+    report = check_text(text, CheckOptions(engine="reference", constants={"N": "9"}), observer=interrupt)
+    (check,) = report.checks
+    assert (report.exit_code(), check.outcome) == (130, "unknown")
+    assert any("`ordered`" in note for note in check.notes)
+    assert "--search guided" in check.notes[-1]
+    assert check.advice.endswith("--set N=3")
+
+
+@pytest.mark.second_tier
+def test_an_interrupt_during_the_advice_keeps_the_result(monkeypatch):
+    monkeypatch.setattr("dscheck.verdicts.unfinished.advice.growth_of", interrupt)
+    (check,) = stopped_early(SPEC.format(**PLAIN)).checks
+    assert (check.interrupted, check.statistics.states, check.advice) == (True, 1000, "")
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("most", "expect", "heading"),
+    [(0, "holds", "NOT MET .*violate"), (0, "violates low", "MET .*violate"), (9, "holds", "UNKNOWN")],
+)
+def test_only_a_violation_stands_after_an_interrupt(most, expect, heading):
+    claim = f"invariant low: forall p in P: p.n <= {most}\ncheck c: N = 1 expect {expect}"
+    report = stopped_early(SPEC.format(**PLAIN | {"claim": claim}))
+    checks = (replace(report.checks[0], interrupted=True),)
+    report = replace(report, files=(replace(report.files[0], checks=checks),))
+    assert re.search(f"^{heading}", report_as_text(report), re.MULTILINE)
+    assert report.exit_code() == 130
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("process", "choice"),
+    [
+        ("P[9] ordered:\n    var x: 0..9 in 0..9", "`P.x` (line 3)"),
+        ("P[9]:\n    var x: 0..99 in 0..99", "`P.x` (line 3)"),
+        ("P:" + "".join(f"\n    var {name}: 0..99 in 0..99" for name in "abcde"), "`P.e` (line 7)"),
+        (
+            (
+                "P:\n    var x: list[0..99, 5] = []\n    on start:\n"
+                "        for i in 1..5:\n            choose v in 0..99:\n                x += [v]"
+            ),
+            "`choose v` (line 6)",
+        ),
+        ("P[4] ordered:\n    var x: 0..6 in 0..6", "`P.x` (line 3)"),
+    ],
+    ids=["ordered", "symmetric", "one process", "on start", "just above the limit"],
+)
+def test_the_state_limit_bounds_the_initial_states(process, choice):
+    (check,) = stopped_early(f"protocol Many\nprocess {process}\nfinal: true\n", "none").checks
+    assert (check.met, check.interrupted) == (None, False)
+    assert any(choice in note for note in check.notes)
+
+
+@pytest.mark.second_tier
+def test_initial_states_that_symmetry_merges_fit_the_limit():
+    assert stopped_early("protocol Many\nprocess P[5]:\n    var x: 0..7 in 0..7\nfinal: true\n", "symmetry").ok

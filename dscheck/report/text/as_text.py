@@ -115,7 +115,8 @@ def result_as_text(
 
 def _check_headline(file: FileResult, check: CheckResult, name_width: int, style: Style) -> list[str]:
     """State the failure of a check with the location of its property, or else the expectation."""
-    if check.met is not False:
+    is_interrupted_violation = check.interrupted and status(check)[0] == "MET"
+    if check.met is not False and not is_interrupted_violation:
         return [headline(file, check, _expected(check), name_width=name_width, style=style)]
     run = deciding_run(check)
     left = LEFT + max(name_width, display_width(check.name)) + 2
@@ -133,6 +134,8 @@ def _next_command(result: BlockResult | CheckResult, options: TextOptions) -> It
     if result.replay and not has_counterexample and status(result)[0] != "MET":
         advice = result.advice if isinstance(result, CheckResult) else ""
         command = "" if _repeats_the_search(result, options) else _if_new(result.replay, options)
+        if advice.startswith("dscheck "):  # A command stays on one line, so that it can be copied.
+            command, advice = advice, ""
         yield from keyed("next", sentence_lines(advice, WIDTH - LEFT - KEY) or [printable(command)] * bool(command))
 
 
@@ -301,13 +304,15 @@ def statistics_line(statistics: Statistics, engine: str) -> str:
 def summary_line(report: Report, *, style: Style = plain) -> str:
     """Format the totals, such as `5 checks and 2 schedules: 6 met, 1 not met`, and count the unchecked files."""
     words = [status(result) for file in report.files for result in file.questions]
-    numbers = [(words.count(step), step) for step in dict.fromkeys(STATUS.values())]
+    numbers = [(words.count(step), step) for step in STATUS.values()]
     parts = [style(role, f"{number} {word.lower()}") for number, (word, role) in numbers if number]
     invalid_files = sum(1 for file in report.files if any(d.severity is Severity.ERROR for d in file.diagnostics))
     texts = [f"{_result_counts(report)}: {', '.join(parts)}"] if words else []
     if invalid_files:
         texts.append(style("bad", f"{counted(invalid_files, 'file')} could not be checked"))
     texts = texts or ["nothing to check"]
+    if any(one.interrupted and status(one)[0] != "UNKNOWN" for file in report.files for one in file.questions):
+        texts.append(style("unsure", "interrupted"))  # Nothing else would explain the exit code.
     texts += notes_on_files(report)
     return "; ".join(texts)
 

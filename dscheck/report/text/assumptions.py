@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from dscheck.base.record import record
 from dscheck.base.wording import counted, listed
-from dscheck.results.verdict import EXIT_MET, BlockResult, CheckResult, FileResult, Report, check_exit_code
+from dscheck.results.verdict import EXIT_MET, BlockResult, CheckResult, FileResult, Report, verdict_code
 
 if TYPE_CHECKING:
     from dscheck.traces.verdict import TraceReport, TraceResult
@@ -73,7 +73,7 @@ def caveats_of_passes(report: "Report | TraceReport") -> list[Caveat]:
             Caveat(f"{file.path} {result.name}", text, file.path, result.line)
             for file in report.files
             for result in file.questions
-            if check_exit_code(result) == EXIT_MET
+            if verdict_code(result) == EXIT_MET
             for text in caveats(result)
         )
         return [*of_results, *(Caveat("inputs", text) for text in notes_on_files(report))]

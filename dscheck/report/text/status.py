@@ -8,21 +8,19 @@ from dscheck.report.text.assumptions import Qualifier, qualifiers
 from dscheck.report.text.columns import WIDTH, beside, pad, printable, sentence_lines
 from dscheck.report.text.style import Role, Style, plain
 from dscheck.results.verdict import (
-    EXIT_INTERRUPTED,
     EXIT_MET,
     EXIT_NOT_MET,
     EXIT_UNKNOWN,
     BlockResult,
     CheckResult,
     FileResult,
-    check_exit_code,
+    verdict_code,
 )
 
 STATUS: dict[int, tuple[str, Role]] = {
     EXIT_MET: ("MET", "good"),
     EXIT_NOT_MET: ("NOT MET", "bad"),
     EXIT_UNKNOWN: ("UNKNOWN", "unsure"),
-    EXIT_INTERRUPTED: ("UNKNOWN", "unsure"),
 }
 Line = tuple[Role | None, str]  # A line of text with its style role.
 LEFT = 9  # Width of the status column, including two spaces.
@@ -57,7 +55,7 @@ class TextOptions:
 
 def status(result: CheckResult | BlockResult) -> tuple[str, Role]:
     """Return `MET`, `NOT MET` or `UNKNOWN`, with its style role."""
-    return STATUS[check_exit_code(result)]
+    return STATUS[verdict_code(result)]
 
 
 def headline(

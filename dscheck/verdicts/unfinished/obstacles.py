@@ -1,14 +1,12 @@
-"""Advice for a search that a limit has stopped: what prevents a reduction, and which other check may finish."""
+"""Says what prevents a reduction, and which other kind of check may finish."""
 
-import time
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Container, Iterator
 from contextlib import suppress
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Refused, SpecError
-from dscheck.base.limits import LimitReached, SearchEnd, guarded, memory_limit
-from dscheck.base.options import CheckOptions, Limits
+from dscheck.base.limits import for_at_most
 from dscheck.engines.errors import Prevented
 from dscheck.engines.reductions.applicability import has_lamport_clocks, require_local_analysis, require_preserved
 from dscheck.engines.reductions.lamport_ranks import ranked_system
@@ -22,34 +20,28 @@ from dscheck.model.lowering.context import Lowering
 from dscheck.model.plans import Plan
 from dscheck.model.system import System
 
-_TRANSLATION_BUDGET = Limits(timeout=1)  # CPU seconds
 
-
-def reduction_notes(checked: CheckedSpec, plan: Plan, system: System) -> Iterator[str]:
-    """Yield a note for each part of the spec that prevents reductions, and for each cheaper way to check it."""
+def obstacle_notes(checked: CheckedSpec, system: System, explained: Container[int | None]) -> Iterator[str]:
+    """Yield a note for each part of the spec that prevents reductions, unless its line is already `explained`."""
     for name, info in checked.processes.items():
         if info.ordered and system.processes[name] > 1:
             yield from _notes_on_order(checked, system, name)
     for (line, reason), names in _prevented(system).items():
+        if line in explained:
+            continue
         place = "the spec" if line is None else f"line {line}"
         yield f"{place} prevents the reduction{'s' * (len(names) > 1)} {' and '.join(names)}: {reason}"
+
+
+def other_check_notes(checked: CheckedSpec, plan: Plan, system: System, seconds: float) -> Iterator[str]:
+    """Yield a note for each cheaper way to check the properties. Trying one out takes at most `seconds` of CPU time."""
     if not isinstance(plan.expectation, syntax.ExpectHolds):
         return
     durations = plan.configuration.durations
     if durations.restricts_runs and not durations.offsets and all(one.kind != "within" for one in system.properties):
         yield "if the properties do not rely on durations, `timed = false` checks them with more reductions"
-    if size := _open_size(checked, plan, system):
+    if size := _open_size(checked, plan, system, seconds):
         yield f"a check with `{size} = every` tries to prove the invariants for all sizes, without this search"
-
-
-def next_step(options: CheckOptions, end: SearchEnd) -> str:
-    """Say how to go on if repeating the check without the user's limits would end in the same way."""
-    had_all_memory = end is SearchEnd.MAX_MEMORY and memory_limit(options.limits.max_memory) >= memory_limit(None)
-    if options.native.checkpoint is not None or not (had_all_memory or end is SearchEnd.GUIDED):
-        return ""
-    if options.search.kind == "guided":
-        return f"try `--seed {options.search.seed + 1}`, or a smaller instance without `--search guided`"
-    return "check a smaller instance, or look for a counterexample with `--search guided`"
 
 
 def _notes_on_order(checked: CheckedSpec, system: System, process: str) -> Iterator[str]:
@@ -103,7 +95,7 @@ def _require_ranks(system: System, name: str) -> None:
     ranked_system(system)
 
 
-def _open_size(checked: CheckedSpec, plan: Plan, system: System) -> str | None:
+def _open_size(checked: CheckedSpec, plan: Plan, system: System, seconds: float) -> str | None:
     """Return the constant that sizes the largest process set, if a parameterized proof supports the check."""
     settings = plan.configuration
     if system.timing is not None or settings.pause or settings.constraints or plan.prefix or not checked.processes:
@@ -120,10 +112,7 @@ def _open_size(checked: CheckedSpec, plan: Plan, system: System) -> str | None:
     overrides = [override for override in plan.overrides if override.name != size.name]
     lowering = Lowering(checked, settings)
     least = {size.name: lowering.constant(size)}
-    with (
-        suppress(Untranslatable, SpecError, RecursionError, LimitReached),
-        guarded(_TRANSLATION_BUDGET, time.process_time),
-    ):
+    with suppress(Untranslatable, SpecError, RecursionError), for_at_most(seconds):
         if any(translations(lowering, lower(checked, settings), overrides, least)):
             return size.name
     return None

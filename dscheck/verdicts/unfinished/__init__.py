@@ -1,0 +1,8 @@
+"""Advice for a search that a limit or Ctrl-C has stopped.
+
+advice              selects the notes and the next step
+rewrites            cheaper spellings, which may change the meaning
+obstacles           what prevents a reduction, and which other kind of check may finish
+smaller_instance    the command that checks fewer processes
+initial_states      the limit on initial states, and the choices that multiply them
+"""

@@ -1,0 +1,233 @@
+"""Finds constructs that have a much cheaper spelling. Each may change the meaning, so only the user can apply it."""
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.limits import for_at_most
+from dscheck.base.record import record
+from dscheck.language import syntax, types
+from dscheck.language.checked import CheckedSpec, Expansion, OwnVariableMeaning, ProcessInfo, Tables, walk_with_callees
+from dscheck.language.formatting.expressions import format_expression
+from dscheck.language.syntax.traversal import is_temporal, walk
+from dscheck.model.lower import lower
+from dscheck.model.plans import Plan
+from dscheck.model.quorum_handlers import allows_kept, quorum_handlers
+from dscheck.model.settings import Configuration
+from dscheck.model.system import System
+
+
+@record
+class Rewrite:
+    """The lines to edit, and a text that says how and what it changes."""
+
+    lines: tuple[int, ...]
+    text: str
+
+    @property
+    def note(self) -> str:
+        """The text after its lines."""
+        noun = "line" if len(self.lines) == 1 else "lines"
+        return f"{noun} {', '.join(map(str, self.lines))}: {self.text}"
+
+
+def rewrites_of(checked: CheckedSpec, plan: Plan, system: System, seconds: float) -> Iterator[Rewrite]:
+    """Yield at most one rewrite of each kind. Trying one out takes at most `seconds` of CPU time."""
+    settings = plan.configuration
+    ordinary = [
+        handler
+        for _, handler in quorum_handlers(checked)
+        if not settings.is_persistent(checked.messages[handler.message.name])
+    ]
+    yield from _leads_to(checked, system)
+    yield from _guards_for_tests(checked, ordinary)
+    if settings.order == "unordered":  # A FIFO network delivers persistent votes one by one, which saves nothing.
+        yield from _quorums_for_sets(checked, settings)
+        yield from _kept_votes(checked, settings, ordinary, seconds)
+
+
+def _rewrite(checked: CheckedSpec, nodes: Iterable[syntax.Node], text: str) -> Rewrite:
+    return Rewrite(tuple(sorted({checked.source.line_of(node.span) for node in nodes})), text)
+
+
+def _variables_in(root: object, tables: Tables) -> set[str]:
+    """Return the variables of the enclosing process that a node mentions, also through calls."""
+    meanings = (own_tables.name.get(id(node)) for node, own_tables in walk_with_callees(root, tables))
+    return {meaning.name for meaning in meanings if isinstance(meaning, OwnVariableMeaning)}
+
+
+# `P implies eventually Q`
+
+
+def _leads_to(checked: CheckedSpec, system: System) -> Iterator[Rewrite]:
+    selected = (checked.properties.get(prop.name) for prop in system.properties)
+    formulas = (item for item in selected if isinstance(item, syntax.TemporalProperty))
+    if found := [item for item in formulas if _is_initial_response(item.condition)]:
+        text = (
+            "write `P ~> Q` for `P implies eventually Q`, which allows more reductions. "
+            "That claims more: Q must follow whenever P is true, not only if P is true at the start"
+        )
+        yield _rewrite(checked, found, text)
+
+
+def _is_initial_response(formula: syntax.Expression) -> bool:
+    match formula:
+        case syntax.Quantifier("forall", _, body):
+            return _is_initial_response(body)
+        case syntax.Binary("implies", premise, syntax.Temporal("eventually", (goal,))):
+            return not is_temporal(premise) and not is_temporal(goal)
+    return False
+
+
+# `if` in a quorum handler
+
+
+def _guards_for_tests(checked: CheckedSpec, handlers: Iterable[syntax.Handler]) -> Iterator[Rewrite]:
+    guards = [(handler, guard) for handler in handlers if (guard := _guard_with_test(checked, handler))]
+    if guards:
+        text = (
+            f"test with `when` instead of `if`, as in `when {guards[0][1]}`, so that old votes can be discarded. "
+            "A quorum that fails the test then waits, and is handled if the test becomes true later"
+        )
+        yield _rewrite(checked, (handler for handler, _ in guards), text)
+
+
+def _guard_with_test(checked: CheckedSpec, handler: syntax.Handler) -> str:
+    """Return the `when` that includes an `if` on which the whole body depends, or else an empty string."""
+    match handler.body:
+        case (syntax.If(((test, (syntax.Return(),)),), None), *_):
+            guard = _negation(test)
+        case (syntax.If(((test, _),), None),):
+            guard = test
+        case _:
+            return ""
+    if not _variables_in(test, checked.tables):  # A vote gets old only by a change of its receiver.
+        return ""
+    return format_expression(guard if handler.when is None else syntax.Binary("and", handler.when, guard))
+
+
+def _negation(test: syntax.Expression) -> syntax.Expression:
+    match test:
+        case syntax.Unary("not", operand):
+            return operand
+        case syntax.Comparison(operands, ("!=",)):
+            return syntax.Comparison(operands, ("==",))
+    return syntax.Unary("not", test)
+
+
+# Sets of senders
+
+
+def _quorums_for_sets(checked: CheckedSpec, settings: Configuration) -> Iterator[Rewrite]:
+    found = [
+        (handler, variable)
+        for info in checked.processes.values()
+        for handler in info.handlers
+        if handler.threshold is None and settings.is_persistent(checked.messages[handler.message.name])
+        for variable in _replaceable_sets(checked, info, handler)
+    ]
+    if not found:
+        return
+    first = found[0][0]
+    fields = f"({', '.join(field.name for field in first.parameters)})" if first.parameters else ""
+    variables = " and ".join(dict.fromkeys(f"`{variable}`" for _, variable in found))
+    text = (
+        f"count the senders with a quorum handler, as in `on QUORUM {first.message.name}{fields}`, instead of in "
+        f"{variables}, so that one step stands for all deliveries. It counts every vote ever sent with equal fields, "
+        "and can run again unless its `when` prevents that"
+    )
+    yield _rewrite(checked, (handler for handler, _ in found), text)
+
+
+def _replaceable_sets(checked: CheckedSpec, info: ProcessInfo, handler: syntax.Handler) -> Iterator[str]:
+    """Yield the variables in which a handler collects its senders to count them.
+
+    A quorum handler never forgets a vote. So a set that is emptied again needs a round in the message.
+    """
+    if handler.sender is None:
+        return
+    assignments = [node for node in walk(info.declaration) if isinstance(node, syntax.Assign)]
+    for name in _collecting(handler.body, handler.sender.name, checked.tables):
+        if name not in info.variables or info.variables[name].kind == "ghost" or not _is_counted(checked, info, name):
+            continue
+        is_emptied = any(_assigned(one.target) == name and not _added(one) for one in assignments)
+        if not is_emptied or _tests_round(checked, handler, name):
+            yield name
+
+
+def _collecting(body: object, sender: str, tables: Tables) -> Iterator[str]:
+    """Yield the variables to which a body, or a helper that it calls, adds the process with the name `sender`."""
+    for node in walk(body):
+        if isinstance(node, syntax.Assign) and syntax.Name(sender) in walk(_added(node)):
+            yield _assigned(node.target)
+        elif isinstance(node, syntax.CallHelper) and isinstance(callee := tables.call.get(id(node)), Expansion):
+            for parameter, argument in zip(callee.declaration.parameters, node.arguments, strict=True):
+                if argument == syntax.Name(sender):
+                    yield from _collecting(callee.declaration.body, parameter.name.name, callee.tables)
+
+
+def _added(assignment: syntax.Assign) -> tuple[syntax.Expression, ...]:
+    """Return the `q` of `s += {q}`, `s = s + {q}` or `s[q] = true`."""
+    match assignment:
+        case syntax.Assign(_, "+=", syntax.SetOf(items)):
+            return items
+        case syntax.Assign(target, "=", syntax.Binary("+", before, syntax.SetOf(items))) if before == target:
+            return items
+        case syntax.Assign(target, "=", syntax.Binary("+", syntax.SetOf(items), before)) if before == target:
+            return items
+        case syntax.Assign(syntax.Index(_, key), "=", syntax.Name("true")):
+            return (key,)
+    return ()
+
+
+def _assigned(target: syntax.Expression) -> str:
+    """Return the variable of a target such as `votes[v]`."""
+    return next(node.name for node in walk(target) if isinstance(node, syntax.Name))
+
+
+def _is_counted(checked: CheckedSpec, info: ProcessInfo, variable: str) -> bool:
+    """Return whether the process tests how full a set is. A set of subscribers, for example, is no tally."""
+    tests = syntax.Call | syntax.Count | syntax.Comparison | syntax.Quantifier
+    return any(
+        isinstance(node, tests) and variable in _variables_in(node, tables)
+        for node, tables in walk_with_callees(info.declaration, checked.tables)
+    )
+
+
+def _tests_round(checked: CheckedSpec, handler: syntax.Handler, tally: str) -> bool:
+    """Return whether a handler compares a field with a variable of its process, as in `t == term`."""
+    fields = {field.name for field in handler.parameters}
+    for test in walk(handler):
+        if not isinstance(test, syntax.Comparison | syntax.Call):
+            continue
+        variables = _variables_in(test, checked.tables)
+        if not variables or tally in variables:
+            continue
+        used = (node for node in walk(test) if isinstance(node, syntax.Name) and node.name in fields)
+        kinds = (checked.tables.type_of.get(id(field)) for field in used)
+        if any(isinstance(kind, types.Int | types.Record | types.Optional) for kind in kinds):
+            return True
+    return False
+
+
+# Ordinary votes
+
+
+def _kept_votes(
+    checked: CheckedSpec, settings: Configuration, handlers: Iterable[syntax.Handler], seconds: float
+) -> Iterator[Rewrite]:
+    votes = {handler.message.name: checked.messages[handler.message.name] for handler in handlers}
+    if not votes or not allows_kept(settings):
+        return
+    kept = {kind: replace(message, kept=True) for kind, message in votes.items()}
+    try:
+        with for_at_most(seconds):  # A property may exclude them too, such as a bound on deliveries.
+            lower(replace(checked, messages={**checked.messages, **kept}), settings)
+    except SpecError:
+        return
+    text = (
+        f"add `kept` to the declaration of {' and '.join(f'`{kind}`' for kind in votes)}, so that one step stands for "
+        "all deliveries of a quorum. That adds runs: the handler may run later, and again unless its `when` prevents "
+        "that"
+    )
+    yield _rewrite(checked, votes.values(), text)

@@ -1,0 +1,177 @@
+"""Each suggested rewrite makes a check smaller and keeps its bug, and none is suggested where it does not fit."""
+
+import pytest
+
+from dscheck.base.options import CheckOptions, Limits, NativeOptions
+from dscheck.base.source import SourceFile
+from dscheck.language.analysis import read_spec
+from dscheck.model.lower import lower
+from dscheck.model.plans import plans_of
+from dscheck.pipeline import check_text
+from dscheck.verdicts.unfinished.obstacles import obstacle_notes
+from dscheck.verdicts.unfinished.rewrites import rewrites_of
+
+ELECTION = """protocol Election
+const BUG = false
+const QUORUM = 1 if BUG else 2
+message Ask(t: 1..2), Vote(t: 1..2)
+process Candidate[2]:
+    var term: 0..2 = 0
+    var leads: bool = false
+    action campaign when term < 2 and not leads:
+        term += 1
+        send Ask(term) to Voter
+    on QUORUM Vote(t):
+        if t == term and not leads:
+            leads = true
+process Voter[3]:
+    var voted: 0..2 = 0
+    on Ask(t) from c when t > voted:
+        voted = t
+        send Vote(t) to c
+invariant safe: forall p, q in Candidate: p.leads and q.leads and p.term == q.term implies p == q
+final: true
+"""
+IF = ":\n        if t == term and not leads:\n            leads = true"
+WHEN = " when t == term and not leads:\n        leads = true"
+KEPT = {"Vote(t: 1..2)": "Vote(t: 1..2) kept"}
+QUORUM = f"on QUORUM Vote(t){WHEN}"
+SET = """var votes: set[Voter] = {}
+    on Vote(t) from q when t == term and not leads:
+        votes += {q}
+        if len(votes) >= QUORUM:
+            leads = true"""
+EMPTIED = "term += 1, votes = {}"
+JOBS = """protocol Jobs
+const BUG = false
+message Job, Done
+process Boss:
+    var busy: bool = true
+    var done: set[Worker] = {}
+    on start:
+        send Job to Worker
+    on Done from w:
+        done += {w}
+        busy = BUG or done != Worker
+process Worker[4]:
+    on Job:
+        send Done to Boss
+progress safe: Boss.busy implies eventually not Boss.busy
+final: true
+"""
+TOKEN = """protocol Passing
+const BUG = false
+message Token
+process Node[4] ordered:
+    var has: bool = self == Node.first
+    var passed: bool = false
+    action hand(q in others) when has and not passed:
+        has = BUG, passed = true
+        send Token to q
+    on Token:
+        has = true
+invariant safe: forall p, q in Node: p < q implies not (p.has and q.has)
+final: true
+"""
+UNORDERED = {"process": "one starter in Node\nprocess", " ordered": "", "Node.first": "starter", "p < q": "p != q"}
+
+
+def edited(text, edits):
+    for before, after in edits.items():
+        assert before in text
+        text = text.replace(before, after)
+    return text
+
+
+GUARDED = edited(ELECTION, {IF: WHEN})
+COLLECTING = edited(GUARDED, KEPT | {QUORUM: SET, "term += 1": EMPTIED})
+
+
+def notes_on(text):
+    checked = read_spec(SourceFile("spec.dsc", text))
+    (plan,) = plans_of(checked, {})
+    system = lower(checked, plan.configuration)
+    rewrites = (rewrite.note for rewrite in rewrites_of(checked, plan, system, 10))
+    return [*rewrites, *obstacle_notes(checked, system, ())]
+
+
+def result_of(text, bug):
+    options = CheckOptions(constants={"BUG": bug}, reduce="values,dead,symmetry", native=NativeOptions(workers=1))
+    (check,) = check_text(text, options).checks
+    return check
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("text", "line", "advice", "edits"),
+    [
+        (ELECTION, 11, "`when t == term and not leads`", {IF: WHEN}),
+        (GUARDED, 4, "`kept`", KEPT),
+        (COLLECTING, 12, "`on QUORUM Vote(t)`", {SET: QUORUM, EMPTIED: "term += 1"}),
+        (JOBS, 15, "~>", {"implies eventually": "~>"}),
+        (TOKEN, 4, "`one p in Node`", UNORDERED),
+    ],
+    ids=["when", "kept", "quorum handler", "leads to", "one"],
+)
+def test_following_the_advice_shrinks_the_check_and_keeps_its_bug(text, line, advice, edits):
+    note = notes_on(text)[0]
+    assert note.startswith(f"line {line}")
+    assert advice in note
+    rewritten = edited(text, edits)
+    assert not any(advice in note for note in notes_on(rewritten))
+    before, after = result_of(text, "false"), result_of(rewritten, "false")
+    assert (before.outcome, after.outcome) == ("holds", "holds")
+    assert after.statistics.states < before.statistics.states
+    for faulty in (text, rewritten):
+        assert [run.property for run in result_of(faulty, "true").counterexamples] == ["safe"]
+
+
+def declaring(text):
+    return {"final:": f"{text}\nfinal:"}
+
+
+EARLY_RETURN = ":\n        if t != term:\n            return\n        leads = true"
+BOTH = " when not leads:\n        if t == term or t == 2:\n            leads = true"
+HELPER = {"votes += {q}": "add(q)", "    on Vote": "    def add(p):\n        votes += {p}\n    on Vote"}
+SPELLINGS = {
+    "early return": (ELECTION, {IF: EARLY_RETURN}, "`when t == term`", True),
+    "if beside when": (ELECTION, {IF: BOTH}, "`when not leads and (t == term or t == 2)`", True),
+    "else": (ELECTION, {IF: f"{IF}\n        else:\n            leads = false"}, "`if`", False),
+    "elif": (ELECTION, {IF: f"{IF}\n        elif t == 1:\n            leads = false"}, "`if`", False),
+    "statement after if": (ELECTION, {IF: f"{IF}\n        term = t"}, "`if`", False),
+    "test of a constant": (ELECTION, {"t == term and not leads": "BUG"}, "`if`", False),
+    "if with kept votes": (ELECTION, KEPT, "`if`", False),
+    "loss": (GUARDED, declaring("network: loss up to 1"), "`kept`", True),
+    "delay": (GUARDED, declaring("network: delay 1..2"), "`kept`", False),
+    "capacity": (GUARDED, declaring("network: capacity 2"), "`kept`", False),
+    "fifo": (GUARDED, declaring("network: order fifo"), "`kept`", False),
+    "all persistent": (GUARDED, declaring("network: duplicate"), "`kept`", False),
+    "bound on deliveries": (GUARDED, declaring("bound few: delivered(Vote) <= 6"), "`kept`", False),
+    "union": (COLLECTING, {"votes += {q}": "votes = votes + {q}"}, "on QUORUM", True),
+    "helper": (COLLECTING, HELPER, "on QUORUM", True),
+    "never emptied": (COLLECTING, {"t == term and ": "", EMPTIED: "term += 1"}, "on QUORUM", True),
+    "emptied without a round": (COLLECTING, {"t == term and ": ""}, "on QUORUM", False),
+    "set of ordinary votes": (COLLECTING, {" kept": ""}, "on QUORUM", False),
+    "set that is not counted": (COLLECTING, {"len(votes) >= QUORUM": "q in votes"}, "on QUORUM", False),
+    "forall": (JOBS, {"safe:": "safe: forall w in Worker:"}, "~>", True),
+    "exists": (JOBS, {"safe:": "safe: exists w in Worker:"}, "~>", False),
+    "inner always": (JOBS, {"eventually": "eventually always"}, "~>", False),
+    "unselected": (JOBS, declaring("invariant a: true\ncheck c: only = a expect holds"), "~>", False),
+}
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("text", "edits", "advice", "is_given"), SPELLINGS.values(), ids=SPELLINGS)
+def test_a_rewrite_is_suggested_only_where_it_fits(text, edits, advice, is_given):
+    assert any(advice in note for note in notes_on(edited(text, edits))) == is_given
+
+
+@pytest.mark.second_tier
+def test_rewrites_come_first_among_three_pieces_of_advice():
+    text = edited(ELECTION, {"Voter[3]": "Voter[5] ordered"})
+    (check,) = check_text(text, CheckOptions(limits=Limits(max_states=1000), reduce="none")).checks
+    shares, first, second, third = check.notes
+    assert "->" not in shares
+    assert first.startswith("line 11:")
+    assert second.startswith("line 4:")
+    assert "--search guided" in third
