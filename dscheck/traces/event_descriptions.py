@@ -71,7 +71,7 @@ def _verb_phrase(event: Event) -> str:
 
 def applying(event: Event) -> str:
     """Describe the entry of an event, as in `applies x=1 at index 3`."""
-    phrase = f"applies {shortened(event.other[ENTRY])}"
+    phrase = f"applies {visible(event.other[ENTRY])}"
     return phrase if event.other.get(INDEX) is None else f"{phrase} at index {shortened(event.other[INDEX])}"
 
 
@@ -79,3 +79,8 @@ def shortened(value: Any) -> str:
     """Format a value on one line, truncated if it is long."""
     text = " ".join(str(value).split())
     return text if len(text) <= _MAX_LENGTH else text[: _MAX_LENGTH - 1] + "…"
+
+
+def visible(value: Any) -> str:
+    """Format a value like `shortened`, but an empty one as a pair of quotes."""
+    return shortened(value) or '""'

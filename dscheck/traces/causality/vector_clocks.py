@@ -27,8 +27,9 @@ from dscheck.traces.causality.vector_rules import (
     TOO_MUCH,
     VectorFault,
 )
+from dscheck.traces.causality.vector_sums import clock_sum
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event_descriptions import entries, placed, witness
+from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import marks_of
@@ -36,16 +37,16 @@ from dscheck.traces.finding import Fault, Witness
 
 # For each kind of fault: the reason, and how the expected value bounds the entry.
 _EXPLANATIONS = {
-    GAP: ("has {found} as its own entry, but the recorded events of {node} account for {expected}", ""),
-    DUPLICATE: ("has {found} as its own entry, like the event before it", ""),
-    BACKWARDS: ("has lowered entry {node} to {found}, but clock entries never decrease", "at least "),
-    DANGLING: ("knows event {found} of {node}, but the trace has only {expected}", "at most "),
-    CYCLE: ("comes after {other}, which knows event {found} of {node}: each would come before the other", ""),
+    GAP: ("with {found} as its own entry, but the recorded events of {node} account for {expected}", ""),
+    DUPLICATE: ("and leaves its own entry at {found}, but should increase it", ""),
+    BACKWARDS: ("and lowers the entry of {node} to {found}, but an entry should never decrease", "at least "),
+    DANGLING: ("with {found} as the entry of {node}, but {node} itself only counts to {expected}", "at most "),
+    CYCLE: ("after {other}, which knows event {found} of {node}: each would come before the other", ""),
     NOT_CLOSED: (
-        "comes after {other}, which knows event {expected} of {node}, but its own clock does not",
+        "with {found} as the entry of {node}, but should have at least {expected}, as at {place}",
         "at least ",
     ),
-    TOO_MUCH: ("knows event {found} of {node}, but what it has received explains only {expected}", ""),
+    TOO_MUCH: ("with {found} as the entry of {node}, but what it has received explains only {expected}", ""),
 }
 
 
@@ -64,11 +65,10 @@ class ClockResult:
 
 
 class _WrongMerge(NamedTuple):
-    """The column of a node, the rows of a delivery and its send, and the clock that the delivery should have."""
+    """The column of a node, the row of a delivery, and the clock that the delivery should have."""
 
     node: int
     delivery: int
-    send: int
     expected: Numbers
 
 
@@ -84,15 +84,14 @@ def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
     require_memory(len(rows), len(columns.nodes))
     if (fault := check_recorded_vectors(trace).fault) is not None:
         other = int(rows[fault.other]) if fault.other >= 0 else -1
-        explained = _explained(columns, rows, replace(fault, row=int(rows[fault.row]), other=other))
-        if fault.kind == NOT_CLOSED:
-            explained = _with_first_wrong_merge(trace, matching, rows, fault.row, explained)
+        explained = _explained(columns, matching, rows, replace(fault, row=int(rows[fault.row]), other=other))
+        explained = _with_first_wrong_merge(trace, matching, rows, fault.row, explained)
         deliveries = stamped[matching.send_of.deliveries].sum() + stamped[list(matching.candidates)].sum()
         return ClockResult(explained, int(deliveries))
     merges = Merges(trace, matching)
     fault = merges.first_fault()
     unexplained = merges.count_unexplained() if matching.send_of or matching.candidates else 0
-    found = _disagreement(trace, rows, matching) if fault is None else _explained(columns, rows, fault)
+    found = _disagreement(trace, rows, matching) if fault is None else _explained(columns, matching, rows, fault)
     return ClockResult(found, merges.count_deliveries(), unexplained)
 
 
@@ -108,18 +107,13 @@ def _with_first_wrong_merge(trace: Trace, matching: Matching, rows: Numbers, off
     if not wrong:
         return fault
     first = min(wrong, key=lambda one: (one.node != columns.node[rows[offender]], one.expected.sum()))
-    delivery, send = columns.event(first.delivery), columns.event(first.send)
-    if [one.place for one in fault.core[:2]] == [delivery.place, send.place]:  # The fault is that merge.
+    if first.delivery == rows[offender]:
         return fault
-    recorded = delivery.vector or {}
-    merged = zip(columns.nodes, first.expected.tolist(), strict=True)
-    expected = {node: count for node, count in merged if recorded.get(node, 0) != count}
-    found = {node: recorded.get(node, 0) for node in expected}
-    reason = (
-        f"{fault.reason}. The first wrong merge of {delivery.node} is at {delivery.place}: it has {entries(found)}, "
-        f"but the maximum of its previous clock and that of {send.place} has {entries(expected)}"
-    )
-    if any(one.place == delivery.place for one in fault.core):
+    delivery = columns.event(first.delivery)
+    heading = f"The first wrong merge is where {placed(delivery)}:"
+    reason = "\n".join((fault.reason, heading, *clock_sum(columns, matching, first.delivery)))
+    is_part_of_proof = fault.kind == NOT_CLOSED
+    if not is_part_of_proof or any(one.place == delivery.place for one in fault.core):
         return replace(fault, reason=reason)
     return Fault(fault.kind, reason, (*fault.core, witness(delivery, "first wrong merge")))
 
@@ -142,7 +136,7 @@ def _wrong_merges(trace: Trace, matching: Matching, rows: Numbers) -> Iterator[_
         expected[:, node] = found[:, node]
         follows = found[:, node] == previous[:, node] + 1  # Otherwise a missing event may explain the difference.
         for at in np.flatnonzero(follows & (found != expected).any(axis=1))[:1]:
-            yield _WrongMerge(node, int(own[at]), int(send_of[own[at]]), expected[at].copy())
+            yield _WrongMerge(node, int(own[at]), expected[at].copy())
 
 
 def _disagreement(trace: Trace, rows: Numbers, matching: Matching) -> Fault | None:
@@ -182,7 +176,7 @@ def _disagreement(trace: Trace, rows: Numbers, matching: Matching) -> Fault | No
     return None
 
 
-def _explained(columns: Columns, rows: Numbers, fault: VectorFault) -> Fault:
+def _explained(columns: Columns, matching: Matching, rows: Numbers, fault: VectorFault) -> Fault:
     """Describe a fault by its event, the one that it conflicts with, and the one that its clock should count."""
     node, offender = columns.nodes[fault.column], columns.event(fault.row)
     template, bound = _EXPLANATIONS[fault.kind]
@@ -195,13 +189,18 @@ def _explained(columns: Columns, rows: Numbers, fault: VectorFault) -> Fault:
         core.append(with_entry(columns.event(fault.row - 1)))
     if fault.other >= 0:
         core.append(with_entry(columns.event(fault.other)))
-    other = f"{core[-1].text} ({core[-1].place})"
+    place = core[-1].place
+    other = f"{core[-1].text} ({place})"
     is_counted = (columns.node[rows] == fault.column) & (columns.recorded_vectors[:, fault.column] == fault.expected)
     for row in rows[is_counted].tolist() if fault.kind in (NOT_CLOSED, DANGLING) else ():
         role = "missing from its past" if fault.kind == NOT_CLOSED else f"the last event of {node}"
-        core.append(witness(columns.event(row), role))
-    reason = template.format(node=node, found=fault.found, expected=fault.expected, other=other)
-    return Fault(fault.kind, f"{placed(offender)} {reason}", tuple(core))
+        if row != fault.other:
+            core.append(witness(columns.event(row), role))
+    reason = template.format(node=node, found=fault.found, expected=fault.expected, other=other, place=place)
+    is_message = offender.kind in ("send", "recv") and offender.msg is not None
+    deed = placed(offender) if is_message else f"{offender.node} logs an event ({offender.place})"
+    lines = (f"{deed} {reason}", *clock_sum(columns, matching, fault.row, fault.other))
+    return Fault(fault.kind, "\n".join(lines), tuple(core))
 
 
 def with_vector_clocks(trace: Trace) -> Trace:

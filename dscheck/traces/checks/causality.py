@@ -122,7 +122,8 @@ def _against_timestamps(trace: Trace, finding: TraceFinding) -> TraceFinding:
 
 def _doubtful(fault: Fault, kind: str, cause: Cause, clause: str, remedy: str) -> Fault:
     """Turn a fault into a doubt by appending a condition, such as "if the lines are in real-time order"."""
-    return Fault(kind, Doubt(cause, f"{fault.reason}, {clause}.", remedy), fault.core)
+    headline = fault.reason.partition("\n")[0]
+    return Fault(kind, Doubt(cause, f"{headline}, {clause}.", remedy), fault.core)
 
 
 def _unless_clocks_differ(fault: Fault) -> Fault:
@@ -169,7 +170,7 @@ def _with_culprit(trace: Trace, finding: TraceFinding) -> TraceFinding:
     if len(wrong) != 1 or wrong[0] == places[0]:
         return finding
     core = tuple(sorted(finding.core, key=lambda member: member.place != wrong[0]))
-    reason = f"{finding.reason}. The clock at {wrong[0]} is the wrong one: all others are consistent without it"
+    reason = f"{finding.reason}\nThe clock at {wrong[0]} is the wrong one: all others are consistent without it."
     return replace(finding, reason=reason, events=core, core=core)
 
 
