@@ -126,6 +126,7 @@ def _missed_goal(
     system: System, prop: Property, instance: Instance, loop: Loop, run: Run
 ) -> tuple[tuple[Reason, ...], Expression | None]:
     """Return how a lasso violates an instance, and the state formula that it awaits in vain, if there is one."""
+    instance = instance.as_written
     if instance.formula is None:
         return _why(system, prop, instance, loop, run), instance.goal
     has_cycle = loop.begins < len(run.steps)

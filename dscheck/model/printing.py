@@ -51,7 +51,8 @@ def _lines(system: System) -> Iterator[str]:
             for instance in item.instances:
                 given = "".join(f" {name} = {value}" for name, value in instance.bindings.items())
                 left = "initially" if instance.initially else expression_as_text(instance.left)
-                claim = f"{left} ~> {expression_as_text(instance.right)}"
+                lasting = "always " if instance.lasting and instance.written else ""  # Otherwise the kind says so.
+                claim = f"{left} ~> {lasting}{expression_as_text(instance.right)}"
                 if instance.formula is not None:
                     claim = f"{expression_as_text(instance.left)} implies {_formula(instance.formula)}"
                 yield f"{item.kind} {item.name}{given}: {claim}"

@@ -18,6 +18,7 @@ from dscheck.engines.request import Request
 from dscheck.engines.strategy.reduced import search_hull_once
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
+from dscheck.model.plain_liveness import plain_properties
 from dscheck.model.plans import Plan
 from dscheck.model.system import System
 from dscheck.results.verdict import Outcome
@@ -64,7 +65,8 @@ def search_trying_deadlines(
 def _may_try(check: RunningCheck) -> bool:
     """Zones can be merged only if no liveness property remains. A checkpoint holds the search of one system."""
     options = check.options
-    kinds = {prop.kind for prop in check.system.properties if prop.instances}
+    declared = (check.checked.properties[prop.name] for prop in check.system.properties if prop.instances)
+    kinds = {syntax.kind_of(_plain(item)) for item in declared}
     has_durations = check.plan.configuration.durations.restricts_runs
     is_automatic = options.reduce == "auto" and options.search.kind != "guided" and options.native.checkpoint is None
     is_whole = check.limits.max_depth is None and check.system.constraint is None
@@ -105,7 +107,14 @@ def _hold_within(
     return found.end is SearchEnd.EXHAUSTED and all(outcome is Outcome.HOLDS for outcome in found.outcomes.values())
 
 
+def _plain(item: syntax.Property) -> syntax.Property:
+    """Return the one plain property that a temporal formula respells, and any other property unchanged."""
+    conjuncts = plain_properties(item) if isinstance(item, syntax.TemporalProperty) else []
+    return conjuncts[0] if len(conjuncts) == 1 else item
+
+
 def _with_deadline(item: syntax.Property, deadline: syntax.Number) -> syntax.Progress:
+    item = _plain(item)
     if isinstance(item, syntax.Progress):
         return replace(item, within=deadline)
     assert isinstance(item, syntax.Eventually)

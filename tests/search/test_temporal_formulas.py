@@ -110,7 +110,7 @@ def test_why_omits_values_outside_a_computed_set():
 
 
 def test_note_says_that_it_is_the_general_formula_that_rules_out_symmetry():
-    check = checked(NODES.format(size=2, fairness="fair"), "always eventually always true", reduce="symmetry")
+    check = checked(NODES.format(size=2, fairness="fair"), "true until true", reduce="symmetry")
     assert "reduction `symmetry` was not applied: `f` is a general temporal formula" in check.notes
 
 

@@ -102,6 +102,9 @@ class CheckpointFiles:
         self._known = _read_index(folder)
         image = compiled.image
         digest = blake2b(repr(image.parts).encode() + bytes(image.code) + bytes(image.constants), digest_size=16)
+        if any(prop.is_respelled for prop in compiled.system.properties):
+            # A search of the same formulas with automata may have this bytecode, but records them in another order.
+            digest.update(b"plain liveness")
         self._identity = {"dscheck": _LAYOUT_SINCE, "format": FORMAT, "model": digest.hexdigest(), "store": store}
         self._is_hull = is_hull
         self._has_graph = bool(compiled.queries.runs or compiled.queries.progress)

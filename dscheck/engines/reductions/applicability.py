@@ -4,7 +4,7 @@ from contextlib import suppress
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.options import ZONE_REDUCTIONS, CheckOptions, Limits, reductions_in
-from dscheck.base.property_kinds import KINDS, Claim, Method
+from dscheck.base.property_kinds import Claim, Method
 from dscheck.engines.errors import Prevented
 from dscheck.model.domains import Bag, Stamp, holds_stamps
 from dscheck.model.system import Property, System
@@ -13,7 +13,7 @@ from dscheck.model.system import Property, System
 def unpreserved_properties(system: System, reduction: str) -> list[Property]:
     """Return the properties that rule out a reduction. A liveness property without instances is not checked."""
     checked = (prop for prop in system.properties if prop.instances or prop.claim is not Claim.LIVENESS)
-    return [prop for prop in checked if reduction not in KINDS[prop.kind].preserved_by]
+    return [prop for prop in checked if reduction not in prop.preserved_by]
 
 
 def require_preserved(system: System, reduction: str) -> None:
@@ -21,7 +21,7 @@ def require_preserved(system: System, reduction: str) -> None:
     unpreserved = unpreserved_properties(system, reduction)
     for prop in unpreserved:
         if prop.claim is Claim.LIVENESS:
-            what = "general temporal formula" if prop.kind == "temporal" else "liveness property"
+            what = "general temporal formula" if prop.needs_automaton else "liveness property"
             raise Prevented(f"`{prop.name}` is a {what}", prop.span)
     if unpreserved:
         raise Prevented(f"{unpreserved[0].name} is a property of whole executions", unpreserved[0].span)
@@ -56,6 +56,8 @@ def require_local_analysis(
         raise Refused("the check starts from a scenario")
     if reduction != "dead":
         require_ordinary_messages(system)
+        if system.tallies:
+            raise Refused("the spec has a quorum handler")
     elif any(mailbox.is_queued for mailbox in system.mailboxes):
         raise Refused("the spec has persistent messages in a FIFO network")
     for variable in system.variables:
@@ -67,11 +69,9 @@ def require_local_analysis(
 
 
 def require_ordinary_messages(system: System) -> None:
-    """Raise `Refused` unless every delivery takes a message from a channel, and gives it to a handler."""
+    """Raise `Refused` unless every delivery takes a message from a channel."""
     if any(rule.fault_variant or rule.forges or rule.handles_persistent for rule in system.rules):
         raise Refused("the spec has persistent or Byzantine messages")
-    if system.tallies:
-        raise Refused("the spec has a quorum handler")
 
 
 def is_fifo(system: System) -> bool:

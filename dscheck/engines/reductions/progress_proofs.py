@@ -7,6 +7,9 @@ The forms of `eventually` have a constant P, and Q lasts because it is true at t
 Runs are finite if their steps have a bound, which any cycle exceeds, including a self-loop. `dead` does not count the
 steps that it omits. Each of those consumes a message or a fault budget, so they cannot go on forever by themselves.
 
+A fair step must be enabled wherever `silence` is false. That includes ordinary votes: their delivery and a quorum's own
+step are both fair, and both are counted. It excludes persistent and Byzantine messages.
+
 The facts are not necessary. If one is false, the search for fair cycles decides.
 """
 
@@ -160,7 +163,7 @@ def _liveness(system: System) -> list[Property]:
 
 
 def _require_provable(safety: System, prop: Property) -> None:
-    if prop.method is not Method.FAIR_CYCLES or prop.kind == "temporal":
+    if prop.method is not Method.FAIR_CYCLES or prop.needs_automaton:
         raise Refused(f"{prop.name} is not of the form `P ~> Q`")
     if prop.name in queries_of(safety).kinds:
         raise Refused(f"{prop.name} shares its outcome with a built-in property")

@@ -6,9 +6,12 @@ always eventually B      every reachable state leads to B
 eventually always B      every initial state leads to B holding forever
 always reachable B       every reachable state has some path to B
 progress F               every run from an initial state satisfies the temporal formula F
+
+A formula that only respells the other forms gets their instances, but keeps its kind and its text.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import cast
 
 from dscheck.base.property_kinds import Method
@@ -24,6 +27,7 @@ from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunct
 from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.persistent_messages import nothing_expired
 from dscheck.model.lowering.scope import LoweringScope
+from dscheck.model.plain_liveness import plain_properties
 from dscheck.model.system import Instance, Property
 from dscheck.model.temporal import Atom, Compound, Formula, Operator, asserted_parts, premise_of
 from dscheck.model.values import show
@@ -51,21 +55,38 @@ def temporal_property(lowering: Lowering, item: syntax.TemporalProperty) -> Prop
     while isinstance(body, syntax.Quantifier) and body.kind == "forall":  # Separate instances have smaller automata.
         binders, body = (*binders, *body.binders), body.body
     names = LeftSideNames()
-    formulas = [
-        (bindings, belongs, _formula(lowering, body, scope, belongs, names))
-        for bindings, scope, belongs in _bindings(lowering, binders, LoweringScope(lowering.checked.tables))
-    ]
+    written: dict[tuple[Literal, ...], Instance] = {}
+    formulas = []
+    for bindings, scope, belongs in _bindings(lowering, binders, LoweringScope(lowering.checked.tables)):
+        formula = _formula(lowering, body, scope, belongs, names)
+        formulas.append(formula)
+        written[_arguments(binders, scope)] = Instance(bindings, belongs, FALSE, initially=True, formula=formula)
     return Property(
         item.name.name,
         "temporal",
         TRUE,
-        antecedents=_state_premises(lowering, [formula for *_, formula in formulas], names),
+        antecedents=_state_premises(lowering, formulas, names),
         text=lowering.checked.source.slice(item.condition.span),
         span=item.span,
-        instances=tuple(
-            Instance(given, belongs, FALSE, initially=True, formula=one) for given, belongs, one in formulas
-        ),
+        instances=_plain_instances(lowering, item, written, len(binders)) or tuple(written.values()),
     )
+
+
+def _plain_instances(
+    lowering: Lowering, item: syntax.TemporalProperty, written: Mapping[tuple[Literal, ...], Instance], parameters: int
+) -> tuple[Instance, ...]:
+    """Return instances that need no automaton and are equivalent to those as written, if there are any.
+
+    `written` has those by the values of their parameters, of which there are `parameters`.
+    """
+    instances = []
+    for number, plain in enumerate(plain_properties(item)):
+        conjunct = Literal(number, domains.Int(number, number))  # No permutation turns it into another.
+        for instance in _instances(lowering, plain):
+            origin = written[instance.arguments[:parameters]]
+            arguments = (*instance.arguments, conjunct)
+            instances.append(replace(instance, bindings=origin.bindings, arguments=arguments, written=origin))
+    return tuple(instances)
 
 
 def _formula(
@@ -130,11 +151,11 @@ def _instances(lowering: Lowering, item: syntax.Progress | syntax.Eventually) ->
         right = implication(belongs, lower_expression(lowering, item.condition, scope))
         lasting = syntax.kind_of(item) == "eventually always"
         initially = lasting or syntax.kind_of(item) == "eventually"
-        yield Instance(bindings, left, right, initially, lasting, arguments=_arguments(item, scope))
+        yield Instance(bindings, left, right, initially, lasting, arguments=_arguments(item.binders, scope))
 
 
-def _arguments(item: syntax.Progress | syntax.Eventually, scope: LoweringScope) -> tuple[Literal, ...]:
-    return tuple(cast("Literal", scope.local[binder.name.name]) for binder in item.binders)
+def _arguments(binders: tuple[syntax.Binder, ...], scope: LoweringScope) -> tuple[Literal, ...]:
+    return tuple(cast("Literal", scope.local[binder.name.name]) for binder in binders)
 
 
 def _bindings(
@@ -166,7 +187,7 @@ def _bindings(
 def parameter_values(lowering: Lowering, item: syntax.Progress) -> Iterator[tuple[Expression, ...]]:
     """Yield the literal values of the parameters of each instance, in the order of the instances."""
     for _, scope, _ in _bindings(lowering, item.binders, LoweringScope(lowering.checked.tables)):
-        yield _arguments(item, scope)
+        yield _arguments(item.binders, scope)
 
 
 def _members(

@@ -91,7 +91,7 @@ def _without_instances(system: System) -> Iterator[Caution]:
     for item in system.properties if 0 not in system.processes.values() else ():
         is_tested = item.claim is Claim.LIVENESS and item.kind != "progress"
         line = system.source.line_of(item.span)
-        if is_tested and not any(_may_apply(system, instance.left) for instance in item.instances):
+        if is_tested and not any(_may_apply(system, instance.as_written.left) for instance in item.instances):
             yield Caution("vacuity", f"{item.name}: it has no instances, because its set is empty", line)
         elif quantifier := _empty_quantifier(system, item):
             yield Caution("vacuity", f"{item.name}: `{quantifier}` ranges over an empty set", line)
@@ -101,7 +101,10 @@ def _empty_quantifier(system: System, item: Property) -> str | None:
     """Return the first quantifier around a temporal operator that has no value in any of its occurrences."""
     has_values: dict[str, bool] = {}
     for instance in item.instances:
-        for part in subformulas(instance.formula) if instance.formula else ():
+        formula = instance.as_written.formula
+        if formula is None:
+            continue
+        for part in subformulas(formula):
             if isinstance(part, Compound) and len(part.bindings) == len(part.operands):
                 applies = (not test or _may_apply(system, test.condition) for test in map(range_test, part.operands))
                 has_values[part.text] = has_values.get(part.text) or any(applies)

@@ -123,7 +123,7 @@ def with_vacuous_premises(check: RunningCheck, exploration: Exploration) -> Expl
     denials = {
         (prop.name, text, parts): replace(prop, name=f"{text} of {prop.name}", instances=instances, antecedents=())
         for prop in system.properties
-        if prop.kind == "temporal" and exploration.outcomes[prop.name] is Outcome.HOLDS
+        if prop.needs_automaton and exploration.outcomes[prop.name] is Outcome.HOLDS
         for text, (parts, instances) in _denied_premises(prop).items()
         if not _is_reported(exploration, prop.name, parts)
     }
