@@ -6,13 +6,13 @@ of those, or an optional one. `b != ballot` does not stay true, but `b < ballot`
 The search checks a guess only in canonical states, so no comparison may depend on the order of IDs that it permutes.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from dscheck.base.record import record
-from dscheck.engines.reductions.idle_deliveries import NEGATED
+from dscheck.engines.reductions.idle_deliveries import NEGATED, IdleDeliveries
 from dscheck.model.analysis.read_sets import reads_in
 from dscheck.model.analysis.traversal import free_names
-from dscheck.model.domains import Domain, Id, Int, Optional, Record, Tuple
+from dscheck.model.domains import Domain, Id, Int, List, Optional, Record, Tuple
 from dscheck.model.expressions import Apply, Conditional, Expression, Literal, fields_of, tuple_of
 from dscheck.model.lowering.context import BOOL, FALSE, disjunction
 from dscheck.model.range_checks import unwrap
@@ -28,55 +28,63 @@ class _Operands:
     is_undefined: Expression = FALSE
 
 
-def ballot_orders(system: System, tested: Iterable[Expression]) -> Iterator[Expression]:
-    """Yield the orderings of what these literals compare. Like a literal, each is false where it would fail."""
-    for operands in _ballots(system, tested):
+def ballot_orders(system: System, idle: IdleDeliveries) -> Iterator[Expression]:
+    """Yield the orderings of what the handlers compare. Like a literal, each is false where it would fail."""
+    for operands in (*_ballots(system, idle), *_split_ballot(system, idle)):
         for sign in ("<=", ">=", "<", ">"):
             order = Apply(sign, (operands.left, operands.right), BOOL)
             yield order if operands.is_undefined == FALSE else Conditional(operands.is_undefined, FALSE, order, BOOL)
 
 
-def _ballots(system: System, tested: Iterable[Expression]) -> Iterator[_Operands]:
-    all_parts: list[_Operands] = []
-    for operator, operands in filter(None, map(_comparison, tested)):
-        is_equality = operator in {"==", "!="}
-        is_ordered = not is_equality or _are_integers(operands)
-        is_covered = is_ordered and operands.is_undefined == FALSE
-        if is_covered:
-            yield operands
-        ballot = _message_first(operands)
-        if ballot is None:
-            continue
-        parts = list(_ordered_parts(system, ballot))
-        if is_equality:
-            all_parts += parts
-        if parts and not is_covered:
+def _ballots(system: System, idle: IdleDeliveries) -> Iterator[_Operands]:
+    for literal in idle.literals:
+        match literal:
+            case Apply(operator, (left, right)) if operator in NEGATED:
+                if operator not in {"==", "!="} or _are_integers(_Operands(left, right)):
+                    yield _Operands(left, right)
+                    continue
+        parts = _ballot_parts(system, literal, NEGATED)
+        if parts:
             yield _lexicographic(parts)
         numbers = list(filter(_are_integers, parts))
-        if is_equality and numbers and numbers[0] != parts[0]:  # In `Lease(holder, epoch)`, only the epoch grows.
+        if numbers and numbers[0] != parts[0]:  # In `Lease(holder, epoch)`, only the epoch may grow.
             yield _lexicographic(numbers)
-    leading = list(dict.fromkeys(all_parts))[:2]
-    if len(leading) == 2:  # A pair may be tested in parts, as in `e == epoch and n == number`.
-        yield _lexicographic(leading)
 
 
-def _comparison(literal: Expression, is_undefined: Expression = FALSE) -> tuple[str, _Operands] | None:
-    """Return the operator and the operands of a literal that compares two values."""
+def _split_ballot(system: System, idle: IdleDeliveries) -> Iterator[_Operands]:
+    """Yield the ballot of a handler that tests it in parts, as in `e == epoch and n == number`."""
+    rejecting = (literal for number, literal in enumerate(idle.literals) if frozenset({number}) in idle.cubes)
+    tests = [parts for literal in rejecting if (parts := _ballot_parts(system, literal, {"!="}))]
+    if len(tests) > 1:
+        for ordered in (tests, reversed(tests)):
+            yield _lexicographic([part for parts in ordered for part in parts])
+
+
+def _ballot_parts(system: System, literal: Expression, operators: Collection[str]) -> list[_Operands]:
+    """Return the parts of a ballot that a literal compares by one of these operators, with the message on the left."""
+    compared = _comparison(literal, operators, FALSE)
+    if compared is None:
+        return []
+    for message, state in ((compared.left, compared.right), (compared.right, compared.left)):
+        if free_names(message) - {"self"} and not reads_in(message) and _may_be_ballot(state):
+            return list(_ordered_parts(system, _Operands(message, state, compared.is_undefined)))
+    return []
+
+
+def _may_be_ballot(state: Expression) -> bool:
+    """A log is none: it grows in most random runs, so only a deep search would refute the guess."""
+    reads = reads_in(state)
+    return bool(reads) and not any(isinstance(read.domain, List) for read in reads)
+
+
+def _comparison(literal: Expression, operators: Collection[str], is_undefined: Expression) -> _Operands | None:
     match literal:
         case Conditional(fails, Literal(False), inner):
-            return _comparison(inner, disjunction(is_undefined, fails))
+            return _comparison(inner, operators, disjunction(is_undefined, fails))
         case Apply("not", (inner,)):
-            return _comparison(inner, is_undefined)
-        case Apply(operator, (left, right)) if operator in NEGATED:
-            return operator, _Operands(left, right, is_undefined)
-    return None
-
-
-def _message_first(operands: _Operands) -> _Operands | None:
-    """Put the message on the left and the receiver's state on the right, or return None for any other comparison."""
-    for message, state in ((operands.left, operands.right), (operands.right, operands.left)):
-        if free_names(message) - {"self"} and not reads_in(message) and reads_in(state):
-            return _Operands(message, state, operands.is_undefined)
+            return _comparison(inner, operators, is_undefined)
+        case Apply(operator, (left, right)) if operator in operators:
+            return _Operands(left, right, is_undefined)
     return None
 
 
@@ -85,7 +93,7 @@ def _ordered_parts(system: System, whole: _Operands) -> Iterator[_Operands]:
     is_undefined = disjunction(whole.is_undefined, _is_none(whole.left), _is_none(whole.right))
     left = unwrap(whole.left, "it", None)
     right = unwrap(whole.right, "it", None)
-    if _is_ordered(system, left.domain) and _is_ordered(system, right.domain):
+    if type(left.domain) is type(right.domain) and _is_ordered(system, left.domain):
         yield _Operands(left, right, is_undefined)
     # The domain of a literal `none` has no fields.
     for one, other in zip(_fields(left), _fields(right), strict=False):

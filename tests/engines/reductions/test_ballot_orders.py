@@ -47,7 +47,7 @@ def test_ballot_with_an_id_needs_the_states_of_its_number(name, voters):
 def test_no_guess_orders_permuted_ids(voters, compares_ids):
     (system,) = systems(poll(BALLOTS["ID first"], "b == ballot", voters=voters))
     (inbox,) = (inbox for inbox in inboxes_of(system) if inbox.kind == "Aye")
-    orders = ballot_orders(system, IdleDeliveries(system, inbox, None).literals)
+    orders = ballot_orders(system, IdleDeliveries(system, inbox, None))
     compared_domains = {order.otherwise.arguments[0].domain for order in orders}
     assert (compared_domains != {Int(0, 2)}) == compares_ids
 
