@@ -6,7 +6,7 @@ from dataclasses import replace
 from dscheck.base.limits import SearchEnd
 from dscheck.model.system import System
 from dscheck.results.verdict import Outcome
-from dscheck.search.exploration import Exploration, PartialResults
+from dscheck.search.exploration import Exploration, Notice, PartialResults
 from dscheck.search.queries import queries_of
 
 # A search that ends so has done all that was asked of it, and a restart would add nothing.
@@ -82,6 +82,12 @@ def not_searched(system: System, like: Exploration, end: SearchEnd) -> Explorati
 def with_notes(result: Exploration, *notes: str) -> Exploration:
     """Return `result` with further notes."""
     return replace(result, notes=(*result.notes, *notes))
+
+
+def with_notices_of(result: Exploration, *earlier: Exploration) -> Exploration:
+    """Return `result` with the notices of the searches that it replaces, such as that a checkpoint was discarded."""
+    notices = dict.fromkeys(note for search in earlier for note in search.notes if isinstance(note, Notice))
+    return with_notes(result, *(notice for notice in notices if notice not in result.notes))
 
 
 def with_findings(breadth_first: Exploration, guided: Exploration) -> Exploration:

@@ -4,6 +4,7 @@ import pytest
 
 from dscheck.base.options import CheckOptions, NativeOptions
 from dscheck.cli import commands
+from dscheck.engines.strategy import restarts
 from dscheck.pipeline import check_text, generous_deadlines
 from tests.support.oracles.interpreter import verdicts
 from tests.support.oracles.unreduced_polls import with_automata
@@ -105,14 +106,16 @@ check c: expect holds
     assert any("proved `within" in note for note in check.notes)
 
 
-def test_checkpoint_of_a_search_with_an_automaton_restarts(tmp_path, capsys):
+@pytest.mark.parametrize("small", [10, 30, 1000])
+def test_checkpoint_of_a_search_with_an_automaton_restarts(small, tmp_path, capsys, monkeypatch):
     # Both lowerings have the same bytecode, but record the two sides of `f` in opposite orders.
     path = tmp_path / "count.dsc"
     path.write_text(
         """protocol Count
 process P:
     var n: 0..50 = 0
-    fair action count when n < 50: n += 1
+    var unread: bool = false
+    fair action count when n < 50: n += 1, unread = true
 progress general: always (P.n >= 0)
 progress f: always (P.n == 2 implies eventually P.n == 1)
 final: true
@@ -123,5 +126,6 @@ check c: expect holds
     saved = str(tmp_path / "saved")
     with with_automata():
         commands.run(["check", str(path), "--checkpoint", saved, "--max-states", "20", "--workers", "1"])
+    monkeypatch.setattr(restarts, "SMALL", small)
     assert commands.run(["resume", saved, "--workers", "1"]) == 1
     assert "restarted" in capsys.readouterr().out
