@@ -19,18 +19,21 @@ class Write:
     """Assign `value` to an entry of a variable. Any range check is part of `value`, as a `Narrow`.
 
     `statement` locates the assignment in the spec, if it is one. `mark` has no effect, but lets an engine
-    recognise a part of a timed step:
+    recognise a part of a step:
 
         commit          applies the recorded changes to the zone; they matter only by what they do to it
         guarded stop    stops a deadline, inside an `If` that only tests whether it is pending
         renumbering     two such writes enclose the renumbering of stored times
+        unless dead     sends a message, inside an `If` that only tests whether it is dead for another process
     """
 
     variable: str
     indices: tuple[Expression, ...]
     value: Expression
     statement: Span | None = field(default=None, compare=False, repr=False)
-    mark: OneOf["", "commit", "guarded stop", "renumbering"] = field(default="", compare=False, repr=False)
+    mark: OneOf["", "commit", "guarded stop", "renumbering", "unless dead"] = field(
+        default="", compare=False, repr=False
+    )
 
 
 @record

@@ -80,6 +80,15 @@ def test_checkpoints_resume(name, tmp_path):
     assert "1 met" in process.stdout
 
 
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("name", "restarts"), [("unreduced", False), ("dead_votes", True)])
+def test_only_a_checkpoint_with_dead_votes_restarts(name, restarts, tmp_path):
+    folder = shutil.copytree(RELEASED / "0.7" / name, tmp_path / name)
+    process = run("resume", folder, "--workers", "1")
+    assert process.returncode == 0, process.stderr
+    assert ("restarted" in process.stdout) is restarts
+
+
 @pytest.mark.parametrize(
     "target",
     [

@@ -323,6 +323,7 @@ class ImageStruct(ctypes.Structure):
         ("ranks", ctypes.c_uint32),
         ("times", ctypes.c_uint32),
         ("timed_steps", ctypes.c_uint32),
+        ("vote_inboxes", ctypes.c_uint32),
     )
 
 

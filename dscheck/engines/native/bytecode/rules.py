@@ -26,6 +26,8 @@ class Rules(Expressions):
         self._commits_once = system.timing is not None and all(_commits_once(system, rule) for rule in system.rules)
         self._renumberings: dict[Effects, int] = {}
         self._renumbering_length = 0
+        # The runtime can mask a vote only if it has a cell of its own.
+        self._masked = {name: test for name, test in system.dead_vote_tests.items() if cells.dimensions[name]}
 
     def _block(self, effects: Effects, names: Names) -> int:
         return self._list(self._effects(effects, names))
@@ -41,6 +43,9 @@ class Rules(Expressions):
                 return self._do("commit", self._expression(changes, names), self._expression(advanced, names))
             case If(_, (Write(mark="guarded stop") as stop,), ()) if self._commits_once:
                 return self._effect(stop, names)  # Stopping an absent deadline does nothing, and reads no zone.
+            case If(_, (), (Write(store, mark="unless dead") as send,)) if store in self._masked:
+                (cell,) = self._cells.writes(send)
+                return self._effect(cell, names)
             case Write(variable, indices, value):
                 computed = self._expression(value, names)
                 return self._entry("write_slot", "write", variable, indices, names, computed)

@@ -16,6 +16,7 @@ struct image {
     uint32_t ranks;         /* the place of the table of ranks.h, or 0 if timestamps are exact */
     uint32_t times;         /* per slot, where times occur in it; 0 unless physical clocks are permuted */
     uint32_t timed_steps;   /* the place of `struct timed_steps`, or 0 if there is no zone */
+    uint32_t vote_inboxes;  /* [place of a `struct inbox` of dead_votes.c], or 0 if no vote is masked */
 };
 
 struct program;
