@@ -2,6 +2,9 @@
 
     python bench/deep_bugs.py [--methods guided,bfs] [--cap SECONDS] [--seeds N] [BUG ...]
 
+The method `default` is the plain command on one worker, timed to its end. It includes the search for a shorter run,
+and the report. To measure another version, run this script with the Python of that installation.
+
 Each measurement is a fresh process with a limit on CPU time, start-up included. TLC checks the TLA+ export of the same
 check, and needs TLA2TOOLS_JAR. Linux only.
 """
@@ -22,7 +25,7 @@ from dscheck.pipeline import check_paths
 
 SPECS = Path(__file__).resolve().parents[1] / "specs"
 MODELS = Path(__file__).resolve().parent / "models"  # more detailed than the specs of the same names
-METHODS = "guided,auto,bfs,random,tlc,tlc-simulate"
+METHODS = "default,guided,auto,bfs,random,tlc,tlc-simulate"
 WALK_DEPTH = 100  # the default of TLC's simulation mode
 MAX_MEMORY = 2 * 10**9
 FOUND = "is violated"  # as TLC prints it
@@ -113,14 +116,17 @@ def measure(bug: Bug, method: str, seed: int, cap: int) -> str:
         text = next(spec for place in (MODELS, SPECS) for spec in place.glob(f"{bug.spec}.dsc")).read_text("utf-8")
         path.write_text(f"{text}\ncheck bug: {settings} expect violates {bug.violates}\n", "utf-8")
         command = [sys.executable, str(Path(__file__).resolve()), "--search", str(path), method, str(seed)]
-        if method.startswith("tlc"):
+        if method == "default":
+            command = [sys.executable, "-m", "dscheck", "check", f"{path}::bug", "--workers", "1", "--seed", str(seed)]
+        elif method.startswith("tlc"):
             command = tlc_command(path, simulates=method == "tlc-simulate", seed=seed)
         before = os.times()
         with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True) as process:
             resource.prlimit(process.pid, resource.RLIMIT_CPU, (cap, cap))
             output, _ = process.communicate()
         after = os.times()
-    if FOUND in output:
+    is_found = process.returncode == 0 if method == "default" else FOUND in output
+    if is_found:
         return f"{after.children_user + after.children_system - before.children_user - before.children_system:.1f}"
     if process.returncode == -9:
         return "–"

@@ -10,6 +10,7 @@ from dscheck.base.progress import Observer
 from dscheck.base.record import record
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.ranking import is_ranked
+from dscheck.engines.thresholds import SHORTEST_SECONDS, SHORTEST_STATES, TIMED_STATE_COST
 from dscheck.engines.turns import Turn
 from dscheck.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.model.layout import State
@@ -21,10 +22,6 @@ if TYPE_CHECKING:
     from dscheck.engines.native.bytecode.compiler import Compiled
     from dscheck.engines.native.library import NativeSearch
     from dscheck.engines.reductions.permutations import Symmetry
-
-MIN_PACED_LEVEL = 1_000  # states; a search need not pause for a `Pacer` before smaller levels
-SHORTEST_STATES = 5_000_000  # how far breadth-first search looks for a shorter counterexample
-TIMED_STATE_COST = 20  # untimed states that take as long as one with a zone
 
 
 class Level(NamedTuple):
@@ -63,7 +60,9 @@ class Guide:
         is_alone: whether guided search currently runs instead of breadth-first search.
         is_exhausted: whether it has run alone and reached every state.
         has_found: whether it has decided the check.
-        cutoff: the number of states at which breadth-first search stops after that, if any.
+        has_unread_run: whether it has a counterexample that the current breadth-first search will take when it ends.
+        cutoff: the states of all breadth-first searches together at which they stop after that, if any.
+        earlier_states: the states of those that have ended or are suspended, including attempted proofs.
         notes: sentences for the report.
     """
 
@@ -72,13 +71,29 @@ class Guide:
         self.is_alone = False
         self.is_exhausted = False
         self.has_found = False
+        self.has_unread_run = False
         is_limited = limits.max_depth is not None or limits.max_states is not None
         states = SHORTEST_STATES if system.timing is None else SHORTEST_STATES // TIMED_STATE_COST
         self.cutoff = None if mode.needs_shortest or is_limited else states
+        self.earlier_states = 0
         self.notes: list[str] = []
         self._system = system
         self._stop_at = stop_at
         self._searches = 0
+        self._start_time = time.monotonic()
+        self._cpu_start = time.process_time()
+
+    @property
+    def is_over(self) -> bool:
+        """Whether the check has its counterexample, and no further search should look for a shorter one."""
+        return self.has_found and self.is_past_cutoff(self.earlier_states)
+
+    def is_past_cutoff(self, states: int) -> bool:
+        """Return whether a check with so many states in all its searches has looked long enough for a shorter run."""
+        if self.cutoff is None or states < self.cutoff:
+            return False
+        # Many threads use up CPU time quickly, and a busy machine uses up real time.
+        return min(time.monotonic() - self._start_time, time.process_time() - self._cpu_start) >= SHORTEST_SECONDS
 
     def decisive_properties(self) -> set[str]:
         """Return the properties whose violation decides the check. Those that reductions add never do."""

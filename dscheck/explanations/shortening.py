@@ -41,7 +41,8 @@ def with_shortened_runs(system: System, exploration: Exploration, limits: Limits
         end = SearchEnd.INTERRUPTED
     shortened = replace(exploration, end=end, violations=violations)
     notes = [
-        f"the counterexample to {name} may not be the shortest; none has fewer than {bound} steps"
+        f"the counterexample to {name} may not be the shortest; none has fewer than {bound} steps, "
+        "and `--search bfs` finds a shortest one"
         for name, violation in violations.items()
         if (bound := shortened.lower_bound(name)) is not None
         and KINDS[violation.kind].claim is not Claim.EXPECTED_VIOLATION

@@ -23,7 +23,8 @@ from dscheck.engines.native.model import ModelStepper, NativeModel
 from dscheck.engines.native.queries import native_queries
 from dscheck.engines.native.reconstruction import PartitionedFindings, ScheduleBuilder
 from dscheck.engines.native.supervisor import Checkpoints, Supervisor
-from dscheck.engines.request import MIN_PACED_LEVEL, Request
+from dscheck.engines.request import Request
+from dscheck.engines.thresholds import MIN_PACED_LEVEL
 from dscheck.engines.turns import Extent, TurnOver
 from dscheck.host.memory import peak_resident_bytes, resident_bytes
 from dscheck.model.layout import State

@@ -101,6 +101,7 @@ class Supervisor:
         companion: called often with the number of states; it may return a reason to stop.
         deep_runs: adds the lassos that guided search finds with an effort that suits the number of states.
         has_counterexample: whether guided search has decided the check.
+        counted_states: those that `Guide.earlier_states` includes, so that a resumed proof counts only once.
     """
 
     def __init__(self, request: Request) -> None:
@@ -120,6 +121,7 @@ class Supervisor:
         self.companion: Callable[[int], SearchEnd | None] | None = None
         self.deep_runs: Callable[[int, PartialResults], None] | None = None
         self.has_counterexample = False
+        self.counted_states = 0
 
     @property
     def seconds(self) -> float:

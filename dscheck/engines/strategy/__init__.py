@@ -21,7 +21,8 @@ from dscheck.engines.registry import engine_named
 from dscheck.engines.request import GraphRecorder, Guide, Request
 from dscheck.engines.strategy.pacing import AutoReductions
 from dscheck.engines.strategy.reduced import ReducedSearch, search_with_requested
-from dscheck.engines.strategy.restarts import MIN_PERMUTATIONS, search_breadth_first
+from dscheck.engines.strategy.restarts import search_breadth_first
+from dscheck.engines.thresholds import MIN_PERMUTATIONS
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import max_channel_length

@@ -15,26 +15,26 @@ from dscheck.base.options import Limits
 from dscheck.engines.effort import TooMuchEffort, limited_effort, listening
 from dscheck.engines.reductions.applicability import is_fifo, plain_store_reductions
 from dscheck.engines.reductions.interface import AnalysisCache
-from dscheck.engines.request import MIN_PACED_LEVEL, Level, Request
+from dscheck.engines.request import Level, Request
 from dscheck.engines.strategy.reduced import context_of, refusals_of, showing_progress
+from dscheck.engines.thresholds import (
+    BRIEF_TRIES,
+    MANY_SYMMETRIC_PROCESSES,
+    MIN_PACED_LEVEL,
+    SETUP_TRIES,
+    SLOWDOWN_BY_SYMMETRY,
+    SYMMETRIC_TRANSITIONS_PER_TRY,
+    TRANSITIONS_PER_TRY,
+)
 from dscheck.model.system import System
 
 ANALYSES = ("dead", "order")  # the reductions that need an analysis
-SETUP_TRIES = 5_000  # the cost of beginning an analysis
-BRIEF_TRIES = 1_000  # that `order` may spend before `dead` in a FIFO network
-TRANSITIONS_PER_TRY = 200  # that take about as long as one try
-SYMMETRIC_TRANSITIONS_PER_TRY = 80
-_MANY_VOTERS = 7  # symmetric processes that send each other persistent messages
-_SLOWDOWN_BY_MANY_VOTERS = 10
 
 
-def slowdown_by_votes(system: System) -> int:
+def slowdown_by_symmetry(system: System) -> int:
     """Return how many times longer than usual it takes to find the canonical representative of a state."""
-    for variable in system.variables:
-        if variable.role == "kept":
-            senders, receivers = variable.indices
-            if senders == receivers and senders.process in system.symmetric and senders.size >= _MANY_VOTERS:
-                return _SLOWDOWN_BY_MANY_VOTERS
+    if any(system.processes[name] >= MANY_SYMMETRIC_PROCESSES for name in system.symmetric):
+        return SLOWDOWN_BY_SYMMETRY
     return 1
 
 
@@ -93,20 +93,31 @@ class AutoReductions:
         """See `Pacer`. Run the pending analyses as the search pays for them, until one succeeds."""
         transitions_per_try = TRANSITIONS_PER_TRY
         if is_symmetric:
-            transitions_per_try = SYMMETRIC_TRANSITIONS_PER_TRY // slowdown_by_votes(self._request.system)
+            transitions_per_try = SYMMETRIC_TRANSITIONS_PER_TRY // slowdown_by_symmetry(self._request.system)
         credit = _Credit(levels, poll, transitions_per_try)
+
+        def spend(tries: int, foreseen: int) -> None:
+            credit.spend(tries, foreseen)
+            if self._pending == ["order"] and self._only_seeks_shorter_run():  # That needs all interleavings.
+                raise _AnalysisAbandoned
+
         try:
             while self._pending:
-                credit.spend(SETUP_TRIES, 0)
+                spend(SETUP_TRIES, 0)
                 limits = replace(self._request.remaining_limits(), max_memory=sys.maxsize)  # `poll` watches the memory
                 if self._is_order_quick(credit, limits):
                     return True
-                with listening(credit.spend):
+                with listening(spend):
                     if self._analyse(self._pending[0], limits):
                         return True
-        except _SearchEnded:
+        except _AnalysisAbandoned:
             pass  # The unfinished analysis stays pending, and nothing of it is cached.
         return False
+
+    def _only_seeks_shorter_run(self) -> bool:
+        """Return whether guided search has a counterexample. A check without a cutoff must not depend on its timing."""
+        guide = self._request.guide
+        return guide is not None and guide.has_unread_run and guide.cutoff is not None
 
     def _is_order_quick(self, credit: "_Credit", limits: Limits) -> bool:
         """Try `order` briefly before `dead` in a FIFO network, where it would displace that after another restart."""
@@ -141,8 +152,8 @@ class AutoReductions:
         return True
 
 
-class _SearchEnded(Exception):
-    """The search ended before it had paid for the analysis."""
+class _AnalysisAbandoned(Exception):
+    """The search has no more use for an analysis, or ended before it had paid for it."""
 
 
 class _Credit:
@@ -162,7 +173,7 @@ class _Credit:
         while self._earned < self._spent + foreseen:
             level = next(self._levels, None)
             if level is None:
-                raise _SearchEnded
+                raise _AnalysisAbandoned
             if level.size > self._largest_level:  # shrinking levels mean that the end is near
                 self._largest_level = level.size
                 self._earned = level.transitions // self._transitions_per_try

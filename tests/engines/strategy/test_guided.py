@@ -9,8 +9,10 @@ import pytest
 import dscheck
 from dscheck.base.options import Limits, NativeOptions, SearchMode
 from dscheck.engines.native.guided import scheduling
-from dscheck.engines.request import Guide, Request
-from dscheck.engines.strategy import explore_system, search_guided
+from dscheck.engines.reductions import proof_order
+from dscheck.engines.reductions.attempts import TurnSizes
+from dscheck.engines.request import Guide, Level, Request
+from dscheck.engines.strategy import explore_system, restarts, search_guided
 from dscheck.engines.strategy.pacing import AutoReductions
 from dscheck.explanations.shortening import with_shortened_runs
 from dscheck.report.serialization.reports import report_as_json
@@ -42,6 +44,7 @@ SMALL = DEEP.replace("Noise[12]", "Noise[1]").replace("action climb", "action cl
 @pytest.fixture(autouse=True)
 def _small_thresholds(monkeypatch):
     monkeypatch.setattr("dscheck.engines.request.SHORTEST_STATES", 1_000)
+    monkeypatch.setattr("dscheck.engines.request.SHORTEST_SECONDS", 0)
     monkeypatch.setattr(scheduling, "LARGE", 1_000)
     monkeypatch.setattr(scheduling, "STATES_PER_GUIDED_STATE", 1)
 
@@ -65,7 +68,7 @@ def test_a_deep_bug_is_found_shortened_and_marked(search, name, length):
     # `final` may fail in a state of the last level, which has not been expanded.
     bound = 2 if name == "range" else 3
     assert (result.statistics.depth, counterexample(result, name).lower_bound) == (2, bound)
-    assert f"the counterexample to {name} may not be the shortest; none has fewer than {bound} steps" in result.notes
+    assert any(f"counterexample to {name}" in note and "--search bfs" in note for note in result.notes)
 
 
 def test_breadth_first_search_misses_a_deep_bug():
@@ -172,9 +175,74 @@ def test_no_proof_is_attempted_after_a_guided_counterexample(reduce, process):
     assert result.statistics.seconds < 20, "only the timeout ended the search"
 
 
-@pytest.mark.slow
-def test_a_large_timed_check_replaces_a_guided_counterexample_by_the_shortest(monkeypatch):
-    monkeypatch.undo()
+def with_needle(noise):
+    """Return a spec whose shortest counterexample sets all digits, whereas guided search climbs for 20 steps."""
     needle = "Climber.height < 20 and exists n in Noise: n.digit != (5 * n + 3) % 9 + 1"
-    spec = DEEP.replace("Noise[12]", "Noise[6]").replace("Climber.height < 40", needle) + TIMER
-    assert counterexample(run("only = low expect violates low", spec), "low").length == 6
+    return DEEP.replace("Noise[12]", f"Noise[{noise}]").replace("Climber.height < 40", needle)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("states", "seconds"), [(10**8, 0), (1_000, 3_600)], ids=["few_states", "little_time"])
+def test_a_timed_check_gets_its_shortest_run_before_the_cutoff(states, seconds, monkeypatch):
+    monkeypatch.setattr("dscheck.engines.request.SHORTEST_STATES", states)
+    monkeypatch.setattr("dscheck.engines.request.SHORTEST_SECONDS", seconds)
+    shortest = counterexample(run("only = low expect violates low", with_needle(5) + TIMER), "low")
+    assert (shortest.length, shortest.lower_bound) == (5, None)
+
+
+@pytest.fixture
+def searches(monkeypatch):
+    """The states of each breadth-first search, and the sum that its guide has after it."""
+    counts = []
+    run_search = scheduling.Companion.run
+
+    def counted(companion, breadth_first):
+        result = run_search(companion, breadth_first)
+        counts.append((result.statistics.states, companion._guide.earlier_states))
+        return result
+
+    monkeypatch.setattr(scheduling.Companion, "run", counted)
+    return counts
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("small", "count"), [(999, 2), (1_000, 1)])
+def test_no_search_restarts_past_the_cutoff(small, count, searches, monkeypatch):
+    monkeypatch.setattr(restarts, "SMALL", small)
+    assert run("only = low expect violates low", reduce="auto").met
+    assert len(searches) == count
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("large", "met"), [(450_000, True), (450_001, None)])
+def test_all_searches_count_towards_the_start_of_guided_search(large, met, searches, monkeypatch):
+    monkeypatch.setattr(restarts, "SMALL", 200_000)
+    monkeypatch.setattr(scheduling, "LARGE", large)
+    assert run("only = low expect violates low", search="auto", reduce="auto", max_states=250_000).met is met
+    assert searches == [(200_000, 200_000), (250_000, 450_000)]
+
+
+@pytest.mark.second_tier
+def test_a_resumed_proof_counts_once(searches, monkeypatch):
+    monkeypatch.setattr(proof_order, "TIMED_TURNS", TurnSizes(first=100, growth=2))
+    assert run("only = sane expect holds", SMALL + TIMER, search="auto", reduce="hull").met
+    *turns, (exact_states, total) = searches
+    assert len(turns) > 1
+    assert total == turns[-1][0] + exact_states
+
+
+@pytest.mark.second_tier
+def test_the_first_guided_states_do_not_wait_for_their_share(monkeypatch):
+    monkeypatch.setattr(scheduling, "CPU_SHARE", 0)
+    assert run("only = low expect violates low", search="auto", timeout=60).met
+
+
+@pytest.mark.parametrize(("limits", "is_analysed"), [(Limits(), False), (Limits(max_states=10**9), True)])
+def test_a_guided_counterexample_ends_the_analysis_of_order_unless_counts_must_repeat(limits, is_analysed):
+    system = system_of(SMALL)
+    guide = Guide(SearchMode(), system, limits, bool)
+    guide.has_unread_run = True
+    auto = AutoReductions(Request(system, "native", limits, bool, None, NativeOptions(), time.monotonic(), guide=guide))
+    auto.rule_out("dead")
+    auto.between_levels(iter([Level(10**9, 10**12)]), lambda: None, is_symmetric=False)
+    assert bool(auto.decisions) is is_analysed

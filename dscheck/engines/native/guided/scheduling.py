@@ -13,6 +13,16 @@ from dscheck.engines.native.ffi import NO_LIMIT, ReportStruct
 from dscheck.engines.native.job import SearchJob
 from dscheck.engines.native.supervisor import Supervisor
 from dscheck.engines.request import Guide
+from dscheck.engines.thresholds import (
+    CPU_SHARE,
+    LARGE,
+    LARGE_IF_INCLUDED,
+    LARGE_IF_TIMED,
+    STATES_PER_DEEP_STATE,
+    STATES_PER_GUIDED_STATE,
+    TIMED_STATES_PER_GUIDED_STATE,
+    UNPACED_STATES,
+)
 from dscheck.engines.zone_merging import ZoneMerging
 from dscheck.host.memory import resident_bytes
 from dscheck.search.exploration import Exploration, PartialResults
@@ -23,13 +33,6 @@ if TYPE_CHECKING:
     from dscheck.engines.native.guided.search import GuidedSearch
 
 DEFAULT_STATES = 100_000_000  # for guided search alone, if the user sets no limit on states or time
-LARGE = 400_000  # states of a breadth-first search, from which on guided search runs beside it
-LARGE_IF_TIMED = 15_000  # likewise; a state with a zone takes tens of times as long
-LARGE_IF_INCLUDED = 1_000  # likewise; under zone inclusion, most of the work goes into states that are dropped
-CPU_SHARE = 0.09
-STATES_PER_GUIDED_STATE = 150  # replaces CPU_SHARE under a limit on states, where the result must be repeatable
-TIMED_STATES_PER_GUIDED_STATE = 12  # both searches spend most of their time on zones
-STATES_PER_DEEP_STATE = 64  # of a breadth-first search, per state of an attempt to find a lasso
 _MAX_DEEP_STATES = 2**17  # of one attempt
 _MAX_BYTES_ALONE = 2**30
 _MAX_BYTES_BESIDE = 2**28
@@ -137,8 +140,12 @@ class Companion:
             result = breadth_first()
             supervisor.companion = None
             self._closing.set()
+            # Unlike the last polled count, the final one does not depend on timing.
+            self._guide.earlier_states += result.statistics.states - supervisor.counted_states
+            supervisor.counted_states = result.statistics.states
             return result if result.end in FINISHED or self._only_proves else self._with_findings(result)
         finally:
+            self._guide.has_unread_run = False
             self._closing.set()
             if self._search is not None:
                 self._search.close()
@@ -166,25 +173,31 @@ class Companion:
             if self._only_proves:  # The proof would fail later, and an exact search decides.
                 return SearchEnd.FOUND
             self._supervisor.has_counterexample = True
-        cutoff = self._guide.cutoff
-        return (
-            SearchEnd.MAX_STATES if self._supervisor.has_counterexample and cutoff and self._states >= cutoff else None
-        )
+            self._guide.has_unread_run = True
+        if self._supervisor.has_counterexample and self._guide.is_past_cutoff(self._all_states()):
+            return SearchEnd.MAX_STATES
+        return None
+
+    def _all_states(self) -> int:
+        """Return the states of all breadth-first searches of the check so far."""
+        return self._guide.earlier_states + self._states - self._supervisor.counted_states
 
     def _note_states(self, states: int) -> None:
         self._states = max(self._states, states)
-        if self._may_start and states >= self._large():
+        if self._may_start and self._is_large():
             self._may_start = False
             max_bytes = min(_MAX_BYTES_BESIDE, self._supervisor.max_memory // _MEMORY_FRACTION_BESIDE)
             with suppress(MemoryError):  # Breadth-first search does not need it.
                 self._search = _new_search(self._attempt, self._guide, max_bytes)
                 threading.Thread(target=self._work, args=(self._search,), daemon=True).start()
 
-    def _large(self) -> int:
-        """Return the number of states at which guided search starts."""
+    def _is_large(self) -> bool:
+        """Return whether it is time for guided search to start."""
         if self._attempt.request.merging is ZoneMerging.INCLUDED:
-            return LARGE_IF_INCLUDED
-        return LARGE_IF_TIMED if self._is_timed else LARGE
+            return self._states >= LARGE_IF_INCLUDED
+        if self._is_timed:
+            return self._states >= LARGE_IF_TIMED
+        return self._all_states() >= LARGE
 
     def _work(self, search: "GuidedSearch") -> None:
         with search.in_use:
@@ -202,4 +215,6 @@ class Companion:
         """Return how many more states the background thread, which calls this, may visit now."""
         if self._supervisor.limits.max_states is not None:
             return self._quota() - int(search.totals.states)
+        if search.totals.states < UNPACED_STATES and not self._only_proves:
+            return _SLICE
         return _SLICE if time.thread_time() < CPU_SHARE * (time.process_time() - self._cpu_start) else 0

@@ -24,6 +24,7 @@ from dscheck.engines.native.library import NativeFinding, NativeSearch
 from dscheck.engines.native.model import NativeModel, Words
 from dscheck.engines.native.reconstruction import PartitionedFindings
 from dscheck.engines.native.supervisor import Supervisor
+from dscheck.engines.thresholds import FIRST_ROUND
 from dscheck.model.expressions import FAILURES
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import DEADLOCK
@@ -41,7 +42,7 @@ class Pursuit(NamedTuple):
     """
 
     instances: Sequence[tuple[int, int]] = ()
-    states: int = 0
+    states: int = FIRST_ROUND
     style: int = 0
 
 

@@ -4,7 +4,6 @@
 #include "guided/heap.h"
 #include "store/hash.h"
 
-#define FIRST_CAPACITY 65536
 #define MIN_CAPACITY 256
 #define COUNTERS_PER_ENTRY 2 /* of the index */
 #define NO_POSITION UINT32_MAX
@@ -295,8 +294,7 @@ static void start_round(struct guided *search)
     struct round *round = &search->round;
     struct program *program = search->program;
     const uint32_t initial = program_initial_count(program);
-    const uint32_t first_capacity = search->options.first_capacity ? search->options.first_capacity : FIRST_CAPACITY;
-    uint32_t capacity = round->capacity ? round->capacity + round->capacity / 4 : first_capacity + initial;
+    uint32_t capacity = round->capacity ? round->capacity + round->capacity / 4 : search->options.first_capacity + initial;
     if (capacity > max_capacity(search))
         capacity = max_capacity(search);
     const struct style *style = &STYLES[(search->options.first_style + search->report.rounds) % (sizeof STYLES / sizeof *STYLES)];

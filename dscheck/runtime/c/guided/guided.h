@@ -39,7 +39,7 @@ struct guided_options {
     uint64_t seed, max_depth, max_bytes;
     const struct pursued *pursued;
     uint32_t pursued_count;
-    uint32_t first_capacity; /* of the first round; 0 for the default */
+    uint32_t first_capacity; /* of the first round, without the initial states */
     uint32_t first_style;
 };
 
