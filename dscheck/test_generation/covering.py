@@ -7,50 +7,52 @@ runs would be harder to read. Beyond the state limit, random walks look for the 
 Shortest runs miss most branches of a body, so random walks from the initial states can be added as further cases.
 """
 
-from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import reduce
-from itertools import islice
 from random import Random
+from typing import NamedTuple
 
 from dscheck.base.record import record
 from dscheck.base.wording import counted
+from dscheck.host.interpreter import gc_paused
 from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.layout import State
-from dscheck.model.system import System
+from dscheck.model.system import Rule, System
 from dscheck.search.small_searches import reachable
-from dscheck.test_generation.labelled import Label, SpecRuns
+from dscheck.test_generation.labelled import SpecRuns
+from dscheck.test_generation.moves import Move, Moves
 
 MAX_STATES = 5_000
 WALK_STEPS = 30  # the driven steps of a case that is a random walk
 WALK_PREFIX = "walk_"  # of its name
 _WALK_STEPS_PER_STATE = 4  # the budget of all walks, as a multiple of the state limit
+_WALK_WORK_PER_STATE = 120  # likewise for their `Moves.work`, since a state may have hundreds of transitions
 _FIRST_WALK_LENGTH = 50
+_MAX_LOOK_AHEAD = 500  # the transitions through which a walk searches for a new one
 _DECLARED_KINDS = {"action", "arrival", "quorum", "timeout"}
 
-_Fired = tuple[tuple[str, str], ...]  # spontaneous steps, each as its entry of `step_names` and its label
+_Step = tuple[str, str]  # a spontaneous step, as its entry of `step_names` and its label
+_Fired = tuple[_Step, ...]
 
 
 class TooLarge(Exception):
     """The model has more states than the limit."""
 
 
-@record
-class Edge:
+class Edge(NamedTuple):
     """A transition together with the spontaneous steps that follow it.
 
     Attributes:
         end: the state in which no spontaneous step remains enabled.
-        fired: the `step_names` of all rules involved.
-        following: the labels of the spontaneous steps.
+        following: the spontaneous steps.
     """
 
-    label: Label
+    move: Move
     start: State
     end: State
-    fired: frozenset[str]
-    following: tuple[str, ...]
+    following: _Fired
 
 
 @record
@@ -113,18 +115,28 @@ def step_names(system: System) -> list[str]:
 
 
 class _Graph:
-    """The state graph with its breadth-first spanning tree."""
+    """The state graph with its breadth-first spanning tree.
+
+    Attributes:
+        out: the transitions of the states that are stored.
+        degrees: the number of transitions of these states, and of those that a walk has only passed through.
+    """
 
     def __init__(self, runs: SpecRuns, limit: int, spontaneous: Collection[str], left_out: Collection[str]) -> None:
         self.runs = runs
         self._limit = limit
         self.names = step_names(runs.system)
-        self._spontaneous = frozenset(spontaneous).difference(left_out)
+        self.moves = Moves(runs.steps)
+        rules = runs.system.rules
+        possible = frozenset(at for at, rule in enumerate(rules) if rule.name not in left_out and not rule.torn)
+        self._spontaneous = frozenset(at for at in possible if rules[at].name in spontaneous)
+        self._driven = possible - self._spontaneous
+        self._spontaneous_out: dict[State, list[tuple[_Step, State]]] = {}
         self._left_out = frozenset(left_out)
         self.out: dict[State, tuple[Edge, ...]] = {}
         self.fired_at_start: dict[State, _Fired] = {}
         self.unsettled: dict[str, None] = {}
-        self.failing: dict[str, None] = {}
+        self.degrees: dict[State, int] = {}
         for state in runs.initial():
             self.fired_at_start |= self._settled(state, "on start")
         self.parent_edge, _ = reachable(
@@ -132,28 +144,34 @@ class _Graph:
         )
         self.complete = len(self.parent_edge) <= limit
 
+    def fired(self, edges: Iterable[Edge]) -> set[str]:
+        """Return the `step_names` of all rules that some transitions involve."""
+        names = set()
+        for edge in edges:
+            names.add(self.names[edge.move.rule])
+            for name, _ in edge.following:
+                names.add(name)
+        return names
+
     def unfired(self) -> tuple[str, ...]:
-        """Return the rules that no transition fires. In an incomplete graph, omit those that are known not to."""
-        fired = set(dict(self.steps_at_start())).union(*(edge.fired for edge in self.edges()))
+        """Return the rules that no transition fires. In an incomplete graph, only those that are worth a search."""
+        fired = set(dict(self.steps_at_start())) | self.fired(self.edges())
         return tuple(
             dict.fromkeys(
                 name
                 for name, rule in zip(self.names, self.runs.system.rules, strict=True)
                 if name not in fired
                 and rule.name not in self._left_out
-                and (self.complete or (not rule.torn and constant_truth(rule.guard) is not False))
+                and (self.complete or _is_worth_searching(rule))
             )
         )
 
-    def walk(self, state: State, random: Random, avoided: Collection[Edge] = ()) -> Iterator[Edge]:
-        """Yield the transitions of a random walk, which takes an `avoided` one only where it has no other."""
+    def biased_choice(self, random: Random) -> Callable[[Sequence[Edge]], Edge]:
+        """Return the function by which one walk chooses among transitions."""
         # Each walk favours different rules, so that some walks avoid the faults and resets that undo progress.
-        weights = {rule.name: 1000 ** random.random() for rule in self.runs.system.rules}
-        while edges := self._expand(state):
-            options = [edge for edge in edges if edge not in avoided] or edges
-            (chosen,) = random.choices(options, [weights[edge.label.rule] for edge in options])
-            yield chosen
-            state = chosen.end
+        by_name = {rule.name: 1000 ** random.random() for rule in self.runs.system.rules}
+        weights = [by_name[rule.name] for rule in self.runs.system.rules]
+        return lambda edges: random.choices(edges, [weights[edge.move.rule] for edge in edges])[0]
 
     def extend(self) -> None:
         """Extend an incomplete graph by random walks of growing length, until all rules fire or the budget is spent."""
@@ -161,38 +179,48 @@ class _Graph:
         frontier = [state for state in self.parent_edge if state not in self.out]
         random = Random(0)  # noqa: S311 - generated tests must be reproducible
         budget = _WALK_STEPS_PER_STATE * max(self._limit, MAX_STATES)
+        max_work = self.moves.work + _WALK_WORK_PER_STATE * max(self._limit, MAX_STATES)
         length = _FIRST_WALK_LENGTH
         while missing and frontier and budget > 0:
-            walk = self.walk(random.choice(frontier), random)
+            state = random.choice(frontier)
+            choose = self.biased_choice(random)
             for _ in range(min(length, budget)):
+                if self.moves.work > max_work:
+                    return
                 budget -= 1
-                if not missing or (step := next(walk, None)) is None:
+                if not missing or not (edges := self._expand(state)):
                     break
-                for edge in self.out[step.start]:
+                for edge in edges:
                     self.parent_edge.setdefault(edge.end, edge)
-                    missing -= edge.fired
+                missing -= self.fired(edges)
+                state = choose(edges).end
             length += length // 10
 
     def _expand(self, state: State) -> tuple[Edge, ...]:
-        if state not in self.out:
-            self.out[state] = tuple(self._edges(state))
-        return self.out[state]
+        edges = self.out[state] = self.edges_from(state)
+        return edges
 
-    def _labels(self, state: State) -> tuple[Label, ...]:
-        """Return the steps of a state, and record those that fail."""
-        labels = self.runs.labels(state)
-        for label in labels:
-            if label.successor is None and label.rule not in self._left_out and not label.torn:
-                self.failing[label.rule] = None
-        return labels
+    def edges_from(self, state: State) -> tuple[Edge, ...]:
+        """Return the transitions of a state without storing them."""
+        if state in self.out:
+            return self.out[state]
+        edges = []
+        for move, successor in self.moves.of(state, self._driven):
+            if self._spontaneous:
+                for end, fired in self._settled(successor, self.names[move.rule]).items():
+                    edges.append(Edge(move, state, end, fired))
+            else:
+                edges.append(Edge(move, state, successor, ()))
+        self.degrees[state] = len(edges)
+        return tuple(edges)
 
-    def _edges(self, state: State) -> Iterator[Edge]:
-        for label in self._labels(state):
-            if label.rule in self._spontaneous or label.rule in self._left_out or label.torn or label.successor is None:
-                continue
-            name = self.names[label.transition.rule]
-            for end, fired in self._settled(label.successor, name).items():
-                yield Edge(label, state, end, frozenset({name, *dict(fired)}), tuple(text for _, text in fired))
+    def _spontaneous_steps(self, state: State) -> list[tuple[_Step, State]]:
+        if state not in self._spontaneous_out:
+            self._spontaneous_out[state] = [
+                ((self.names[move.rule], self.moves.label(state, move)), successor)
+                for move, successor in self.moves.of(state, self._spontaneous)
+            ]
+        return self._spontaneous_out[state]
 
     def _settled(self, state: State, after: str) -> dict[State, _Fired]:
         """Map each quiescent state that spontaneous steps lead to from the step `after` onto those steps.
@@ -206,20 +234,15 @@ class _Graph:
         quiescent = {}
         while todo:
             current = todo.pop()
-            moves = [
-                label
-                for label in self._labels(current)
-                if label.rule in self._spontaneous and label.successor is not None and not label.torn
-            ]
-            if not moves:
+            steps = self._spontaneous_steps(current)
+            if not steps:
                 quiescent[current] = seen[current]
-            for label in moves:
-                assert label.successor is not None
-                known = seen.get(label.successor, ())
-                fired = _joined(known, (*seen[current], (self.names[label.transition.rule], label.text)))
+            for step, successor in steps:
+                known = seen.get(successor, ())
+                fired = _joined(known, (*seen[current], step))
                 if len(fired) > len(known):
-                    seen[label.successor] = fired
-                    todo.append(label.successor)
+                    seen[successor] = fired
+                    todo.append(successor)
             if len(seen) > self._limit:
                 raise TooLarge
         if not quiescent:
@@ -242,8 +265,11 @@ class _Graph:
 
     def steps(self, path: Sequence[Edge]) -> tuple[str, ...]:
         """Return the labels of a run, including the spontaneous ones."""
-        at_start = (text for _, text in self.fired_at_start[path[0].start])
-        return (*at_start, *(text for edge in path for text in (edge.label.text, *edge.following)))
+        labels = [text for _, text in self.fired_at_start[path[0].start]]
+        for edge in path:
+            labels.append(self.moves.label(edge.start, edge.move))
+            labels += (text for _, text in edge.following)
+        return tuple(labels)
 
     def steps_at_start(self) -> _Fired:
         """Return the spontaneous steps that can precede the first driven one."""
@@ -256,12 +282,18 @@ class _Graph:
         return [_case("start", tuple(text for _, text in fired), rules)] if rules else []
 
 
+def _is_worth_searching(rule: Rule) -> bool:
+    """Return whether a test could take a rule. No code runs at a `fade`, which only ends a message's redeliveries."""
+    return not rule.torn and rule.kind != "fade" and constant_truth(rule.guard) is not False
+
+
 def _joined(known: _Fired, others: _Fired) -> _Fired:
     """Append the steps that `known` lacks. Each step then occurs as often as on one of the two ways."""
     present = set(known)
     return (*known, *(step for step in others if step not in present))
 
 
+@gc_paused()
 def cover_actions(
     runs: SpecRuns,
     *,
@@ -277,7 +309,7 @@ def cover_actions(
         limit: the number of states after which random walks replace the breadth-first search.
         spontaneous: rules that fire on their own as soon as they are enabled.
         left_out: rules to exclude.
-        walks: the number of random walks to add. Those that add nothing are dropped.
+        walks: the number of random walks to add. One that equals an earlier case is dropped.
 
     Raises:
         TooLarge: spontaneous steps alone lead from one state to more than `limit` states.
@@ -287,7 +319,7 @@ def cover_actions(
         graph.extend()
     first: dict[str, Edge] = {}
     for edge in graph.edges():
-        for rule in sorted(edge.fired):
+        for rule in sorted(graph.fired([edge])):
             first.setdefault(rule, edge)
     paths = {rule: graph.path(edge) for rule, edge in first.items()}
     covered: set[str] = set()
@@ -295,7 +327,7 @@ def cover_actions(
     cases: list[Case] = []
     for rule, path in sorted(paths.items(), key=lambda item: -len(item[1])):  # Longer runs cover more rules in passing.
         if rule not in covered:
-            fired = set(dict(graph.fired_at_start[path[0].start])).union(*(edge.fired for edge in path))
+            fired = set(dict(graph.fired_at_start[path[0].start])) | graph.fired(path)
             cases.append(_case(rule, graph.steps(path), sorted(fired - covered)))
             covered |= fired
             taken.update(path)
@@ -304,6 +336,7 @@ def cover_actions(
     return coverage if coverage.unreachable else replace(coverage, unsettled=())
 
 
+@gc_paused()
 def cover_transitions(
     runs: SpecRuns,
     *,
@@ -339,7 +372,7 @@ def cover_transitions(
             path.append(onward)
             covers.append(onward)
             del uncovered[onward]
-        texts = [edge.label.text for edge in covers]
+        texts = [graph.moves.label(edge.start, edge.move) for edge in covers]
         cases.append(_case(f"{len(cases) + 1} {texts[-1]}", graph.steps(path), texts))
     coverage = _covering(graph, cases or graph.start_case(), set(graph.edges()), walks)
     assert coverage.edges == total
@@ -351,20 +384,60 @@ def _case(name: str, steps: tuple[str, ...], covers: list[str]) -> Case:
     return Case("_".join(words).lower(), steps, tuple(covers))
 
 
+class _Walker:
+    """Takes random walks that head for the nearest transition which none of them has taken.
+
+    Merely preferring such a transition where there is one would stall if the spec has resets, such as a logout:
+    once the transitions near the start are used up, a random walk rarely gets past them.
+    """
+
+    def __init__(self, graph: _Graph) -> None:
+        self._graph = graph
+        self._random = Random(0)  # noqa: S311 - generated tests must be reproducible
+        self._starts = list(graph.fired_at_start)
+        self._taken: defaultdict[State, list[Edge]] = defaultdict(list)
+
+    def walk(self) -> list[Edge]:
+        """Return the next walk. Even one without a new transition is useful: code has state that its spec lacks."""
+        if not self._starts:
+            return []
+        state = self._random.choice(self._starts)
+        choose = self._graph.biased_choice(self._random)
+        path: list[Edge] = []
+        while len(path) < WALK_STEPS and (edges := self._graph.edges_from(state)):
+            taken = self._taken[state]
+            if new := [edge for edge in edges if edge not in taken]:
+                path.append(choose(new))
+                taken.append(path[-1])
+            else:
+                path += self._way_to_new(state, WALK_STEPS - len(path) - 1) or [choose(edges)]
+            state = path[-1].end
+        return path
+
+    def _way_to_new(self, start: State, max_steps: int) -> tuple[Edge, ...]:
+        """Return a shortest path to a state with a new transition, or an empty one if none is near."""
+        ways: dict[State, tuple[Edge, ...]] = {start: ()}
+        queue = [start]
+        budget = _MAX_LOOK_AHEAD
+        for state in queue:  # The list grows during the loop.
+            taken = self._taken[state]
+            if len(taken) < len(self._graph.edges_from(state)):
+                return ways[state]
+            if budget <= 0 or len(ways[state]) == max_steps:
+                continue
+            budget -= len(taken)
+            for edge in self._random.sample(taken, len(taken)):
+                if edge.end not in ways:
+                    ways[edge.end] = (*ways[state], edge)
+                    queue.append(edge.end)
+        return ()
+
+
 def _walks(graph: _Graph, count: int) -> Iterator[tuple[Case, list[Edge]]]:
-    """Yield those of `count` random walks that take a transition which no earlier walk takes, each with its path."""
-    starts = list(graph.fired_at_start)
-    if not starts:
-        return
-    random = Random(0)  # noqa: S311 - generated tests must be reproducible
-    walked: set[Edge] = set()
+    """Yield `count` random walks, each with its path, except those without a step."""
+    walker = _Walker(graph)
     for number in range(1, count + 1):
-        known = len(walked)
-        path = []
-        for edge in islice(graph.walk(random.choice(starts), random, walked), WALK_STEPS):
-            path.append(edge)
-            walked.add(edge)
-        if len(walked) > known:
+        if path := walker.walk():
             yield Case(f"{WALK_PREFIX}{number}", graph.steps(path), (counted(len(set(path)), "transition"),)), path
 
 
@@ -377,8 +450,8 @@ def _covering(graph: _Graph, cases: list[Case], taken: set[Edge], walks: int) ->
             known_runs.add(case.steps)
             cases.append(case)
             taken.update(path)
-    fired = {name for edge in taken for name in edge.fired}
-    edges = sum(len(out) for out in graph.out.values())
+    fired = graph.fired(taken)
+    edges = sum(graph.degrees.values())
     several = len(graph.runs.initial()) > 1
     states = len(graph.parent_edge)
     return Covering(
@@ -389,7 +462,7 @@ def _covering(graph: _Graph, cases: list[Case], taken: set[Edge], walks: int) ->
         several,
         graph.complete,
         (*graph.unsettled,),
-        (*graph.failing,),
+        (*graph.moves.failing,),
         len(taken),
     )
 

@@ -8,6 +8,7 @@ import pytest
 
 from dscheck import Deviation
 from dscheck.cli.commands import run
+from dscheck.test_generation import covering
 from dscheck.test_generation.covering import WALK_STEPS, cover_actions
 from dscheck.test_generation.labelled import SpecRuns
 
@@ -28,17 +29,18 @@ def transitions_of(runs, case):
         (state,) = (label.successor for label in runs.labels(state) if label.text == text)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("limit", [2, 100])
-def test_each_walk_is_a_run_that_adds_a_transition(limit):
+def test_all_walks_are_kept_and_are_reproducible_runs(limit):
     runs = SpecRuns.of(str(SHOP))
     short = cover_actions(runs, limit=limit)
     long = cover_actions(runs, limit=limit, walks=30)
     assert long == cover_actions(runs, limit=limit, walks=30)
     assert long.cases[: len(short.cases)] == short.cases
+    assert len(long.cases) == len(short.cases) + 30
     walked = set()
     for case in long.cases[len(short.cases) :]:
         assert len(case.steps) <= WALK_STEPS
-        assert not walked.issuperset(transitions_of(runs, case))
         walked.update(transitions_of(runs, case))
     assert short.taken < long.taken == len(walked) == long.edges
 
@@ -57,3 +59,25 @@ def test_walks_are_suggested_and_a_failing_one_mentions_bounds(tmp_path, monkeyp
     request = SimpleNamespace(node=SimpleNamespace(callspec=SimpleNamespace(id="walk_1")))
     with pytest.raises(Deviation, match="`require`"):
         cases["test_run"](adapter, cases["RUNS"]["walk_1"], request)
+
+
+def runs_of(tmp_path, members):
+    (tmp_path / "spec.dsc").write_text(f"protocol Walks\nprocess P:\n{members}")
+    return SpecRuns.of(str(tmp_path / "spec.dsc"))
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("limit", [2, 100])
+def test_walks_get_past_resets(tmp_path, limit):
+    resets = "".join(f"    action reset{number}: n = 0\n" for number in range(8))
+    runs = runs_of(tmp_path, f"    var n: 0..9 = 0\n    action advance when n < 9: n += 1\n{resets}")
+    assert cover_actions(runs, limit=limit, walks=30).taken == 10 * 8 + 9
+
+
+@pytest.mark.second_tier
+def test_the_search_for_a_missing_action_is_bounded_in_transitions(tmp_path, monkeypatch):
+    monkeypatch.setattr(covering, "MAX_STATES", 20)
+    members = "    var n: 0..99999 = 0\n    action add(k in 1..500): n += k\n    action never when n * n == 2: pass\n"
+    coverage = cover_actions(runs_of(tmp_path, members), limit=20)
+    assert coverage.unreachable == ("never",)
+    assert coverage.edges < 5_000

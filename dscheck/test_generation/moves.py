@@ -1,0 +1,61 @@
+"""Transitions whose labels are computed on demand.
+
+Describing a transition costs far more than finding it, and generated cases take few of those that a search finds.
+"""
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from dscheck.explanations.descriptions import describe_step
+from dscheck.model.domains import Value
+from dscheck.model.layout import State, layout_of
+from dscheck.traces.conformance.steps import Steps
+
+
+class Move(NamedTuple):
+    """A step without its states.
+
+    Attributes:
+        rule: an index into `System.rules`.
+        log: its parameters, choices and messages, as `Steps` logs them.
+    """
+
+    rule: int
+    log: Value
+
+
+class Moves:
+    """Finds and labels the moves of a system.
+
+    Attributes:
+        failing: the names of the rules that have failed in some state, as by an `assert`.
+        work: the number of rules tried plus that of moves found. Unlike time, it is reproducible.
+    """
+
+    def __init__(self, steps: Steps) -> None:
+        self._steps = steps
+        slots = layout_of(steps.system).slots
+        self._width = len(slots)
+        self._honest = [slot for slot, (variable, _) in enumerate(slots) if variable.role == "honest"]
+        self._labels: dict[tuple[Move, State], str] = {}
+        self.failing: dict[str, None] = {}
+        self.work = 0
+
+    def of(self, state: State, rules: frozenset[int]) -> Iterator[tuple[Move, State]]:
+        """Yield the moves of some rules that do not fail, each with its successor, in a deterministic order."""
+        for actor in self._steps.actors:
+            self.work += len(rules)
+            for rule, (_, logged, _, _) in self._steps.edges(actor, state, rules):
+                self.work += 1
+                if logged is None:
+                    self.failing[self._steps.system.rules[rule].name] = None
+                else:
+                    yield Move(rule, logged[self._width]), logged[: self._width]
+
+    def label(self, state: State, move: Move) -> str:
+        """Return the label of a move. Of the state, it shows only which senders are Byzantine."""
+        key = move, tuple(state[slot] for slot in self._honest)
+        if key not in self._labels:
+            transition = self._steps.decoded(move.rule, (move.rule, (*state, move.log), None, None))
+            self._labels[key] = describe_step(self._steps.system, state, transition).label
+        return self._labels[key]
