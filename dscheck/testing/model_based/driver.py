@@ -6,6 +6,7 @@ with the steps and observations so far. The implementation deviates from the spe
 
 import os
 import reprlib
+import sys
 import warnings
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -25,6 +26,7 @@ from dscheck.model.system import UNOBSERVED_KINDS, WAITING_KINDS
 from dscheck.results.counterexample import Counterexample, is_same_label, upgrade_label
 from dscheck.test_generation.forbidden_calls import describe_guard
 from dscheck.test_generation.labelled import Label, SpecRuns
+from dscheck.test_generation.pytest_text import is_generated_module
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.testing.model_based.awaiting import AdapterLoop
 from dscheck.testing.model_based.drivable_steps import AnotherWay, is_among, is_spontaneous, require_run_of_spec
@@ -119,6 +121,7 @@ class Driver:
         *,
         settled: bool = True,
         save_to: str | Path | None = None,
+        rotation: int | None = 0,
     ) -> None:
         """Make the initial observation.
 
@@ -129,6 +132,7 @@ class Driver:
             loop: runs the adapter's `async def` methods.
             settled: whether `observe` waits until no spontaneous step is enabled.
             save_to: the file in which to save the trace on failure.
+            rotation: the order of the forbidden calls, as for `Refusals`.
 
         Raises:
             Deviation: the observation matches no initial state, or a forbidden call is not refused.
@@ -139,7 +143,7 @@ class Driver:
         self.runs = runs
         self.adapter = adapter
         self.loop = loop
-        self.refusals = Refusals(runs, adapter, roles, settled=settled)
+        self.refusals = Refusals(runs, adapter, roles, settled=settled, rotation=rotation)
         self.observations = 0
         self.has_compared = False
         self.enabled_rules: set[str] = set()
@@ -535,6 +539,7 @@ def drive(
     settled: bool = True,
     strict: bool = False,
     save_to: str | Path | None = None,
+    rotate_refusals: int | None = None,
 ) -> Trace:
     """Execute one run of a spec on an implementation, and compare their states after each step.
 
@@ -551,6 +556,8 @@ def drive(
         strict: fail if the spec takes a listed spontaneous step only on runs that are not `settled`. Tests from
             `generate --settled` set it.
         save_to: the file in which to save the trace on failure.
+        rotate_refusals: rotate the order of the actions in the adapter's `refuses` by this many places. Generated
+            tests give each walk another number.
 
     Returns:
         The trace of steps and observations.
@@ -568,9 +575,12 @@ def drive(
     roles = roles_of(runs.system, adapter, None if spontaneous is None else list(spontaneous), list(left_out))
     labels = runs.labels_of(steps) if isinstance(steps, Counterexample) else list(steps)
     ends_in_failure = isinstance(steps, Counterexample) and any(step.failure for step in steps.steps)
+    # A generated file that passes no rotation keeps its exact calls: a further one could hide a bug that it finds.
+    if rotate_refusals is None and not is_generated_module(sys._getframe(1).f_globals):
+        rotate_refusals = 0
     loop = AdapterLoop(lambda: adapter)
     try:
-        driver = Driver(runs, adapter, roles, loop, settled=settled, save_to=save_to)
+        driver = Driver(runs, adapter, roles, loop, settled=settled, save_to=save_to, rotation=rotate_refusals)
         driver.require_properties()
         skipped: Counter[str] = Counter()
         for number, text in enumerate(map(upgrade_label, labels), 1):

@@ -1,15 +1,18 @@
 """An adapter's `refuses`, which says how the implementation refuses forbidden calls, and what a run leaves untried.
 
 A call is made only if its guard is false in every candidate state, and so in the true one. A refusal changes no
-candidate.
+candidate, but it may change what the adapter does not observe: a refused `release` drops the stale token that a
+faulty `extend` would have accepted. So the actions take turns at being first.
 """
 
 import warnings
+from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress
 from functools import lru_cache
 from inspect import getattr_static, signature
-from typing import Any
+from types import UnionType
+from typing import Any, Union, get_args, get_origin
 
 from dscheck.model.layout import State
 from dscheck.test_generation.forbidden_calls import MAX_CALLS, forbidden_calls, guarded_rules, varying_parameters
@@ -19,6 +22,7 @@ from dscheck.testing.model_based.drivable_steps import drivable_states
 from dscheck.testing.model_based.roles import Roles, WrongAdapter
 
 _MAX_SEARCHED_STATES = 500
+_MAX_NESTING = 4  # An unrelated attribute may contain itself.
 _FIXED_SET = "write `(i in Id) when i in taken` in place of `(i in taken)`"
 
 _Errors = tuple[type[BaseException], ...]
@@ -31,8 +35,11 @@ class Refusals:
         expected: for each listed action, the exceptions of which it must raise one. Empty if it must return.
     """
 
-    def __init__(self, runs: SpecRuns, adapter: Any, roles: Roles, *, settled: bool) -> None:
+    def __init__(self, runs: SpecRuns, adapter: Any, roles: Roles, *, settled: bool, rotation: int | None) -> None:
         """Read the adapter's `refuses`, and log the guarded actions that it does not list.
+
+        At the first visit to a state, the declared order of the actions is rotated by `rotation` places. With None,
+        it is never rotated, and later visits make no calls.
 
         Raises:
             WrongAdapter: an entry cannot be tested.
@@ -40,7 +47,8 @@ class Refusals:
         self._runs = runs
         self._adapter = adapter
         self._roles = roles
-        self._visited: set[frozenset[State]] = set()
+        self._rotation = rotation
+        self._visits: Counter[frozenset[State]] = Counter()
         self._tried: set[str] = set()
         self.expected: dict[str, _Errors] = {}
         guarded = {rule.name for rule in runs.system.rules if rule.when is not None and rule.name in roles.driven}
@@ -57,19 +65,27 @@ class Refusals:
             )
 
     def calls(self, states: Collection[State]) -> Iterator[Label]:
-        """Yield the calls to make, unless the run has had the same candidate states before."""
-        if frozenset(states) in self._visited:
+        """Yield the calls to make. Each visit to the same states begins with the next action, until all have begun."""
+        visit = self._visits[frozenset(states)]
+        self._visits[frozenset(states)] += 1
+        by_action = list(self._calls_by_action(states))
+        if visit >= len(by_action) or (visit and self._rotation is None):
             return
-        self._visited.add(frozenset(states))
+        first = (visit + (self._rotation or 0)) % len(by_action)
+        for labels in by_action[first:] + by_action[:first]:
+            yield from labels
+
+    def _calls_by_action(self, states: Collection[State]) -> Iterator[tuple[Label, ...]]:
+        """Yield the forbidden calls of each action that has some, in the declared order."""
         for action in self.expected:
             calls = forbidden_calls(self._runs, action, tuple(states))
-            if calls.labels:
-                self._tried.add(action)
             if calls.is_sample:
                 log_assumptions(
                     [f"Only {MAX_CALLS} forbidden calls of `{action}` were tried per state; use smaller sets."]
                 )
-            yield from calls.labels
+            if calls.labels:
+                self._tried.add(action)
+                yield calls.labels
 
     def report_untried(self) -> None:
         """Warn of calls that no run can try. Log the actions that this run has not tried, unless another one does."""
@@ -128,22 +144,53 @@ class Refusals:
 
 
 def _declared(adapter: Any, roles: Roles) -> Mapping[str, Any]:
-    """Return the adapter's `refuses`, or nothing if it uses that name for something else, such as a counter."""
+    """Return the adapter's `refuses`, or nothing if it uses that name for something else, such as a counter.
+
+    Raises:
+        WrongAdapter: it is a mapping that mentions an exception, but has a malformed entry.
+    """
     value = getattr_static(adapter, "refuses", {})
     if "refuses" in roles.driven:
         return {}
     if hasattr(value, "__get__"):
         with suppress(Exception):  # An unrelated property need not work before the first step.
             value = adapter.refuses
-    if isinstance(value, Mapping) and all(map(_is_entry, value.values())):
-        return value
+    name = f"`refuses` of {type(adapter).__name__}"
     example = '{"buy": SoldOut, "cancel": None}'
-    log_assumptions([f"`refuses` of {type(adapter).__name__} is ignored, because it is not of the form {example}."])
+    if isinstance(value, Mapping):
+        malformed = [f"{action!r}: {entry!r}" for action, entry in value.items() if not _is_entry(entry)]
+        if not malformed:
+            return value
+        if _mentions_exception(value):
+            raise WrongAdapter(
+                f"{name} has the malformed entry `{malformed[0]}`; give each action an exception class, "
+                f"a tuple of such classes, or None, as in {example}"
+            )
+    log_assumptions([f"{name} is ignored, because it is not of the form {example}."])
     return {}
 
 
 def _is_entry(entry: object) -> bool:
-    return entry is None or all(isinstance(one, type) and issubclass(one, BaseException) for one in _as_tuple(entry))
+    if isinstance(entry, list | set | frozenset) and not entry:  # The adapter may collect its own data there.
+        return False
+    return entry is None or all(map(_is_exception_class, _as_tuple(entry)))
+
+
+def _is_exception_class(value: object) -> bool:
+    return isinstance(value, type) and issubclass(value, BaseException)
+
+
+def _mentions_exception(value: object, depth: int = _MAX_NESTING) -> bool:
+    """Return whether a value is or contains an exception or its class."""
+    if isinstance(value, BaseException) or _is_exception_class(value):
+        return True
+    if isinstance(value, Mapping):
+        parts = (*value, *value.values())
+    elif isinstance(value, tuple | list | set | frozenset):
+        parts = tuple(value)
+    else:
+        parts = get_args(value)
+    return depth > 0 and any(_mentions_exception(part, depth - 1) for part in parts)
 
 
 def _errors(action: str, entry: object) -> _Errors:
@@ -161,7 +208,12 @@ def _errors(action: str, entry: object) -> _Errors:
 
 
 def _as_tuple(entry: object) -> tuple[Any, ...]:
-    return entry if isinstance(entry, tuple) else (entry,)
+    """Return the alternatives that an entry lists."""
+    if get_origin(entry) in (Union, UnionType):
+        return get_args(entry)
+    if isinstance(entry, set | frozenset):
+        return tuple(sorted(entry, key=repr))
+    return tuple(entry) if isinstance(entry, tuple | list) else (entry,)
 
 
 @lru_cache(maxsize=64)

@@ -121,7 +121,7 @@ def test_generated_cases_pass_against_the_service(adapter, pytester, monkeypatch
     pytester.makeconftest(conftest.format(bug="newest first"))
     result = pytester.runpytest_subprocess("-q")
     result.assert_outcomes(passed=12, failed=6)
-    result.stdout.fnmatch_lines(["*Server.queue is *, where * is recorded"])
+    result.stdout.fnmatch_lines(["*Deviation*", "*Server.holder*"])
 
 
 def test_machine_omits_only_the_explain_phase(adapter, tmp_path):

@@ -7,6 +7,7 @@ import sys
 from itertools import product
 from pathlib import Path
 from types import SimpleNamespace
+from typing import Union
 
 import pytest
 from hypothesis import Phase, settings
@@ -199,6 +200,28 @@ def test_an_entry_that_tests_nothing_is_an_error(drive, refuses):
         drive(door, spec=MAIL)
 
 
+@pytest.mark.parametrize(
+    "entry",
+    [[KeyError, Busy], {KeyError, Busy}, frozenset({Busy}), KeyError | Busy, Union[KeyError, Busy]],  # noqa: UP007
+)
+def test_an_entry_may_be_a_list_set_or_union(drive, entry):
+    assert not drive(Door("raises", entry))
+    with pytest.raises(Deviation):
+        drive(Door("", entry))
+
+
+@pytest.mark.parametrize(
+    "refuses",
+    [{Busy: "enter"}, {Busy: ["enter"]}, {"enter": Busy, "leave": False}, {"enter": Busy, "leave": []}]
+    + [{"enter": entry} for entry in (Busy(), Busy | None, (Busy, "busy"), [[Busy]], {"raises": Busy})],
+)
+def test_a_malformed_mapping_that_mentions_an_exception_is_an_error(drive, refuses):
+    door = Door()
+    door.refuses = refuses
+    with pytest.raises(WrongAdapter, match="malformed"):
+        drive(door)
+
+
 def test_unsettled_spontaneous_steps_are_an_error(drive):
     with pytest.raises(WrongAdapter, match="settled"):
         drive(Door(), spec=MAIL, settled=False)
@@ -222,7 +245,7 @@ def test_a_choice_without_a_default_is_an_error(drive):
         drive(door, [], CHOICE)
 
 
-@pytest.mark.parametrize("refuses", [0, {"enter": 0}, ["enter"], {"enter": Busy()}])
+@pytest.mark.parametrize("refuses", [0, {"enter": 0}, ["enter"], {"enter": []}, {"enter": ["ann"]}])
 def test_an_attribute_of_another_kind_is_ignored_with_a_note(drive, refuses):
     door = Door()
     door.refuses = refuses
