@@ -244,7 +244,8 @@ class Cluster:
         """Count a clock read, and return the host whose clock answers it; None before the first step."""
         self.clock_reads += 1
         if self.clock_reads > MAX_CLOCK_READS:
-            escape("a loop that waits for the clock without `await`")
+            # The loop need not wait for the clock: `logging`, for one, reads it for every record.
+            escape("a loop that never yields to the event loop, as `await asyncio.sleep(0.1)` would,")
         if self.current is None:
             return None
         host = self._planned_clocks.pop(0) if self._planned_clocks else self.current.host

@@ -191,7 +191,7 @@ def test_a_task_that_swallows_everything_does_not_hang_the_cleanup():
 
 @pytest.mark.parametrize(
     ("is_waiting", "timeout", "reason"),
-    [(lambda: time.monotonic() < 1, None, "waits for the clock"), (lambda: True, 0.01, "does not return")],
+    [(lambda: time.monotonic() < 1, None, "never yields"), (lambda: True, 0.01, "does not return")],
 )
 def test_an_endless_callback_is_unknown(monkeypatch, is_waiting, timeout, reason):
     async def main(node):

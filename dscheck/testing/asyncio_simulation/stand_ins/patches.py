@@ -31,6 +31,7 @@ from dscheck.testing.asyncio_simulation.stand_ins.clocks import (
     datetime_replacements,
     file_time_replacements,
 )
+from dscheck.testing.asyncio_simulation.stand_ins.debuggers import debugger_replacements
 from dscheck.testing.asyncio_simulation.stand_ins.descriptors import descriptor_functions
 from dscheck.testing.asyncio_simulation.stand_ins.jobs import is_job_thread, job_replacements
 from dscheck.testing.asyncio_simulation.stand_ins.signals import signal_functions
@@ -194,6 +195,7 @@ def _attributes() -> Iterator[tuple[Any, str, Any]]:
     yield from datetime_replacements()
     yield from file_time_replacements()
     yield from anyio_replacements()
+    yield from debugger_replacements()
     yield from sqlite_replacements()
     yield socket, "socket", _RedirectedSocket
     yield socket, "getaddrinfo", Redirected(_getaddrinfo, socket.getaddrinfo)
