@@ -21,7 +21,7 @@ from dscheck.explorer.terminal import Terminal
 from dscheck.language.analysis import read_spec
 from dscheck.model.run_settings import override_notes
 from dscheck.results.links import RunLink, parse_link
-from dscheck.results.verdict import EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_MET
+from dscheck.results.verdict import EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_MET, Outcome
 
 
 @click.command()
@@ -112,6 +112,16 @@ def _failing_run(file: Path, check: str, constants: Mapping[str, str], name: str
     if name not in links:
         rerun = f"see the result with `{options.command('check', str(file), check)}`"
         remedy = f"it has one for {', '.join(links)}" if links else rerun
+        properties = [prop for result in report.checks[:1] for prop in result.properties]
+        if any(prop.name == name and prop.outcome is Outcome.UNKNOWN for prop in properties):
+            if links:
+                first = next(iter(links))
+                raise UserError(
+                    f"the check `{check}` stops at a counterexample to `{first}` before it decides `{name}`",
+                    f"open that with `--failure {first}` and correct it, or search on in a check that has "
+                    f"`only = {name}, deadlock = false`",
+                )
+            raise UserError(f"the check `{check}` ends before it decides `{name}`", rerun)
         raise UserError(f"the check `{check}` finds no counterexample to `{name}`", remedy)
     if not links[name]:
         raise UserError(f"the explorer cannot open the counterexample to `{name}`", "use `dscheck check --format html`")

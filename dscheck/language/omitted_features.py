@@ -3,6 +3,7 @@
 None of their words is reserved. These errors only replace others, so a spec may still use `await` as a name.
 """
 
+import re
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Diagnostic
@@ -36,6 +37,16 @@ SPAWN = Diagnostic(
 
 BY_KEY = "pick one of the best: `choose x in {y for y in s if f(y) == min(f(z) for z in s)}:`, and likewise with `max`"
 """The advice for Python's `min(s, key=f)`."""
+
+FOLD = (
+    "use `sum`, `min`, `max`, `count`, `all` or `any` over a comprehension, as in `sum(2 * x for x in l)`; for another "
+    "fold, set `total = 0` in a body and then write `for x in l: total = f(total, x)`, with a `ghost var` if only "
+    "properties read it"
+)
+"""The advice for `fold(f, 0, l)` and Python's `reduce`."""
+
+FOLD_NAMES = re.compile(r"(?i:(?:fold|reduce)_?(?:l|r|left|right|set|seq|function)?|accumulate)")
+"""What other languages call a fold."""
 
 FIELD_IN_GUARD = "bind each field to a new name, and test its value in the guard: `on Vote(v) when v == …:`"
 """The advice for a value among the fields of a handler."""

@@ -30,6 +30,11 @@ BEST = "choose x in {y for y in m if m[y] == min(m[z] for z in m)}: n = x"
 
 # Each row has the wrong form, a part of the advice, and the corrected form.
 STATEMENTS = [
+    ("n = FoldLeft(max, 0, l)", "`for x in l: ", "for x in l: n = max(n, x)"),
+    ("n = reduce(lambda a, x: a * x, l)", "`for x in l: ", "for x in l: n = n * x"),
+    ("n = l.foldl(0, max)", "`for x in l: ", "for x in l: n = max(n, x)"),
+    ("l = map(abs, l)", "[f(x) for x in l]", "l = [abs(x) for x in l]"),
+    ("l = filter(abs, l)", "[x for x in l if", "l = [x for x in l if abs(x) > 0]"),
     ("n = l.pop()", "`l = l[..-1]`", "n = l[-1], l = l[..-1]"),
     ("n = l.pop(0)", "`l = tail(l)`", "n = l[0], l = tail(l)"),
     ("n = l.popleft()", "`l = tail(l)`", "n = l[0], l = tail(l)"),
@@ -125,6 +130,12 @@ MEMBERS = [
 ]
 RANK = "def rank(v) = {low: 0, high: 1}[v]"
 DECLARATIONS = [
+    ("invariant i for p in Node: p.b", "`forall p in Node:`", "invariant i: forall p in Node: p.b"),
+    ("step i for p in Node: old(p.b)", "`forall p in Node:`", "step i: forall p in Node: old(p.b)"),
+    ("final for p in Node: p.b", "`forall p in Node:`", "final: forall p in Node: p.b"),
+    ("reachable i for p in Node: p.b", "`exists p in Node:`", "reachable i: exists p in Node: p.b"),
+    ("bound i for k in 0..2: sent(Ping) <= k", "sweeps", "const K = 0\nbound i: sent(Ping) <= K"),
+    ("def f(a, x) = a + x\nfinal: fold(f, 0, [1]) > 0", "`sum`", "final: sum(x for x in [1]) > 0"),
     ("const K = len(Node) / 2 + 1", "use `N` here", "const K = N / 2 + 1"),
     ("const K: int = 3", "const N = 3", "const K = 3"),
     ("check c: expect violates final", "expect deadlock", "check c: expect deadlock"),

@@ -188,6 +188,13 @@ def test_an_unsupported_combination_has_a_location_and_a_remedy(name):
     assert (error.code, bool(error.span), bool(error.help)) == (code, True, True)
 
 
+def test_a_quorum_of_one_is_offered_for_an_ordinary_handler():
+    with pytest.raises(SpecError) as refusal:
+        system_of(changed([("# properties", "    on Vote(v): pass")], ""))
+    assert "`on 1 Vote`" in refusal.value.diagnostics[0].help
+    system_of(changed([("# properties", "    on 1 Vote(v): pass")], ""))
+
+
 @pytest.mark.parametrize("tool", ["conformance", "export", "test generation"])
 def test_other_tools_refuse_a_tally(tool, tmp_path):
     path = tmp_path / "votes.dsc"

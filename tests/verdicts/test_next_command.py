@@ -113,6 +113,7 @@ def test_a_large_search_is_not_repeated(tmp_path, capsys, monkeypatch):
     ("bound", "options", "expected"),
     [
         (3, ["--failure", "lwo"], "it has one for low"),
+        ("3\ninvariant zero: Log.total == 0", ["--failure", "low"], "stops at a counterexample to `zero`"),
         (9, ["--failure", "low"], "finds no counterexample to `low`"),
         (3, ["--failure", "low", "--run", "steps="], "remove one of them"),
     ],

@@ -6,7 +6,7 @@ from dscheck.base.diagnostics import Diagnostic, Fix
 from dscheck.base.record import record
 from dscheck.base.source import Span
 from dscheck.base.time_units import UNITS
-from dscheck.language.omitted_features import AS_STATEMENTS, BY_KEY, FIELD_IN_GUARD, UNION, located
+from dscheck.language.omitted_features import AS_STATEMENTS, BY_KEY, FIELD_IN_GUARD, FOLD, FOLD_NAMES, UNION, located
 from dscheck.language.syntax_errors.edits import replacement
 
 
@@ -73,6 +73,20 @@ _FORMS = (
         "remove the name, or write `invariant NAME: quiet implies …` for a property with a name", member=False,
     ),
     _form(
+        r"(?:(?:invariant|step) \w+|final) +(?P<it>)$", r"for\b", "this kind of property takes no `for`",
+        "quantify after the colon", "begin the formula with `forall p in Node:`", member=False,
+    ),
+    _form(
+        r"reachable \w+ +(?P<it>)$", r"for\b", "this kind of property takes no `for`", "quantify after the colon",
+        "begin the formula with `exists p in Node:` for any one value, or with `forall p in Node:` for all in the "
+        "same state; to reach each in a run of its own, declare a `reachable` for each", member=False,
+    ),
+    _form(
+        r"(?:bound|chance|mean) \w+ +(?P<it>)$", r"for\b", "this kind of property takes no `for`", "not allowed here",
+        "declare a property for each value, or use one constant that a check sweeps: `check all: K in 0..2 …`",
+        member=False,
+    ),
+    _form(
         r"const (?P<it>\w+) *$", r":", "a constant takes no type", "its type is inferred",
         "write `const N = 3`, or `const N = 3 in 1..5` to limit what checks may set", member=False,
     ),
@@ -124,6 +138,10 @@ _FORMS = (
     _form(
         r".*\bkey ?= ?(?P<it>lambda) *$", r"\w", "there is no `key` and no `lambda`", "a function is not a value",
         BY_KEY, member=None,
+    ),
+    _form(
+        rf".*\b{FOLD_NAMES.pattern}\((?:.*, *)?(?P<it>lambda) *$", r"\w", "there is no fold and no `lambda`",
+        "a function is not a value", FOLD, member=None,
     ),
     _form(
         r".*[\w)\]](?P<it>\[)(?:[^\[\]]|\[[^\[\]]*\])*$", r":", "a slice is written with `..`", "in this index",
@@ -363,6 +381,8 @@ def diagnose_foreign_form(text: str, at: int) -> Diagnostic | None:
         advice = f"declare a top-level function, `def {method}(x) = …`, and call it as `{method}(x)`"
         if method.lower() in _METHODS:
             advice = f"write {_METHODS[method.lower()]}"
+        elif FOLD_NAMES.fullmatch(method):
+            advice = FOLD
         span = Span(start + called.start("it"), start + called.end("it"))
         return Diagnostic("DS0127", "values do not have methods", span, "method call", help=advice)
     if filtered is not None and text[at] == ":":

@@ -10,7 +10,7 @@ from dscheck.language.builtins import BUILTINS
 from dscheck.language.checked import Expansion, RecordMeaning, Tables
 from dscheck.language.findings import did_you_mean
 from dscheck.language.named_fields import has_named
-from dscheck.language.omitted_features import AS_CALLS, located
+from dscheck.language.omitted_features import AS_CALLS, FOLD, FOLD_NAMES, located
 from dscheck.language.scopes import COMPOUND_CONSTANT, Context
 from dscheck.language.typechecking.builtin_calls import infer_builtin
 from dscheck.language.typechecking.declared_types import static_type
@@ -36,7 +36,9 @@ SYNONYMS = {
 _PYTHON_FUNCTIONS = {
     "range": "write `0..n - 1` for `range(n)`, and `a..b - 1` for `range(a, b)`",
     **dict.fromkeys(("set", "frozenset"), "write `{}` for the empty set, or `{x for x in l}` for the elements of `l`"),
-    **dict.fromkeys(("dict", "map"), "write `{}` for the empty map, or `{k: 0 for k in s}`"),
+    "dict": "write `{}` for the empty map, or `{k: 0 for k in s}`",
+    "map": "write `{}` for the empty map, or `{k: 0 for k in s}`; to apply a function, write `[f(x) for x in l]`",
+    "filter": "write `[x for x in l if f(x)]` for a list, or `{x for x in s if f(x)}` for a set",
     **dict.fromkeys(("list", "deque"), "write `[]` for the empty list, or `[x for x in s]` for the elements of `s`"),
     "sorted": "a set of numbers is visited in ascending order: write `for x in s:` or `[x for x in s]`; "
     "the set of a list is `{x for x in l}`",
@@ -78,9 +80,16 @@ def infer_call(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
     if name in BUILTINS:
         return infer_builtin(ctx, node, expected)
     if not report_omitted_feature(ctx, node.function):
-        infer_arguments(ctx, node.arguments)
+        # The advice to call `f` would mislead in `fold(f, 0, l)`.
+        infer_arguments(ctx, tuple(one for one in node.arguments if not _names_function(ctx, one)))
         _report_unknown(ctx, node)
     return Unknown()
+
+
+def _names_function(ctx: Context, node: syntax.Expression) -> bool:
+    if not isinstance(node, syntax.Name):
+        return False
+    return node.name in BUILTINS or node.name in ctx.declarations.functions or ctx.own_function(node.name) is not None
 
 
 def report_omitted_feature(ctx: Context, callee: syntax.Identifier) -> bool:
@@ -251,6 +260,8 @@ def _report_unknown(ctx: Context, node: syntax.Call) -> None:
         }.get(what, "")
     elif name in _PYTHON_FUNCTIONS:
         advice = _PYTHON_FUNCTIONS[name]
+    elif FOLD_NAMES.fullmatch(name):
+        advice = FOLD
     else:
         name = SYNONYMS.get(name, name)
         own = [function for _, function in known.process_functions if ctx.own_function(function)]

@@ -58,7 +58,10 @@ def validate_quorums(lowering: Lowering) -> None:
             advice = keeping_advice(lowering.configuration, kind)
         elif has_ordinary_handler(lowering, kind, pair):
             message = f"`{kind}` is not persistent, so it cannot have both a quorum handler and an ordinary one"
-            advice = keeping_advice(lowering.configuration, kind)
+            advice = (
+                f"make the ordinary handler a quorum of one, `on 1 {kind}`, where `from` names a set of senders; "
+                f"otherwise {keeping_advice(lowering.configuration, kind)}"
+            )
         else:
             continue
         raise lowering.refuse("DS0507", message, handler.message.span, advice)

@@ -103,6 +103,23 @@ def test_notes_do_not_show_the_lowered_form_of_a_call():
 
 
 @pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("variable", "statement", "condition"),
+    [
+        ("map[Node, 0..1] = {}", "x[p] = v", "x[p] == message.v"),
+        ("map[0..1, bool] = {1: true}", "x -= {v}", "x == x - ({v})"),
+    ],
+)
+def test_the_note_on_an_update_is_well_typed(variable, statement, condition):
+    (system,) = systems(
+        f"protocol Gather\nmessage Input(v: 0..1)\nprocess Node[2]:\n    var x: {variable}\n"
+        "    on start:\n        send Input(1) to Node\n        send Input(1) to Node\n"
+        f"    on Input(v) from p:\n        {statement}\n"
+    )
+    assert condition in " ".join(describe(system, Guesses(system, inboxes_of(system)).dead))
+
+
+@pytest.mark.second_tier
 def test_an_election_is_explored_without_old_votes():
     (system,) = systems(ELECTION)
     whole, less = compared(system, "dead")
