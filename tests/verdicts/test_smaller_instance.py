@@ -22,7 +22,7 @@ process Node[{size}]:
     action vote(v in bool) when not voted:
         voted = true
         send Vote(v) to Node
-    on QUORUM Vote(v) when decided == none:
+    on {threshold} Vote(v) when decided == none:
         decided = v
 faults:
     {faults} of Node
@@ -30,7 +30,14 @@ invariant agreement: len({{p.decided for p in honest(Node) if p.decided != none}
 final: true
 check big: {settings} expect holds
 """
-PLAIN = {"n": "5", "quorum": "N / 2 + 1", "size": "N", "faults": "byzantine up to 0", "settings": ""}
+PLAIN = {
+    "threshold": "QUORUM",
+    "n": "5",
+    "quorum": "N / 2 + 1",
+    "size": "N",
+    "faults": "byzantine up to 0",
+    "settings": "",
+}
 BYZANTINE = {"n": "7", "quorum": "N - F", "faults": "byzantine up to F"}
 
 
@@ -61,6 +68,9 @@ def options_of(command):
         ({"faults": "crash up to 2"}, {}, {"N": "3", "faults.crash.Node": "1"}),
         ({"faults": "crash up to N - 1"}, {}, {"N": "3", "faults.crash.Node": "2"}),
         ({"settings": "N = 7, faults.byzantine = 2"}, {}, {"N": "4", "faults.byzantine.Node": "1"}),
+        ({"quorum": "3"}, {}, {"N": "3", "QUORUM": "2"}),
+        ({"quorum": "N - F"}, {}, {"N": "3", "QUORUM": "2"}),
+        ({"quorum": "N / 2 if F == 2 else N"}, {}, {"N": "3", "F": "2"}),
         (BYZANTINE, {}, {"N": "4", "F": "1"}),
     ],
 )
@@ -77,6 +87,11 @@ def test_the_command_has_the_smaller_settings(parts, constants, expected):
     [
         ({"settings": "N = 7"}, "holds"),
         ({"settings": "N = 7", "quorum": "N / 2"}, "violated"),
+        ({"quorum": "3"}, "holds"),
+        ({"quorum": "2"}, "violated"),
+        ({"n": "6", "quorum": "3"}, "violated"),
+        (BYZANTINE | {"quorum": "5"}, "holds"),
+        (BYZANTINE | {"quorum": "4"}, "violated"),
         (BYZANTINE, "holds"),
         (BYZANTINE | {"quorum": "N - F - 1"}, "violated"),
         (BYZANTINE | {"settings": "F = 3"}, "violated"),
@@ -98,7 +113,7 @@ def test_a_literal_size_names_its_line():
 
 
 def test_a_threshold_that_does_not_shrink_is_named():
-    assert "`QUORUM`" in suggestion({"quorum": "3"})[1].note
+    assert "line 12" in suggestion({"threshold": "3"})[1].note
 
 
 @pytest.mark.second_tier

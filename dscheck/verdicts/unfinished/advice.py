@@ -22,7 +22,7 @@ _MAX_REMEDIES = 2
 _MIN_STATES = 1_000  # A lower limit says nothing about the size of the state space.
 # The CPU time for each of the four analyses that may be slow. A user who has pressed Ctrl-C is waiting.
 _SECONDS = 2.0
-_SECONDS_AFTER_INTERRUPT = 0.2
+_SECONDS_AFTER_INTERRUPT = 0.15
 
 
 def with_advice(

@@ -1,11 +1,12 @@
 """Finds the settings under which a check has three processes in each set, or four if some are Byzantine.
 
-Only constants that depend on no other are lowered, so `N = 2 * F + 1` stays true. Fault budgets shrink with their
-sets, because a protocol that tolerates two crashes among five nodes need not tolerate them among three.
+Only constants that depend on no other are lowered, so `N = 2 * F + 1` stays true. Fault budgets and thresholds
+shrink with their sets: two crashes would be a majority of three nodes, and a quorum of two would no longer be a bug.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
+from itertools import permutations
 from math import ceil
 
 from dscheck.base.options import CheckOptions
@@ -16,6 +17,7 @@ from dscheck.language.syntax.traversal import walk
 from dscheck.model.constants import evaluate_constant
 from dscheck.model.overrides import Override
 from dscheck.model.plans import Plan, constants_used
+from dscheck.model.quorum_handlers import quorum_handlers
 from dscheck.model.settings import Configuration, configure
 
 _SIZE = 3
@@ -44,17 +46,23 @@ def smaller_instance(checked: CheckedSpec, plan: Plan, options: CheckOptions) ->
     if instance.changes:
         after = instance.sizes(instance.configuration)
         instance.shrink_budgets(before, after)
+        instance.shrink_thresholds(before, after)
         step = _command(plan, options, instance.changes, checked.source.path)
     else:
         after = {name: wanted[name] for name, size in large.items() if not instance.free_constants([size])}
         edits = (f"`{name}[{after[name]}]` in line {checked.source.line_of(large[name].span)}" for name in after)
         step = f"write {' and '.join(edits)}, and check again"
-    sets = [f"{name}[{size}]" for name, size in after.items() if size < before[name]]
-    if not sets:
+    shrunk = [name for name, size in after.items() if size < before[name]]
+    if not shrunk:
         return None
-    note = f"a smaller instance, {' and '.join(sets)}, shows most bugs quickly, but a pass does not prove this size"
-    if fixed := dict.fromkeys(instance.fixed_thresholds()):
-        note += f" (adapt {' and '.join(fixed)} to it)"
+    sets = " and ".join(f"{name}[{after[name]}]" for name in shrunk)
+    note = f"a smaller instance, {sets}, shows most bugs quickly, but a pass does not prove this size"
+    thresholds = (threshold for process, threshold in _thresholds(checked) if process in shrunk)
+    if instance.changes:  # The command has adapted the constants.
+        thresholds = (threshold for threshold in thresholds if isinstance(threshold, syntax.Number))
+    fixed = (threshold for threshold in thresholds if threshold not in (syntax.Number(0), syntax.Number(1)))
+    if lines := sorted({checked.source.line_of(threshold.span) for threshold in fixed}):
+        note += f"; first adapt the threshold in {' and '.join(f'line {line}' for line in lines)}"
     return SmallerInstance(note, step)
 
 
@@ -119,12 +127,12 @@ class _Instance:
                     break
 
     def shrink_budgets(self, before: Mapping[str, int], after: Mapping[str, int]) -> None:
-        """Lower the numbers of faulty processes for the new sizes. A minority stays one, as does less than a third."""
+        """Lower the numbers of faulty processes for the new sizes."""
         wanted = {}
         for key, budget in _faulty_processes(self._plan.configuration).items():
             name = key.rpartition(".")[2]
             if after.get(name) != before.get(name):
-                wanted[key] = ceil(budget * (after[name] - 1) / (before[name] - 1))
+                wanted[key] = _scaled(budget, before[name], after[name])
 
         def measure(configuration: Configuration) -> dict[str, int]:
             budgets = _faulty_processes(configuration)
@@ -135,19 +143,25 @@ class _Instance:
         constants = self.free_constants((*declared, *(override.value for override in overrides)))
         self.shrink((*constants, *(override.name for override in overrides), *wanted), measure, {**wanted, **after})
 
-    def fixed_thresholds(self) -> Iterator[str]:
-        """Name the numbers of processes that the protocol waits for, and that the changes have not affected."""
-        checked = self._checked
-        sizing = self.free_constants(self.written_sizes.values())
-        declarations = tuple(info.declaration for info in checked.processes.values())
-        for node, tables in walk_with_callees(declarations, checked.tables):
-            for threshold in _thresholds(node, tables):
-                if isinstance(threshold, syntax.Number) and threshold.value > 1:
-                    yield f"the {threshold.value} in line {checked.source.line_of(threshold.span)}"
-                for name in self.free_constants([threshold]):
-                    value = evaluate_constant(syntax.Name(name), self.configuration.constants)
-                    if name not in self.changes and name not in sizing and value > 1:
-                        yield f"`{name}`"
+    def shrink_thresholds(self, before: Mapping[str, int], after: Mapping[str, int]) -> None:
+        """Lower the constants in thresholds that do not follow from the sizes, such as `QUORUM = 3`."""
+        settled = {*self.free_constants(self.written_sizes.values()), *_switches(self._checked)}
+        for process, threshold in _thresholds(self._checked):
+            if before.get(process) == after.get(process):
+                continue
+            old_size, new_size = before[process], after[process]
+            for name in self.free_constants([threshold]):
+                old = evaluate_constant(syntax.Name(name), self.configuration.constants)
+                if name in settled or name in self.changes or not 1 < old <= old_size:
+                    continue
+                if threshold == syntax.Name(name):  # A quorum is scaled by those who may be absent.
+                    new = max(1, new_size - _scaled(old_size - old, old_size, new_size))
+                else:
+                    new = _scaled(old, old_size, new_size)
+                trial = self._configured({**self.changes, name: new})
+                if new < old and trial and _faulty_processes(trial) == _faulty_processes(self.configuration):
+                    self.changes[name] = new
+                    self.configuration = trial
 
     def _configured(self, changes: Mapping[str, int]) -> Configuration | None:
         """Return the configuration with these values, or None if they are invalid."""
@@ -168,17 +182,39 @@ def _faulty_processes(configuration: Configuration) -> dict[str, int]:
     return {f"faults.{kind}.{name}": budget for kind in kinds for name, budget in kinds[kind].items() if budget}
 
 
-def _thresholds(node: object, tables: Tables) -> Iterator[syntax.Expression]:
-    """Yield the threshold of a quorum handler, or what a comparison compares with a number of processes."""
-    if isinstance(node, syntax.Handler) and node.threshold is not None:
-        yield node.threshold
-    elif isinstance(node, syntax.Comparison) and any(_counts_processes(part, tables) for part in walk(node)):
-        yield from (operand for operand in node.operands if not _counts_processes(operand, tables))
+def _scaled(processes: int, old_size: int, new_size: int) -> int:
+    """Scale a part of a set. A minority becomes one of three, and less than a third becomes one of four."""
+    return ceil(processes * (new_size - 1) / (old_size - 1))
 
 
-def _counts_processes(node: object, tables: Tables) -> bool:
-    match node:
+def _switches(checked: CheckedSpec) -> Iterator[str]:
+    """Yield the names that select a variant of the protocol, as in `BUG == 2`."""
+    for node in walk(checked.spec):
+        match node:
+            case syntax.Comparison((syntax.Name(name), syntax.Number())):
+                yield name
+
+
+def _thresholds(checked: CheckedSpec) -> Iterator[tuple[str, syntax.Expression]]:
+    """Yield each number of processes that a quorum handler or a comparison waits for, after the counted set."""
+    for (senders, _), handler in quorum_handlers(checked):
+        assert handler.threshold is not None
+        yield senders, handler.threshold
+    declarations = tuple(info.declaration for info in checked.processes.values())
+    for node, tables in walk_with_callees(declarations, checked.tables):
+        if isinstance(node, syntax.Comparison):
+            for count, threshold in permutations(node.operands, 2):
+                if process := _counted_set(count, tables):
+                    yield process, threshold
+
+
+def _counted_set(expression: syntax.Expression, tables: Tables) -> str:
+    """Return the process set whose members are counted, as in `len(votes) + 1`, or else an empty string."""
+    match expression:
+        case syntax.Binary("+", count, syntax.Number()):
+            return _counted_set(count, tables)
         case syntax.Call(syntax.Identifier("len"), (counted,)) | syntax.Count((syntax.Binder(_, counted),)):
-            collection = tables.type_of.get(id(counted))
-            return isinstance(collection, types.Set) and isinstance(collection.element, types.Id)
-    return False
+            match tables.type_of.get(id(counted)):
+                case types.Set(types.Id(process)) | types.Map(types.Id(process)):
+                    return process
+    return ""
