@@ -116,6 +116,7 @@ process P[4] ordered:
     action pick(v in 0..20):
         wide = v, flag = not flag
 """
-    shares, advice, *_ = report("expect holds", spec, max_states=20_000).checks[0].notes
+    shares, *remedies = report("expect holds", spec, max_states=20_000).checks[0].notes
+    advice = " ".join(remedies)
     assert shares.index("`P.wide`") < shares.index("`P.flag`")
     assert "narrow the type of `P.wide`" in advice

@@ -153,6 +153,7 @@ SPELLINGS = {
     "emptied without a round": (COLLECTING, {"t == term and ": ""}, "on QUORUM", False),
     "set of ordinary votes": (COLLECTING, {" kept": ""}, "on QUORUM", False),
     "set that is not counted": (COLLECTING, {"len(votes) >= QUORUM": "q in votes"}, "on QUORUM", False),
+    "set that is reported": (COLLECTING, {"Ask(term)": "Ask(len(votes))"}, "on QUORUM", False),
     "forall": (JOBS, {"safe:": "safe: forall w in Worker:"}, "~>", True),
     "exists": (JOBS, {"safe:": "safe: exists w in Worker:"}, "~>", False),
     "inner always": (JOBS, {"eventually": "eventually always"}, "~>", False),

@@ -147,8 +147,13 @@ def _replaceable_sets(checked: CheckedSpec, info: ProcessInfo, handler: syntax.H
     if handler.sender is None:
         return
     assignments = [node for node in walk(info.declaration) if isinstance(node, syntax.Assign)]
+    own = {id(node) for node, _ in walk_with_callees(handler, checked.tables)}
+    other_sends = (node for node in walk(info.declaration) if isinstance(node, syntax.Send) and id(node) not in own)
+    reported = _variables_in(tuple(send.arguments for send in other_sends), checked.tables)
     for name in _collecting(handler.body, handler.sender.name, checked.tables):
         if name not in info.variables or info.variables[name].kind == "ghost" or not _is_counted(checked, info, name):
+            continue
+        if name in reported:  # Another step sends the set, perhaps before it is a quorum.
             continue
         is_emptied = any(_assigned(one.target) == name and not _added(one) for one in assignments)
         if not is_emptied or _tests_round(checked, handler, name):
