@@ -10,7 +10,7 @@ from dataclasses import replace
 from dscheck.traces.account import Cause, Doubt, TimeRemedy
 from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, program_order
-from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order, known_order
+from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order, known_order, or_total_order
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, recorded_intervals
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Event, Fact, Trace
@@ -318,9 +318,7 @@ def why_unordered(trace: Trace, *, is_valid: bool) -> Doubt | None:
         problem = "Some events lack timestamps, and the others contradict the order of the lines."
         return Doubt(Cause.ORDER, problem, _RECORD_TIMES)
     if len(trace.header.nodes) > 1 and (is_valid or len(trace.files) > 1):
-        remedy = TimeRemedy(
-            "Record `ts` from a monotonic clock, or pass --order total if one file has all lines in real-time order."
-        )
+        remedy = TimeRemedy(or_total_order(trace, "Record `ts` from a monotonic clock"))
         return Doubt(Cause.ORDER, "The timestamps of a process decrease, so the operations cannot be sorted.", remedy)
     return None
 

@@ -35,11 +35,11 @@ from dscheck.traces.causality.happens_before import (
 )
 from dscheck.traces.causality.history_order import is_numbered_consecutively, order_by_lines
 from dscheck.traces.causality.known_order import (
-    DECLARE_ORDER,
     DECLARE_SKEW,
     IF_CLOCKS_AGREE,
     KnownOrder,
     certain_order,
+    declare_order,
     is_declared_total,
     known_order,
     ordinary_skew,
@@ -393,7 +393,9 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
         fault = fault and _unless_clocks_differ(fault)
     if fault is None and (by_lines := order_by_lines(trace)) is not None:
         fault = checked(before(by_lines)).fault
-        fault = fault and _doubtful(fault, _CLOCKS, Cause.ORDER, "if the lines are in real-time order", DECLARE_ORDER)
+        fault = fault and _doubtful(
+            fault, _CLOCKS, Cause.ORDER, "if the lines are in real-time order", declare_order(trace)
+        )
     return result._replace(fault=fault)
 
 

@@ -13,11 +13,11 @@ from dscheck.traces.account import Cause, Doubt, Subject
 from dscheck.traces.causality.happens_before import NoOrder
 from dscheck.traces.causality.history_order import order_by_lines
 from dscheck.traces.causality.known_order import (
-    DECLARE_ORDER,
     DECLARE_SKEW,
     IF_CLOCKS_AGREE,
     KnownOrder,
     certain_order,
+    declare_order,
     known_order,
 )
 from dscheck.traces.causality.time_intervals import has_declared_error
@@ -97,7 +97,7 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
         doubt = Doubt(Cause.ORDER, f"{refuted} {IF_CLOCKS_AGREE}.", DECLARE_SKEW)
         return unknown(CHECK, "clocks", doubt, events=core[:2], core=core[:2])
     if kind == POSSIBLE and (by_lines := order_by_lines(trace)) is not None and by_lines.before(two, one):
-        doubt = Doubt(Cause.ORDER, f"{refuted} if the operations are in real-time order.", DECLARE_ORDER)
+        doubt = Doubt(Cause.ORDER, f"{refuted} if the operations are in real-time order.", declare_order(trace))
         return unknown(CHECK, "order", doubt, events=core[:2], core=core[:2])
     data: dict[str, Any] = {
         "first": {"file": earlier.place.file, "line": earlier.place.line},

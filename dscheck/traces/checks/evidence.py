@@ -26,7 +26,7 @@ from dscheck.traces.account import (
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.causality.happens_before import NoOrder, happens_before, matching_of
 from dscheck.traces.causality.history_order import repeated_number, rests_on_timestamps, why_files_overlap
-from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total, ordinary_skew
+from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total, or_total_order, ordinary_skew
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.versions.records import VERSION_FIELDS
 from dscheck.traces.checks import (
@@ -423,9 +423,7 @@ def _misreadings(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
     assumes_line_order = finding.check in _REAL_TIME_CHECKS and trace.header.order != "total"
     if trace.unread_time and assumes_line_order:
         reason = f"The lines may not be in real-time order: {trace.unread_time} looks like a time, and goes backwards."
-        remedy: str = TimeRemedy(
-            "Read it with a mapping file that sets `ts`, or pass --order total if the lines are in real-time order."
-        )
+        remedy: str = TimeRemedy(or_total_order(trace, "Read it with a mapping file that sets `ts`"))
         yield Omission(MISSING_FIELD, reason, remedy, Cause.ORDER)
     if (event := repeated_number(trace)) is not None:
         reason = f"Two events of {event.node} have the number {event.seq}, the second at {event.place}."

@@ -6,6 +6,7 @@ from dscheck.base.level_names import resembled_error
 from dscheck.base.wording import listed
 from dscheck.language.rules.terms import Field, Operation, Quantified, Term, Value, is_timestamp, subterms, uses
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.causality.known_order import or_total_order
 from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.formats.time_bases import scale_name
@@ -41,9 +42,9 @@ def why_undecided(log: Log, terms: Sequence[Term], lacking_value: Term | None) -
     if uses(terms, "->") and not log.is_total:
         problem = "It depends on an order that the log does not show"
         problem += ", or on the resolution of the timestamps." if measures else "."
-        remedy = (
-            "Pass --order total if the lines are in real-time order, or log message ids (`kind=send msg=…`). To "
-            "excuse unordered events, write `a -> b and not (a || b)` in a premise, and `a -> b or a || b` in a "
+        remedy = or_total_order(log.trace, "Log message ids (`kind=send msg=…`)")
+        remedy += (
+            " To excuse unordered events, write `a -> b and not (a || b)` in a premise, and `a -> b or a || b` in a "
             "conclusion."
         )
         return Doubt(Cause.ORDER, problem, remedy)
