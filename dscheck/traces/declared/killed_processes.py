@@ -1,6 +1,23 @@
 """Finds where the killed processes of one node end, by the wording of its lines and by their process ids.
 
-A *claim* is a line that takes a lock or a leader's role. Each method takes time linear in the lines of the node.
+A process that was reported as killed may still run. Here the node is killed at 10:00:02, but process 7 outlives that
+report, so its hold lasts at least until 10:00:05::
+
+    10:00:01 takes the lock pid=7
+    10:00:03 joining pid=8
+    10:00:05 wrote row pid=7
+
+Without ids, only the wording tells the lines of the old process from those of its replacement.
+
+- A *claim* is a line that takes a lock or a leader's role.
+- The *shape* of a line is its message without numbers and ids: `wrote row 4` and `wrote row 5` have one shape.
+- The *opening* is what the node prints before its first declared event. A new process is likely to repeat it.
+- A *banner* is what a new process prints up to its start-up line, as `loading config` before `Starting server`.
+- A *life* is the lines from one start of the node to the next.
+- The *cautious* reading gives an unfamiliar line near a restart to the old process, and the ordinary reading gives it
+  to the new one. An acceptance that only the cautious reading loses stands with a warning.
+
+Each method takes time linear in the lines of the node.
 """
 
 from array import array

@@ -13,7 +13,7 @@ from dscheck.traces.events.event import CRASH, Trace
 from dscheck.traces.finding import PRESUMED_DOWN, TraceFinding, doubted
 
 
-def unless_node_survives(finding: TraceFinding, trace: Trace, output: NodeOutput) -> TraceFinding:
+def unless_node_still_prints(finding: TraceFinding, trace: Trace, output: NodeOutput) -> TraceFinding:
     """Doubt an acceptance that presumes the crash of a node which prints after the last event of the run."""
     for node in finding.data.get(PRESUMED_DOWN, ()):
         last = reduce(lambda last, event: event if is_later(trace, event, last) else last, trace.events)
