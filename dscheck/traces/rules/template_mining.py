@@ -22,6 +22,10 @@ _MIN_VALUES = 4  # A word that takes this many values is a hole, if enough fixed
 _MIN_FIXED_WORDS = 3
 _MAX_LISTED_VALUES = 8
 
+# The scripts that put no space between a word and a number: Thai, Lao, Burmese, Khmer, Japanese, Chinese and Korean
+_UNSPACED = r"\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3005\u3040-\u30ff\u3400-\u9fff\uac00-\ud7af\uff66-\uff9f"
+_PHRASE = re.compile(rf"([{_UNSPACED}]++)")  # `节点` and `进入临界区` in `节点1进入临界区`
+_NAME_AND_WORD = re.compile(r"[A-Za-z_-]*+\d++([:_][^\W\d]{3,})")  # a whole message such as `node1:enter`
 _MONTH = f"(?:{'|'.join(MONTH_NAMES)})"
 # `Wed Apr 2 08:00:00 UTC 2025` or `2 Apr 2025 08:00:00`
 _DATE = re.compile(
@@ -53,10 +57,17 @@ _LIKELY_VALUE = re.compile(
     rf"(\{{_\}}(?::\{{_\}})*+|(?<==){_NAME}|(?<='){_NAME}(?=')|(?<=^\[){_NAME}(?=\])|(?<=\}} ){_UNIT}"
     rf"|(?<![\w.-])(?:null|nil|None|(?:{_HOST}|localhost):\{{_\}}|(?<=.){_HOST})(?![\w-]|\.\w| ?=))"
 )
-_WORD_OR_HOLE = re.compile(rf"(\{{_\}}|(?<![\w.-]){_NAME})(?! ?=)")  # The key of a pair is no value.
+_SPACED_LETTER = rf"[^\W{_UNSPACED}]"
+_SPACED_NAME = (
+    rf"(?<!{_SPACED_LETTER})(?![\d_]){_SPACED_LETTER}(?:[.-]?{_SPACED_LETTER}|\+\+)*+"  # `ann` in `用户ann登录`
+)
+_LONE_PHRASE = r"(?<![\w}])[^\W\d_A-Za-z]++(?![\w{])"  # One that touches a value is the wording of an event.
+# The key of a pair is no value.
+_WORD_OR_HOLE = re.compile(rf"(\{{_\}}|(?<![.-])(?:{_SPACED_NAME}|{_LONE_PHRASE}))(?! ?=)")
 _OPTIONAL = re.compile(r"((?<=[(\[])(?:\{_\}|\.\.\.)?(?=[)\]]))")  # the inside of `()`, `({_})` or `[...]`
 _SHORT_LIST = re.compile(r"(?<=\[)([^\[\]]*+)(?=\])")  # the inside of `[ann]`
-_TOKEN = re.compile(r"(?<!\S)([^\s=]++)(?! ?=)")  # anything between spaces, except a pair such as `a=b`
+# Anything between spaces, except a pair such as `a=b` and a sentence without spaces
+_TOKEN = re.compile(rf"(?<!\S)([^\s={_UNSPACED}]++)(?!\S| =)")
 _QUOTED = re.compile(r"(?<=(?<!\w)')([^'\s][^']*+)(?='(?!\w))")  # the inside of `'disk full'`; `can't` opens none
 # The value of a pair, or the referrer or the user agent in an access log.
 _QUOTED_VALUE = re.compile(r"(?:(?<==')|(?<=' ')|(?<= ')(?=-'|\{_\}))((?:(?!\.\.\.)[^'])++)(?='(?!\w))")
@@ -76,6 +87,8 @@ def masked(message: str) -> str:
     if len(text) > _MAX_LENGTH:
         text = text[:_MAX_LENGTH].rpartition(" ")[0]
     text = " ".join(text.replace('"', "'").split())
+    if joined := _NAME_AND_WORD.fullmatch(text):
+        return DISCARD + joined[1]
     if "?" in text:
         text = _URL.sub("/", text)
     if not text.isprintable():
@@ -102,6 +115,11 @@ def _collapsed(text: str) -> str:
 def _masked_word(word: re.Match[str]) -> str:
     if not _VALUE.search(word[0]):
         return word[0]
+    is_path = word[0].startswith(("/", ".", "~"))
+    if _PHRASE.search(word[0]) and not is_path:
+        parts = _PHRASE.split(word[0])
+        parts[::2] = [_WORD.sub(_masked_word, part) for part in parts[::2]]
+        return "".join(parts)
     label = _LABEL.match(word[0])
     return label[0] + DISCARD if label else DISCARD
 

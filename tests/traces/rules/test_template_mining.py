@@ -10,6 +10,7 @@ from dscheck.report.text.columns import printable
 from dscheck.traces.rules.template_mining import masked, merged, merged_words
 
 NAMES = ["ann", "bo", "cy", "di", "eve", "flo", "gus", "hal", "ida"]
+VERBS = ["当选", "投票", "退位", "重启"]
 WORDS = [
     *NAMES, "job", "failed", "7", "-1.5", "8f2c", "/a/b?x=1&y", "port:80", "a.org", "true", "KB", "é", "完成", "it's",
     '"a b"', "'x'", "''", "[1, 2]", "[]", "[x]", "[3 4]", "{'a': {'b': [1]}}", "{id}", "{_}", "k=v", "k=", "(7)", "_",
@@ -24,6 +25,13 @@ WORDS = [
         ([f"reset for user {name}" for name in NAMES[:4]], ["reset for user {_}"]),
         (["reset for user ann", "reset for user u7"], ["reset for user {_}"]),
         (["dial a.org:80", "dial 10.0.0.1:81"], ["dial {_}"]),
+        (["节点1进入临界区", "节点n2进入临界区"], ["节点{_}进入临界区"]),
+        (["ノード1がACKを10.0.0.1:80に送信"], ["ノード{_}がACKを{_}に送信"]),
+        (["노드1이 잠금을 획득", "노드2이 잠금을 획득"], ["노드{_}이 잠금을 획득"]),
+        ([f"用户{name}登录成功" for name in NAMES], ["用户{_}登录成功"]),
+        ([f"节点1任期2时刻3{verb}" for verb in VERBS], [f"节点{{_}}任期{{_}}时刻{{_}}{verb}" for verb in VERBS]),
+        (["opened /数据/1.txt"], ["opened {_}"]),
+        (["node1:enter", "node2:enter"], ["{_}:enter"]),
         (["vote n.sid:1", "vote n.sid:2"], ["vote n.sid:{_}"]),
         ([f"the server has {name}=on" for name in NAMES], None),
         (["link to peer up", "link to peer down"], None),
