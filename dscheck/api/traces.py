@@ -17,6 +17,7 @@ from dscheck.traces.durations import Duration
 from dscheck.traces.events.event import OrderKind, Trace
 from dscheck.traces.formats.readers import read_traces as read_files
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.sources import keeping_pipes
 from dscheck.traces.formats.timestamps import TimeDefaults, TimeUnit
 from dscheck.traces.input_files import (
     absolute_name,
@@ -26,6 +27,7 @@ from dscheck.traces.input_files import (
     working_directory,
 )
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
+from dscheck.traces.reading.go_cache import GoCache
 from dscheck.traces.reading.mapping.named_mappings import mapping_names
 from dscheck.traces.runner.verification import verify as verify_traces
 from dscheck.traces.runs.grouping import Runs, raised, with_repeat_doubts
@@ -108,12 +110,14 @@ def _names(path: FileName | Iterable[FileName]) -> list[str]:
     return [fspath(name) for name in paths]
 
 
+@keeping_pipes()
 def _read(paths: list[str], form: str | None, options: ReadOptions) -> tuple[tuple[Trace, ...], str]:
     """Return the executions, and the reason why the files were not merged, if they were not."""
     skipped: list[str] = []
     names = trace_files(paths, skipped)
     runs = Runs(replace(options, separates_systems=True), len(names), raised)
-    parts = list(runs.of(names, lambda name: read_files([name], form, runs.reading)))
+    with GoCache(form, options).watching() as cache:
+        parts = list(runs.of(names, lambda name: read_files([name], form, runs.reading)))
     executions = Counter(part.file for part in parts)
     for log in group_rotations(names) if options.merge is not False else ():
         files = [names[at] for at in log if names[at] in executions]
@@ -129,7 +133,12 @@ def _read(paths: list[str], form: str | None, options: ReadOptions) -> tuple[tup
             events=tuple(part.trace.events),
             notes=(*part.trace.notes, *skipped_files_notes(skipped)),
             execution_of=part.file if executions[part.file] > 1 else "",
-            edges=replace(part.trace.edges, read_with=read_with(part.file), read_in=working_directory()),
+            edges=replace(
+                part.trace.edges,
+                read_with=read_with(part.file),
+                read_in=working_directory(),
+                replays=tuple(cache.of_files(part.trace).items()),
+            ),
         )
         for part in parts
     )

@@ -34,15 +34,18 @@ from dscheck.traces.formats.header_fields import (
     with_specs,
 )
 from dscheck.traces.formats.readers import read_traces
+from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import keeping_pipes
 from dscheck.traces.formats.time_bases import header_with_time_bases
 from dscheck.traces.formats.writers import WRITERS, itf, json_lines, shiviz
 from dscheck.traces.input_files import skipped_files_notes, trace_files
 from dscheck.traces.options import VerifyOptions
+from dscheck.traces.reading.go_cache import GoCache
 from dscheck.traces.reading.node_logs import header_with_node_logs
 from dscheck.traces.reading.summary import node_notes
 from dscheck.traces.runner.two_times import TWO_TIMES
 from dscheck.traces.runner.verification import unreadable, verify
+from dscheck.traces.runs import Part
 from dscheck.traces.runs.grouping import Runs, raised, with_repeat_doubts
 
 _SUFFIXES = {".jsonl": json_lines.NAME, ".itf.json": itf.NAME}
@@ -82,8 +85,7 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
                 target.protect(files)
             # The converted trace may be verified with --durations.
             reading = replace(reading_from(given), separates_systems=True, needs_last_lines=True)
-            runs = Runs(reading, len(files), raised)
-            parts = runs.of(files, lambda file: read_traces([file], given["source_format"], runs.reading))
+            parts, apart = _read_with_true_times(files, given["source_format"], reading)
             read = [_moved(with_repeat_doubts(run.trace), run.file, folder) for run in parts]
             _refuse_stacks(read)
             options = VerifyOptions(format=given["source_format"], reading=reading_from(given))
@@ -104,8 +106,8 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
                 write_stderr(f"note: {note}")
             for note in skipped_files_notes(skipped):
                 write_stderr(f"note: {note}")
-            if runs.apart:
-                write_stderr(f"note: each file is a separate run, since {runs.apart}; --merge writes them as one")
+            if apart:
+                write_stderr(f"note: each file is a separate run, since {apart}; --merge writes them as one")
         except TraceError as error:
             problem = unreadable(error)
             where = f"{problem.file}:{problem.line}" if problem.line else problem.file
@@ -113,6 +115,26 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
             raise UserError(f"{where}: {problem.message}{chosen}", problem.help) from error
         write_output(text, target)
     return EXIT_MET
+
+
+def _read_with_true_times(files: list[str], form: str | None, reading: ReadOptions) -> tuple[list[Part], str]:
+    """Return the runs, and why the files were not merged. Omit the times at which Go has replayed a test."""
+
+    def read() -> tuple[list[Part], str]:
+        runs = Runs(reading, len(files), raised)
+        return list(runs.of(files, lambda file: read_traces([file], form, runs.reading))), runs.apart
+
+    with GoCache(form, reading).watching() as cache:
+        parts, apart = read()
+        if not cache.files or not any(cache.of_events(part.trace).any() for part in parts):
+            return parts, apart
+        problem = "Go has replayed a cached test"
+        remedy = "pass -count=1 to `go test`"
+        if any(cache.replays(file).keeps_times for file in cache.files):
+            raise UserError(f"{problem}, so the times of its lines are false", remedy)
+        write_stderr(f"note: {problem}, so its events keep only the times that it has logged; {remedy}")
+        cache.omits_times = True
+        return read()
 
 
 def _refuse_stacks(traces: list[Trace]) -> None:

@@ -54,3 +54,21 @@ class Suite(NamedTuple):
 
     skipped: tuple[str, ...]
     possible_runs: tuple[PossibleRun, ...]
+
+
+class Replays(NamedTuple):
+    """The outputs of cached Go tests in one file, numbered from 1. See `formats.go_replays`.
+
+    Attributes:
+        by_line: the replay of each line up to the last replayed one, or 0.
+        prefixes: for each replay in plain text, a regular expression for what a CI has put before its lines.
+        keeps_times: the file cannot be read without the times of its replays.
+    """
+
+    by_line: "array[int]"
+    prefixes: dict[int, str]
+    keeps_times: bool
+
+    def at(self, line: int) -> int:
+        """Return the replay of a line, or 0."""
+        return self.by_line[line] if line < len(self.by_line) else 0

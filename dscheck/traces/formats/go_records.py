@@ -66,6 +66,8 @@ def split_status(text: str, test: str = "") -> tuple[str, str]:
     is_prefix = printed.endswith(("\t", ": ", "| ", "] ", "> ", "Z "))  # `a_test.go:9: ` before a child's output
     if not printed.strip() or (is_prefix and not _starts_next_subtest(printed, text[len(printed) :], test)):
         return text, ""
+    if text.endswith("}") and object_or_none(text) is not None:  # Docker has wrapped the record of a status.
+        return text, ""
     return printed, text[len(printed) :]
 
 

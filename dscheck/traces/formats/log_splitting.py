@@ -102,18 +102,24 @@ def _by_package(block: LineBlock) -> Iterator[tuple[str, list[str], int]]:
         start = stop
 
 
-def _unwrapped(line: str) -> tuple[str, str]:
-    """Return the container of a line, and what was printed: the text behind its prefixes, or a record's message."""
+def without_prefixes(line: str) -> tuple[str, str]:
+    """Return the container of a line, and its text behind the prefixes of a CI and a container runtime."""
     if of_ci := _CI_PREFIX.match(line):
         line = line[of_ci.end() :]
     prefix, text = split_prefix(line)
     if prefix and CONTAINER not in prefix:  # A CI dates the output of Compose.
         prefix, text = split_prefix(text)
+    return prefix.get(CONTAINER, ""), text
+
+
+def _unwrapped(line: str) -> tuple[str, str]:
+    """Return the container of a line, and what was printed: the text behind its prefixes, or a record's message."""
+    container, text = without_prefixes(line)
     if of_go := go_record(text):
         text = of_go.members.get(OUTPUT, "")
     elif text.startswith("{") and (record := object_or_none(text)) is not None:
         text = message_text(record) or text
-    return prefix.get(CONTAINER, ""), text.rstrip("\r\n")
+    return container, text.rstrip("\r\n")
 
 
 class _Delimiter:

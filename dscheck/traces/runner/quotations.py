@@ -16,6 +16,7 @@ from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.reading.entries import LogEntry
 from dscheck.traces.reading.excerpts import entries_at
+from dscheck.traces.reading.go_cache import has_replay_time
 from dscheck.traces.reading.log_formats import LOG_FORMATS
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.rules.values import as_text
@@ -78,7 +79,7 @@ def _quoted(
     is_about_time = finding.kind == DURATIONS if finding.check == CONFORMANCE else finding.data.get("by_timestamps")
     times = {one.place: one.offset for one in finding.core if one.offset}
     if is_about_time and not times:
-        times = _times(own)
+        times = _times({place: entry for place, entry in own.items() if not has_replay_time(place)})
     keys = set(mapped) if is_of_rule(finding) else {*mapped, *FIELDS, *_WORD.findall(finding.reason)}
 
     def with_quote(witness: Witness) -> Witness:

@@ -1,0 +1,193 @@
+"""The times at which Go replays a cached test show only the order within its package."""
+
+import json
+
+import pytest
+
+import dscheck
+from dscheck.cli.commands import run
+
+pytestmark = pytest.mark.second_tier
+EVENTS = 'event begun = "ordered {n}"\nevent ended = "shipped {n}"\n'
+PAIRS = f"{EVENTS}rule r: forall a in begun, b in ended: a.n == b.n implies "
+DEADLINE = PAIRS + "b.ts - a.ts <= 1s"
+ORDER = PAIRS + "a -> b"
+LOCK = (
+    'event begun = "ordered {n}" as "node=w{n} lock=L hold=true"\n'
+    'event ended = "shipped {n}" as "node=w{n} lock=L hold=false"\n'
+)
+OVEN = """protocol Kitchen
+process Oven:
+    timer done = 2s
+    action bake:
+        start done
+    on timeout done:
+        pass
+"""
+TIMELY = "0.1 ordered 1, 0.4 shipped 1, 0.5 ordered 2, 0.8 shipped 2"
+LATE = "0.1 ordered 1, 0.4 shipped 1, 0.5 ordered 2, 3.5 shipped 2"
+OTHER = "1.1 ordered 3, 1.4 shipped 3"
+FIELDS = ", ".join(
+    f"{second} node={node} lock=L hold={holds}"
+    for second, node, holds in [(0.1, "a", "true"), (0.2, "a", "false"), (0.3, "b", "true"), (3.5, "b", "false")]
+)
+
+
+def package(prints: str, name: str = "depot", *, cached: bool = True, dated: bool = True) -> list[dict]:
+    """Return the records of a package. Each print begins with its true second. A replay has no `Time` yet."""
+    lines = [("0.0", "=== RUN   TestA")]
+    for second, text in (one.split(" ", 1) for one in prints.split(", ")):
+        lines.append((second, f"2026/03/04 10:00:0{second}00001 {text}" if dated else f"    a_test.go:9: {text}"))
+    lines.append(("9.0", f"ok  \t{name}\t{'(cached)' if cached else '9.0s'}\tcoverage: 80.0% of statements"))
+    return [
+        {
+            "Time": not cached and f"2026-03-04T10:00:0{second}00001001Z",
+            "Action": "output",
+            "Package": name,
+            "Output": f"{text}\n",
+        }
+        for second, text in lines
+    ]
+
+
+def undated(prints: str, name: str = "depot") -> list[dict]:
+    return package(prints, name, dated=False)
+
+
+def compact(record: dict) -> str:
+    return json.dumps(record, separators=(",", ":"))
+
+
+def written(folder, records: list[dict], wrap=compact):
+    replayed = (one | {"Time": one["Time"] or f"2026-03-04T10:45:00.000{at:03}001Z"} for at, one in enumerate(records))
+    (folder / "test.log").write_text("".join(f"{wrap(one)}\n" for one in replayed), "utf-8")
+    return folder / "test.log"
+
+
+def outcome_of(log, rules: str, **options) -> str:
+    """Verify a log. No report may show the time of a replay, and each unknown one must have the remedy."""
+    if rules:
+        options["rules"] = log.with_name("rules.dsc")
+        options["rules"].write_text(rules, "utf-8")
+    report = dscheck.verify(log, strict=True, **options)
+    assert not report.errors, str(report)
+    assert "10:45" not in str(report)
+    assert "= 0.000001s" not in str(report)
+    assert report.outcome != "unknown" or "-count=1" in str(report), str(report)
+    return report.outcome
+
+
+SPLIT = undated("2.1 ordered 1") + undated("1.1 shipped 1", "b")
+DATED_SPLIT = package("2.1 ordered 1") + package("1.1 shipped 1", "b")
+CASES = {
+    "no own times": (undated(LATE), DEADLINE, "unknown"),
+    "t.Log after a dated line": (package("0.1 up")[:-1] + undated(LATE)[1:], DEADLINE, "unknown"),
+    "wait": (package(TIMELY), PAIRS + "b.ts - a.ts >= 200ms", "accepted"),
+    "date": (package(TIMELY), PAIRS + 'a.ts >= "2026-03-04 10:30"', "rejected"),
+    "elapsed": (package(LATE), PAIRS + "elapsed(b) < 1s", "rejected"),
+    "durations without a number": (undated(LATE), PAIRS + "b.ts - a.ts > a.ts - b.ts", "unknown"),
+    "order": (undated(LATE), PAIRS + "a -> b and a.ts < b.ts", "accepted"),
+    "reversed order": (undated(LATE), PAIRS + "b.ts < a.ts", "rejected"),
+    "order within each package": (undated(LATE) + undated(OTHER, "b"), ORDER, "accepted"),
+    "order between packages": (SPLIT, ORDER, "unknown"),
+    "times between packages": (DATED_SPLIT, PAIRS + "a.ts < b.ts", "rejected"),
+    "one node in two packages": (
+        package("0.1 ordered 1, 2.1 ordered 1") + package("1.1 shipped 1, 3.1 shipped 1", "b"),
+        ORDER.replace("{n}", "{node}").replace(".n", ".node"),
+        "unknown",
+    ),
+    "tie between packages": (package("1.1 ordered 1") + package("1.1 shipped 1", "b"), ORDER, "unknown"),
+    "fresh violation beside a replay": (package(LATE, cached=False) + undated(OTHER, "b"), DEADLINE, "rejected"),
+    "earlier fresh call": (package(TIMELY, cached=False, dated=False) + undated("0.1 idle"), DEADLINE, "accepted"),
+    "later fresh call": (undated(LATE) + package(OTHER, cached=False), DEADLINE, "unknown"),
+    "summary of a child": (
+        [*package(LATE)[:-1], package(OTHER, "child", cached=False)[-1] | {"Package": "depot"}, package(LATE)[-1]],
+        DEADLINE,
+        "rejected",
+    ),
+    "a condition selects one package": (
+        undated(LATE) + undated(OTHER, "b"),
+        ORDER.replace("a.n == b.n", "a.n == 1 and b.n == 2"),
+        "accepted",
+    ),
+    "a condition exempts undated events": (
+        package(OTHER) + undated(LATE, "b"),
+        DEADLINE.replace("implies", "and a.ts != none and b.ts != none implies"),
+        "unknown",
+    ),
+    "the cause is in a later package": (
+        undated("2.1 shipped 1") + undated("1.1 ordered 1", "b"),
+        f"{EVENTS}rule r: forall b in ended: exists a in begun: a -> b",
+        "unknown",
+    ),
+    "lock": (undated(LATE), LOCK, "accepted"),
+    "overlap": (undated("0.1 ordered 1, 0.2 ordered 2, 0.3 shipped 1, 0.4 shipped 2"), LOCK, "rejected"),
+    "packages overlap": (package(LATE) + package(OTHER, "b"), LOCK, "rejected"),
+    "packages take turns": (package(OTHER, "b") + package(TIMELY), LOCK, "accepted"),
+    "undated packages share a lock": (undated(LATE) + undated(OTHER, "b"), LOCK, "unknown"),
+    "a lock for each package": (undated(LATE) + undated(TIMELY, "b"), LOCK.replace("=L", "={Package}"), "accepted"),
+}
+
+
+@pytest.mark.parametrize(("records", "rules", "outcome"), CASES.values(), ids=CASES)
+def test_only_the_order_within_a_package_is_trusted(tmp_path, records, rules, outcome):
+    assert outcome_of(written(tmp_path, records), rules) == outcome
+
+
+WRAPPERS = {
+    "records": compact,
+    "docker": lambda one: compact({"log": compact(one) + "\n", "stream": "stdout", "time": one["Time"]}),
+    "compose": lambda one: f"tests-1  | {one['Time']} {compact(one)}",
+    "github": lambda one: f"test\tRun go test\t{one['Time']} {compact(one)}",
+    "jenkins": lambda one: f"[{one['Time']}] {compact(one)}",
+    "text in a CI": lambda one: f"{one['Time']} {one['Output'][:-1]}",
+    "text in docker": lambda one: compact({"log": one["Output"], "stream": "stdout", "time": one["Time"]}),
+}
+
+
+@pytest.mark.parametrize("wrap", WRAPPERS.values(), ids=WRAPPERS)
+def test_deadline_is_decided_by_the_logger(tmp_path, wrap):
+    assert outcome_of(written(tmp_path, package(TIMELY), wrap), DEADLINE) == "accepted"
+    assert outcome_of(written(tmp_path, package(LATE), wrap), DEADLINE, delimiter="^=== RUN") == "rejected"
+    assert outcome_of(written(tmp_path, undated(LATE), wrap), DEADLINE) == "unknown"
+
+
+@pytest.mark.parametrize("indent", [None, 2])
+def test_array_of_records_keeps_only_its_order(tmp_path, indent):
+    log = written(tmp_path, package(LATE))
+    log.write_text(json.dumps(list(map(json.loads, log.read_text("utf-8").splitlines())), indent=indent), "utf-8")
+    assert outcome_of(log, DEADLINE) == "unknown"
+    assert outcome_of(log, ORDER) == "accepted"
+
+
+@pytest.mark.parametrize(
+    ("records", "outcome"), [(package(TIMELY), "accepted"), (package(LATE), "rejected"), (undated(LATE), "unknown")]
+)
+@pytest.mark.parametrize("options", [{"lease": "1s"}, {"mapping": "header.lease = 1s\nheader.order = total\n"}])
+def test_lease_is_decided_by_the_logger(tmp_path, records, outcome, options):
+    assert outcome_of(written(tmp_path, records), LOCK, **options) == outcome
+
+
+def test_delay_is_decided_by_the_logger(tmp_path):
+    log = written(tmp_path, package("0.1 node=a kind=send msg=m1, 3.1 node=b kind=recv msg=m1"))
+    assert outcome_of(log, "", skew=0, delay_max="1s") == "rejected"
+
+
+@pytest.mark.parametrize(("second", "outcome"), [(2.1, "accepted"), (5.1, "rejected")])
+def test_durations_of_a_spec_are_decided_by_the_logger(tmp_path, second, outcome):
+    spec = tmp_path / "oven.dsc"
+    spec.write_text(OVEN, "utf-8")
+    log = written(tmp_path, package(f"0.1 node=Oven action=bake, {second} node=Oven action=done"))
+    assert outcome_of(log, "", spec=spec, durations=True) == outcome
+
+
+def test_trace_in_memory_keeps_only_its_order(tmp_path):
+    trace = dscheck.read_trace(written(tmp_path, package(FIELDS)))
+    assert dscheck.verify(trace).outcome == "accepted"
+    assert dscheck.verify(trace, lease="1s").outcome == "unknown"
+
+
+def test_converted_trace_has_the_times_of_the_logger(tmp_path):
+    converted = tmp_path / "trace.jsonl"
+    assert run(["convert", str(written(tmp_path, package(FIELDS))), "-o", str(converted)]) == 0
+    assert dscheck.verify(converted, lease="1s").outcome == "rejected"
