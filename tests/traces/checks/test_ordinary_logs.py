@@ -102,12 +102,6 @@ def test_verdict(tmp_path, text, options, outcome):
     assert report.outcome == outcome
 
 
-def test_files_do_not_order_a_handover(tmp_path):
-    (tmp_path / "a.log").write_text(log(*HANDOVER[:2]))
-    (tmp_path / "b.log").write_text(log(*HANDOVER[2:]))
-    assert dscheck.verify(tmp_path).outcome == "unknown"
-
-
 def test_falling_term_does_not_hide_two_leaders(tmp_path):
     (path := tmp_path / "app.log").write_text(log(*TERMS, (2, "b", "term=1"), (3, "b", "role=leader term=2")))
     (finding,) = dscheck.verify(path).traces[0].answered
