@@ -22,6 +22,7 @@ from dscheck.language.syntax.traversal import walk
 from dscheck.model.analysis.failures import can_fail
 from dscheck.model.analysis.intervals import as_interval, cardinality
 from dscheck.model.analysis.read_sets import reads_in, writes_in
+from dscheck.model.analysis.traversal import conjuncts, free_names
 from dscheck.model.domains import Int, Map, Set, Tuple, members
 from dscheck.model.effects import Effects, ForEach, If, Note
 from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Let, Literal, Quantified
@@ -31,7 +32,7 @@ from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunct
 from dscheck.model.lowering.deliveries import handler_scope, has_ordinary_handler, redelivery
 from dscheck.model.lowering.expressions import lower_condition, lower_expression
 from dscheck.model.lowering.failure_conditions import compare, failure_condition
-from dscheck.model.lowering.persistent_messages import Ends, mailbox_of, may_repeat
+from dscheck.model.lowering.persistent_messages import Ends, mailbox_of, may_repeat, runs_once
 from dscheck.model.lowering.rules import (
     ProcessStep,
     bodies,
@@ -40,8 +41,9 @@ from dscheck.model.lowering.rules import (
     handler_steps,
     self_parameter,
 )
+from dscheck.model.lowering.signatures import needs_signatures
 from dscheck.model.range_checks import fit
-from dscheck.model.system import Parameter, Rule
+from dscheck.model.system import Parameter, QuorumGuard, Rule
 
 MAX_SENDERS = 12
 """The limit for a quorum that binds its senders, because every subset is enumerated."""
@@ -97,6 +99,25 @@ class Quorum:
         self.vote = self._vote() if handler.varying else message_of(lowering, self.kind, (*self.shared.values(),), None)
         self.when = lower_condition(lowering, handler.when, self.scope)
         self.bodies = bodies(lowering, handler.body, self.scope)
+        self.head = QuorumGuard(
+            handler.span,
+            self.kind,
+            self.mail.tally.variable,
+            self.threshold,
+            conjunction(*filter(self._depends_only_on_state, conjuncts(self.when))),
+            reads_votes=self._reads_votes(),
+            runs_once=runs_once(lowering, handler, info.name),
+        )
+
+    def _depends_only_on_state(self, condition: Expression) -> bool:
+        """Return whether a condition has a value without a choice of senders or signatures."""
+        known = {self.own.name, *(field.name for field in self.shared.values())}
+        return free_names(condition) <= known and not needs_signatures(condition, ())
+
+    def _reads_votes(self) -> bool:
+        """Return whether the handler has an `each` field, or uses the name after `from`."""
+        sender = self.handler.sender
+        return bool(self.handler.varying) or (sender is not None and syntax.Name(sender.name) in walk(self.handler))
 
     def _list_ignored_sets(self, least: int) -> None:
         """List the other process sets with enough Byzantine members for a quorum, unless the handler names its set."""
@@ -146,7 +167,7 @@ class Quorum:
         handler = self.handler
         size = len(self.everybody)
         name = "senders" if handler.sender is None else handler.sender.name
-        is_read = handler.varying or (handler.sender is not None and syntax.Name(name) in walk(handler))
+        is_read = self._reads_votes()
         # Which votes were delivered is irrelevant if they form a quorum for every later step that counts them.
         is_reused = len(self.mail.quorums) > 1 or self.may_be_byzantine or bool(reads_in(self.threshold))
         # A vote that is late, or outside the named senders, could run the handler again. Only `quiet` sees that.
@@ -239,6 +260,7 @@ class Quorum:
             handler.fairness,
             span=handler.span,
             about=self.kind,
+            quorum=self.head,
             threshold=self.threshold if self.named is None else None,
             sender_name=handler.sender.name if handler.sender else "",
             field_names=tuple(parameter.name for parameter in handler.parameters),

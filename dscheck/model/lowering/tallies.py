@@ -134,6 +134,7 @@ class _TalliedQuorum(Quorum):
             body=(*delivery.body, *plain),
             fairness=self.handler.fairness,
             span=self.handler.span,
+            quorum=self.head,
             common_fields=tuple((field.name, at) for at, field in self.shared.items()),
             field_names=tuple(parameter.name for parameter in self.handler.parameters),
         )
