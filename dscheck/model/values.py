@@ -1,11 +1,14 @@
 """Formats values as text and as JSON, according to their domain."""
 
+from collections.abc import Mapping
 from typing import Any, assert_never
 
 from dscheck.base.time_units import time_text
 from dscheck.model import domains
 from dscheck.model.domains import Domain, Value, order_key
 from dscheck.model.physical_time import DIFFERENCE, KNOWN_IN, TIME
+
+NodeNames = Mapping[tuple[str, int], str]  # by process set and index
 
 
 def _show_time(variable: int, shift: Value) -> str:
@@ -16,11 +19,15 @@ def _show_time(variable: int, shift: Value) -> str:
     return (f"t{variable}" if variable > 0 else "now") + (f"{shift:+}" if shift else "")
 
 
-def show(value: Value, domain: Domain, singletons: frozenset[str] = frozenset()) -> str:
-    """Format a value in the notation of the spec language. Processes in `singletons` get no index."""
+def show(value: Value, domain: Domain, singletons: frozenset[str] = frozenset(), names: NodeNames | None = None) -> str:
+    """Format a value in the notation of the spec language. Processes in `singletons` get no index.
+
+    Args:
+        names: replace those of some processes.
+    """
 
     def text(item: Value, of: Domain) -> str:
-        return show(item, of, singletons)
+        return show(item, of, singletons, names)
 
     if value is None:
         return "none"
@@ -29,6 +36,8 @@ def show(value: Value, domain: Domain, singletons: frozenset[str] = frozenset())
             return "true" if value else "false"
         case domains.Int() | domains.Stamp() | domains.Enum():
             return str(value)
+        case domains.Id(process) if names and (process, value) in names:
+            return names[process, value]
         case domains.Id(process):
             return process if process in singletons else f"{process}[{value}]"
         case domains.Optional(inner):
@@ -53,17 +62,21 @@ def show(value: Value, domain: Domain, singletons: frozenset[str] = frozenset())
         case domains.Tuple(items):
             return f"({', '.join(text(v, d) for d, v in zip(items, value, strict=True))})"
         case domains.Message():
-            return show_message(value, domain, singletons)
+            return show_message(value, domain, singletons, names)
         case domains.Vector():
             return "[" + ", ".join(map(str, value)) + "]"
         case _:
             assert_never(domain)
 
 
-def show_message(value: Value, domain: domains.Message, singletons: frozenset[str] = frozenset()) -> str:
+def show_message(
+    value: Value, domain: domains.Message, singletons: frozenset[str] = frozenset(), names: NodeNames | None = None
+) -> str:
     """Format a message as `Request(3)`. A clock field is appended as `@3`, and other generated fields are hidden."""
     kind = domain.kind(value[0])
-    shown = [(name, show(field, of, singletons)) for (name, of), field in zip(kind.fields, value[1:], strict=True)]
+    shown = [
+        (name, show(field, of, singletons, names)) for (name, of), field in zip(kind.fields, value[1:], strict=True)
+    ]
     plain = ", ".join(text for _, text in shown[: len(kind.declared_fields)])
     hidden = "".join(f" @{text}" for name, text in shown if name.startswith("@"))
     return f"{value[0]}({plain}){hidden}" if plain else f"{value[0]}{hidden}"

@@ -33,7 +33,6 @@ from dscheck.model.layout import State
 from dscheck.model.physical_time import LIVENESS_FLAG
 from dscheck.model.real_time import WAITING
 from dscheck.model.system import System
-from dscheck.model.values import show
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.data_flow import slots_read
 from dscheck.semantics.distance import distance
@@ -116,8 +115,8 @@ def _finished(reasons: Iterable[Reason], scope: EvaluationScope) -> tuple[Reason
     }
 
     def annotated(reason: Reason) -> Reason:
-        owner, dot, _ = reason.text.partition(".")
-        if dot and owner in unmentioned and not reason.because:
+        owner = next((name for name in unmentioned if reason.text.startswith(owned(name, ""))), None)
+        if owner is not None and not reason.because:
             unmentioned.remove(owner)
             return replace(reason, because=(Reason(f"{owner} has crashed", ""),))
         return replace(reason, because=tuple(map(annotated, reason.because)))
@@ -150,6 +149,18 @@ def _deduplicate(reasons: Iterable[Reason], reported: list[Reason]) -> Iterator[
             yield replace(reason, because=tuple(_deduplicate(reason.because, reported)))
 
 
+def owned(owner: str, variable: str) -> str:
+    """Qualify a variable with its process: `Node[0].mode`, or `node 2's mode` if the name has several words."""
+    return f"{owner}'s {variable}" if " " in owner else f"{owner}.{variable}"
+
+
+def written_binder(system: System, expression: Quantified | Collected) -> str:
+    """Return a bound name as it was written. The lowering numbers a name that hides another, as in `p_2`."""
+    written = re.findall(r"\w+", "" if expression.span is None else system.source.slice(expression.span))
+    plain = re.sub(r"_\d+$", "", expression.name)
+    return plain if plain in written and expression.name not in written else expression.name.removesuffix("·")
+
+
 def entry_text(system: System, variable: str, indices: tuple[int, ...]) -> str:
     """Return the display name of a variable's entry, such as `Node[0].mode` or `network Node[0]->Lock`."""
     declared = system.variable(variable)
@@ -161,7 +172,7 @@ def entry_text(system: System, variable: str, indices: tuple[int, ...]) -> str:
         return f"{owners[0]} {declared.role}"
     first, dot, rest = variable.partition(".")
     if dot and first == domains[0].process:
-        return f"{owners[0]}.{rest}" + "".join(f"[{owner}]" for owner in owners[1:])
+        return owned(owners[0], rest) + "".join(f"[{owner}]" for owner in owners[1:])
     return f"{variable.partition(' ')[0]} {'->'.join(owners)}"
 
 
@@ -267,7 +278,7 @@ class _Explanation:
             for element in elements(inner.over, scope):
                 deeper = scope.bind(inner.name, element)
                 if self._value(inner.body, deeper) == decisive:
-                    bindings.append(f"{self._binder(inner)} = {self._element(element, domain, scope)}")
+                    bindings.append(f"{written_binder(self.system, inner)} = {self._element(element, domain, scope)}")
                     scope = deeper
                     inner = inner.body
                     break
@@ -284,7 +295,11 @@ class _Explanation:
             return
         for element in tried:
             reasons = tuple(self.reasons(formula.body, scope.bind(formula.name, element)))
-            yield Reason(f"for {self._binder(formula)} = {self._element(element, domain, scope)}", "false", reasons)
+            yield Reason(
+                f"for {written_binder(self.system, formula)} = {self._element(element, domain, scope)}",
+                "false",
+                reasons,
+            )
 
     def _describe(
         self, expression: Expression, scope: EvaluationScope, because: tuple[Reason, ...] = ()
@@ -427,7 +442,7 @@ class _Explanation:
         variables = self._variables([*deciding, (expression.over, scope)])
         is_repeated = expression.kind in {"set", "list"} and not has_values and _CRASHED not in "".join(shown)
         if shown and not is_repeated and not expression.name.endswith("·"):
-            yield Reason(self._binder(expression), ", ".join(shown), (), variables)
+            yield Reason(written_binder(self.system, expression), ", ".join(shown), (), variables)
         elif expression.span is not None:  # The value already shows the elements.
             yield Reason(
                 self._text(expression), self._show(self._value(expression, scope), expression.domain), (), variables
@@ -438,12 +453,6 @@ class _Explanation:
         read = (scope.layout.slots[slot] for part, scope in expressions for slot in sorted(slots_read(part, scope)))
         assigned = ((variable.name, indices) for variable, indices in read if variable.role in _ASSIGNED_ROLES)
         return tuple(entry_text(self.system, *entry) for entry in dict.fromkeys(assigned))
-
-    def _binder(self, expression: Quantified | Collected) -> str:
-        """Return a bound name as it was written. The lowering numbers a name that hides another, as in `p_2`."""
-        written = re.findall(r"\w+", self._text(expression))
-        plain = re.sub(r"_\d+$", "", expression.name)
-        return plain if plain in written and expression.name not in written else expression.name.removesuffix("·")
 
     def _element(self, element: Value, domain: Domain, scope: EvaluationScope) -> str:
         """Format the value of a bound name, and mark a process that is down."""
@@ -457,7 +466,7 @@ class _Explanation:
             return None
 
     def _show(self, value: Value, domain: Domain) -> str:
-        return "no value" if value is None and not _has_none(domain) else show(value, domain, self.system.singletons)
+        return "no value" if value is None and not _has_none(domain) else self.system.value_text(value, domain)
 
     def _text(self, expression: Expression) -> str:
         return "" if expression.span is None else self.system.source.slice(expression.span)

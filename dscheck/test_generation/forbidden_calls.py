@@ -10,8 +10,8 @@ from dscheck.model.analysis.traversal import conjuncts, parts_of
 from dscheck.model.expressions import Expression, Invoke, Read
 from dscheck.model.layout import State
 from dscheck.model.system import Rule, System, WrittenGuard
+from dscheck.semantics.comparisons import values_compared
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, evaluate, scope_of
-from dscheck.semantics.explain import values_read
 from dscheck.semantics.step import Binding, Transition, parameter_bindings
 from dscheck.test_generation.labelled import Label, SpecRuns
 
@@ -77,7 +77,7 @@ def describe_guard(system: System, label: Label, state: State) -> tuple[str, str
     """Return the guard of a forbidden call with its location, and the values that make it false."""
     when = _guard(system, label.transition.rule)
     source = system.source
-    values = values_read(when.condition, _scope(system, state, label.transition.bindings))
+    values = values_compared(when.condition, _scope(system, state, label.transition.bindings))
     return f"`{source.words(when.span)}` is false ({source.path}:{source.line_of(when.span)})", ", ".join(values)
 
 

@@ -110,7 +110,7 @@ def test_unsent_message_gets_the_branch_of_its_sender(tmp_path):
     log = " ; ".join(f"Server got Request from client{n} ; client{n} got Grant from Server" for n in (1, 2))
     text = str(verified(tmp_path, GOT, log, spec=SPECS / "centralized_lock.dsc", order="total"))
     assert "`holder == none` is false" in text
-    assert text.count("client2 got Grant") + text.count("client2 receives Grant") == 1
+    assert text.count("client2 got Grant") == 1
 
 
 def test_unsent_message_gets_the_guard_of_its_sender(tmp_path):

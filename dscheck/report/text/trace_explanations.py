@@ -6,7 +6,7 @@ from dataclasses import replace
 from math import inf
 
 from dscheck.report.text.columns import printable
-from dscheck.traces.finding import TraceFinding, Witness, is_of_rule
+from dscheck.traces.finding import DETAIL, TraceFinding, Witness, is_of_rule, without_details
 from dscheck.traces.verdict import TraceResult
 
 _ENDS_OF_DURATION = {"starts it": -1, "before its start": -1, "after its start": -1, "ends it": 1}  # as sort keys
@@ -32,9 +32,9 @@ def statement_of(finding: TraceFinding) -> str:
     return "" if finding.why and finding.why[0].startswith(f"{finding.statement}  ") else finding.statement
 
 
-def reason_beside_core(finding: TraceFinding) -> str:
+def reason_beside_core(finding: TraceFinding, *, with_details: bool = False) -> str:
     """Return the reason without the descriptions of the events that the core quotes."""
-    reason = finding.reason
+    reason = finding.reason.replace(f"\n  {DETAIL}", "\n  ") if with_details else without_details(finding.reason)
     for event in core_of(finding):
         if event.quote:
             described = f"{event.place}: {event.text}"

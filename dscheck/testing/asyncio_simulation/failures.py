@@ -17,7 +17,7 @@ from dscheck.testing.asyncio_simulation.event_log import Record
 from dscheck.testing.asyncio_simulation.limits import RunLimits
 from dscheck.testing.asyncio_simulation.runner import Diverged, Run, Runner, Schedule
 from dscheck.testing.asyncio_simulation.timeline import message_labels, timeline
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.recorder import save_trace
 
@@ -194,7 +194,7 @@ def _explanations(rejections: Sequence[TraceFinding]) -> Iterator[str]:
     from dscheck.report.text.spacetime_as_text import diagram_as_text
 
     for finding in rejections:
-        yield finding.reason
+        yield without_details(finding.reason)
         if finding.diagram is not None:
             yield diagram_as_text(finding.diagram).rstrip()
 

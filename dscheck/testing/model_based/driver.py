@@ -36,7 +36,7 @@ from dscheck.testing.model_based.roles import Roles, WrongAdapter, roles_of
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.constraints import ObservedValue
 from dscheck.traces.events.event import NETWORK, Event, Place, Trace, TraceHeader
-from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.finding import TraceOutcome, without_details
 from dscheck.traces.recorder import save_trace
 
 MAX_CANDIDATE_STATES = 20_000
@@ -644,7 +644,7 @@ def _rejection(runs: SpecRuns, trace: Trace, roles: Roles, *, invariants: bool) 
     """Return the reason for which `dscheck verify` rejects a trace, or None if it does not."""
     hidden = sorted(roles.spontaneous)
     finding = conforms(trace, runs.system, steps=runs.steps, hidden=hidden, invariants=invariants)
-    return finding.reason if finding.outcome is TraceOutcome.REJECTED else None
+    return without_details(finding.reason) if finding.outcome is TraceOutcome.REJECTED else None
 
 
 def _can_be_driven(label: Label, names: Iterable[str]) -> bool:

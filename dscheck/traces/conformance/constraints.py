@@ -92,14 +92,19 @@ class Mismatch:
         recorded: its value in the trace.
         spec: its value in the spec.
         domain: the domain of `spec`; None if both are already formatted, or `recorded` is a set of alternatives.
-        is_variable: it is a variable, and not a message or an argument.
+        slot: that of the variable; None for a message or an argument.
     """
 
     what: str
     recorded: Any
     spec: Any
     domain: Domain | None = None
-    is_variable: bool = False
+    slot: int | None = None
+
+    @property
+    def is_variable(self) -> bool:
+        """Whether a variable differs."""
+        return self.slot is not None
 
 
 _NO_VALUE: Any = object()

@@ -1,54 +1,47 @@
 """The findings for a trace that no execution matches, or whose execution violates a property.
 
-The core of a rejection consists of the event, the other end of its message, the last event that changed a variable
-which the explanation mentions, and the previous event of its node.
+The core of a rejection consists of the event, the steps and sends that its explanation mentions, the other end of its
+message, the events that set the variables shown, and the previous event of its node.
 """
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import islice, pairwise
-from typing import Any, NamedTuple
+from functools import partial
+from itertools import filterfalse, islice, pairwise
+from typing import Any
 
-from dscheck.base.explanation_errors import explanatory
 from dscheck.base.property_kinds import Method
-from dscheck.model.layout import State
 from dscheck.results.counterexample import Reason
-from dscheck.semantics.explain import entry_text, explain_formula, explain_goal
+from dscheck.semantics.evaluate import scope_of
+from dscheck.semantics.explain import explain_formula
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.conformance.causes import clock_advice, correspondence, last_changes, roles_of, slots_of
 from dscheck.traces.conformance.constraints import RecordedStep
-from dscheck.traces.conformance.enabling_steps import disabled_enabler
-from dscheck.traces.conformance.near_misses import NearMiss, NearMisses
+from dscheck.traces.conformance.near_misses import NearMisses
+from dscheck.traces.conformance.refusals import Refusal, RefusedStep
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchResult
 from dscheck.traces.conformance.send_causes import (
     describe_reading,
     describe_step,
+    later_sends,
+    recent_steps,
     step_behind_missing,
-    step_behind_surplus,
-    step_behind_unsent,
 )
-from dscheck.traces.conformance.step_matcher import StepMatcher
-from dscheck.traces.conformance.steps import Actor
+from dscheck.traces.conformance.steps import Process
 from dscheck.traces.conformance.unprinted_steps import UnprintedSteps
 from dscheck.traces.event_descriptions import described, witness
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import column_of, sequence_numbers
-from dscheck.traces.finding import UNPRINTED, TraceFinding, TraceOutcome, Witness, unconfirmed
+from dscheck.traces.finding import DETAIL, UNPRINTED, TraceFinding, TraceOutcome, Witness, unconfirmed
 
 NAME = "conformance"
 MISSING_SEND = "missing send"
-_MAX_LINE_LENGTH = 200
+_MAX_LINE_LENGTH = 300
 _MAX_SOURCES = 200  # search states that are compared with the event
-_MAX_EXPLANATIONS = 2
+_MAX_ALTERNATIVES = 3
+_MAX_DETAILS = 8  # candidate steps in the reason; the data of the finding lists all
 _MAX_REASONS = 8
-_MAX_CORE = 4
-
-
-class _Change(NamedTuple):
-    """The last recorded step that changed a variable, its search state, and whether no hidden step did so later."""
-
-    step: RecordedStep
-    matched: Explanation
-    is_last: bool
+_MAX_CORE = 6
 
 
 def rejected(kind: str, reason: str, core: Sequence[Witness] = (), **data: Any) -> TraceFinding:
@@ -60,6 +53,10 @@ def explain_rejection(trace: Trace, search: ConformanceSearch, found: SearchResu
     """Explain why the search could not match the next recorded step."""
     item, sources = _refused_step(search, found)
     finding = _explain_refusal(trace, search, item, sources)
+    if blocking := _blocking_step(search, item, sources):
+        # The kind and the event decide which other readings of the trace are tried, so only the explanation changes.
+        cause = _explain_refusal(trace, search, blocking, sources)
+        finding = replace(cause, kind=finding.kind, data={**finding.data, "refused": cause.data["refused"]})
     if not search.moves.habits.omits_steps:
         return finding
     unprinted = UnprintedSteps(search)
@@ -75,105 +72,69 @@ def explain_rejection(trace: Trace, search: ConformanceSearch, found: SearchResu
 def _explain_refusal(
     trace: Trace, search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation]
 ) -> TraceFinding:
-    system = search.moves.matcher.system
     if item.observes:
-        states = [candidate.state for candidate in sources]
-        quiet = [state for state in states if not search.moves.is_active(state)] if item.quiet else []
-        return _explain_observation(search.moves.matcher, item, quiet or states)
-    if (finding := _explain_missing_send(search, item, sources)) is not None:
+        return _explain_observation(trace, search, item, sources)
+    if (finding := _explain_missing_send(trace, search, item, sources)) is not None:
         return finding
-    follows_handler = step_behind_surplus(search, sources[0], item) is not None
-    misses = [
-        (NearMisses(search.moves, item, source.configuration).closest(follows_handler=follows_handler), source)
-        for source in sources
-    ]
-    misses.sort(key=lambda pair: pair[0].distance)
-    event = item.first.event
-    lines = [f"{_where(event)}{described(event)}: no step of {system.protocol} matches this event"]
-    refused = list(map(list, dict.fromkeys(miss.lines for miss, _ in misses)))[:_MAX_EXPLANATIONS]
-    best, source = misses[0]
-    core = {item.index: "refused"}
-    unsent: list[str] = []
-    if deciding := step_behind_surplus(search, source, item):
-        qualifier = "" if best.kind == "values" else "only "
-        refused = [[*describe_step(search, deciding, qualifier), *best.lines]]
-        core[deciding.item.index] = "decides what is sent"
-    elif unsent := _explain_unsent(search, item, sources, core):
-        refused = [unsent]
-    changes = list(_last_changes(search, "\n".join(refused[0]), source.path()))
-    if not unsent:
-        # Later sources have taken more hidden steps, such as the deliveries of the replies that were sent.
-        latest = next(miss for miss, _ in reversed(misses) if miss.lines == best.lines)
-        refused[0] += _inferred_steps(search, item, latest, changes)
-    causes = [line for own in refused for line in own]
-    text = "\n".join(causes)
-    mentioned = (one for one in search.moves.steps.actors if one and system.process_name(*one) in text)
-    lines += identities(search.moves.matcher, [item.actor, *mentioned])
-    lines += causes
-    if early := _send_ahead_of(search, item, source):
-        send = early.first.event
-        lines.append(f"{_where(send)}{described(send)} too early: that is part of `{event.action}`")
-        lines.append(
-            f"if the program only prints its line after those sends, do not record it as `action={event.action}`"
-        )
-        core[early.index] = "sent too early"
-    for index, role in _related_events(trace, event, changes):
-        core.setdefault(index, role)
-    witnesses = [witness(trace.events[index], role) for index, role in core.items()]
+    step = RefusedStep(search, item, sources)
+    refusal = step.explain()
+    others = [list(lines) for lines in step.candidate_steps() if not set(lines).issubset(refusal.lines)]
+    reason = _reason(trace, search, item.first.event, refusal, others)
+    core = _core_of_refusal(trace, search, item, refusal, sources[0])
     action = item.first.recorded_name()
-    return rejected(best.kind, joined(lines), witnesses, event=item.index, action=action, refused=refused)
+    return rejected(step.kind, reason, core, event=item.index, action=action, refused=[refusal.lines, *others])
 
 
-@explanatory
-def _inferred_steps(
-    search: ConformanceSearch, item: RecordedStep, miss: NearMiss, changes: Sequence[_Change]
-) -> Iterator[str]:
-    """Explain a refusal by a step that no event names: one that the search has taken, or one that it could not take."""
-    for change in changes:
-        if change.is_last and (reading := describe_reading(search, change.step, change.matched)):
-            yield from reading
-            return
-    if item.actor is None:
-        return
-    for unmet in miss.unmet:
-        if found := disabled_enabler(unmet, item.actor, UnprintedSteps(search).unlogged):
-            rule, guard = found
-            reasons = reason_lines(explain_goal(*guard))
-            yield f"an unlogged `{rule.name}` would establish that, but is disabled{':' if reasons else ''}"
-            yield from (f"  {line}" for line in reasons)
-            return
+def _reason(
+    trace: Trace, search: ConformanceSearch, event: Event, refusal: Refusal, others: Sequence[Sequence[str]] = ()
+) -> str:
+    """Join the parts of an explanation. The `others`, which are candidate steps, become details."""
+    lines = [_where(event) + refusal.headline, *refusal.lines]
+    lines += clock_advice(trace, search.moves, refusal.conditions)
+    lines += correspondence(search.moves.matcher.text, refusal.conditions)
+    if others:
+        lines.append(f"{DETAIL}candidate steps:")
+        lines += [f"{DETAIL}  {line}" for other in others[:_MAX_DETAILS] for line in other]
+    return joined(lines)
 
 
-def _explain_unsent(
-    search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation], core: dict[int, str]
-) -> list[str]:
-    """Say why the sender of a delivered message has not sent it, and add any event that decides this to the core."""
-    views = [NearMisses(search.moves, item, source.configuration) for source in sources]
-    sender = views[0].silent_sender()
-    if sender is None or not all(view.silent_sender() for view in views):
-        return []
-    matcher = search.moves.matcher
-    name = matcher.system.process_name(*sender)
-    head = f"{matcher.text.pattern(item.first)} cannot be delivered: in the spec, {name} has none in flight"
-    if deciding := step_behind_unsent(search, sources[0], item, sender):
-        core[deciding.item.index] = "decides what is sent"
-        return [head, *describe_step(search, deciding, "only ")]
-    misses = filter(None, (view.of_sender(sender) for view in views))
-    closest = min(misses, key=lambda miss: miss.distance, default=None)
-    return [head, *closest.lines] if closest else []
+def _core_of_refusal(
+    trace: Trace, search: ConformanceSearch, item: RecordedStep, refusal: Refusal, source: Explanation
+) -> list[Witness]:
+    event = item.first.event
+    roles = [(item.index, "refused"), *refusal.roles.items()]
+    roles += ((index, "the other end of the message") for index in _other_end(trace, event))
+    rules = search.moves.matcher.system.rules
+    restarts = [one for one in recent_steps(search, source, item.actor) if rules[one.transition.rule].kind == "recover"]
+    roles += ((one.item.index, "restarts") for one in restarts[:1] if one.item.first.event.seq > 1)
+    roles += roles_of(refusal.changes)
+    # A rejection is in doubt if it cites a line whose order is unknown, which the previous one may be.
+    if not refusal.roles or trace.unparsed:
+        roles += ((index, "previous event of that node") for index in _previous_at_node(trace, event))
+    return _witnesses(trace, roles)
 
 
-def _send_ahead_of(search: ConformanceSearch, action: RecordedStep, source: Explanation) -> RecordedStep | None:
-    """Return a send that belongs to a refused action but precedes its line, as `sends Reply` before `leaves`."""
-    if action.first.message or not action.first.event.action:
+def _witnesses(trace: Trace, roles: Sequence[tuple[int, str]]) -> list[Witness]:
+    """Present each event once, with the first of its roles."""
+    first: dict[int, str] = {}
+    for index, role in roles:
+        first.setdefault(index, role)
+    return [witness(trace.events[index], role) for index, role in first.items()]
+
+
+def _blocking_step(
+    search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation]
+) -> RecordedStep | None:
+    """If a step does match, return the step that stopped the search, which partial-order reduction put first."""
+
+    def matches(step: RecordedStep) -> bool:
+        return any(search.recorded_moves(source, step, step.index) for source in sources)
+
+    if not matches(item):
         return None
-    for new, old in pairwise(reversed(source.path())):
-        step = search.step_order.between(old.read, new.read)
-        if step is None or step.actor != action.actor:
-            continue
-        if new.passed:
-            return step if step.is_lone_send and step.rules == action.rules else None
-    return None
+    order = search.step_order
+    tried = order.following(sources[0].read, partial(search.moves.matching, sources[0].configuration))
+    return next(filterfalse(matches, (order.located(step, index) for step, index, _ in tried)), None)
 
 
 def _refused_step(search: ConformanceSearch, found: SearchResult) -> tuple[RecordedStep, list[Explanation]]:
@@ -195,35 +156,44 @@ def _refused_step(search: ConformanceSearch, found: SearchResult) -> tuple[Recor
 
 
 def _explain_missing_send(
-    search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation]
+    trace: Trace, search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation]
 ) -> TraceFinding | None:
     """Explain a step that matches, but leaves behind a message which the rest of the trace lacks."""
     moves = search.moves
     if moves.pending is None:
         return None
-    ways = ((source, after) for source in sources for after, _ in moves.matching(source.configuration, item))
-    for source, after in ways:
-        if (missing := moves.pending.missing(after.unrecorded, item.actor, item.index)) is None:
-            continue
-        deciding = step_behind_missing(search, source, missing)
-        assert deciding is not None  # The messages of `on start` are not required.
-        event = deciding.item.first.event
-        head = f"{_where(event)}{event.node} never sends {moves.matcher.text.message(missing)}"
-        own = describe_step(search, deciding)
-        advice = "if the program logs this send, or a failed attempt, in other words, record that line as a send too"
-        core = [witness(event, f"must send {missing.message[0]}"), witness(item.first.event, "continues without it")]
-        reason = joined((head, *identities(moves.matcher, missing.ends), *own, advice))
-        return rejected(MISSING_SEND, reason, core, refused=[own])
-    return None
-
-
-def identities(matcher: StepMatcher, processes: Collection[Actor]) -> Iterator[str]:
-    """Yield a line that names the nodes of some processes, unless they have the names of the spec."""
-    system = matcher.system
-    nodes = {actor: node for node, actor in reversed(list(matcher.names.actors.items()))}
-    names = {nodes[actor]: system.process_name(*actor) for actor in processes if actor and actor in nodes}
-    if clauses := [f"{node} is {name}" for node, name in names.items() if node != name]:
-        yield f"{', '.join(clauses)} of {system.protocol}"
+    ways = []
+    for source in sources:
+        successors = (after for after, _ in moves.matching(source.configuration, item))
+        lacking = (moves.pending.missing(after.unrecorded, item.actor, item.index) for after in successors)
+        ways += [(source, one) for one in lacking if one]
+    if not ways:
+        return None
+    source, missing = ways[0]
+    step = step_behind_missing(search, source, missing)
+    assert step is not None  # The messages of `on start` are not required.
+    text = moves.matcher.text
+    node = text.process(missing.sender)
+    refusal = Refusal(f"{node} does not send {text.message(missing)}, but should")
+    if reading := describe_reading(search, step.item, step.transition.rule, step.source):
+        refusal.add(search, reading, step.source)
+    refusal.add_step(search, step, source)
+    # The first of several missing messages may differ between the executions, although they all lack this one.
+    route = (missing.message[0], missing.ends)
+    others = [one for of, one in ways if route not in [(m.message[0], m.ends) for m in of.configuration.unrecorded]]
+    if others:
+        refusal.headline = f"{node} continues, but may not before it has finished its sends"
+        options = list(dict.fromkeys(map(text.message, others)))[: _MAX_ALTERNATIVES - 1]
+        refusal.lines += [f"{text.message(missing)} is missing, or in another execution {' or '.join(options)}"]
+    if missing.receiver in _silently_crashed(search, step.source):
+        refusal.lines.append(f"that is if {text.process(missing.receiver)} has crashed, which no line says")
+    refusal.lines.append("if another line logs this send or a failed attempt, record it as a send too")
+    roles = [*refusal.roles.items(), (item.index, f"continues without {missing.message[0]}")]
+    send = None if item.is_lone_send else next(later_sends(search, source, item), None)
+    if send and send.first.message and send.first.message.peer == missing.receiver:
+        roles.append((send.index, "its next send"))
+    core = _witnesses(trace, [*roles, *roles_of(refusal.changes)])
+    return rejected(MISSING_SEND, _reason(trace, search, step.item.first.event, refusal), core, refused=[refusal.lines])
 
 
 def presumed_down(search: ConformanceSearch, end: Explanation) -> list[str]:
@@ -232,12 +202,19 @@ def presumed_down(search: ConformanceSearch, end: Explanation) -> list[str]:
     if not moves.silent_crashes or not moves.ends_are_crashes:
         return []
     matcher = moves.matcher
-    slots = zip(matcher.layout.slots, end.state, strict=True)
-    down = {(one.indices[0].process, at[0]) for (one, at), is_up in slots if one.role == "up" and not is_up}
+    down = _silently_crashed(search, end)
     if moves.pending:
         down |= moves.pending.omitted_receivers(end.configuration.unrecorded)
     nodes = {actor: node for node, actor in reversed(list(matcher.names.actors.items()))}
     return [nodes.get(actor) or matcher.system.process_name(*actor) for actor in sorted(down)]
+
+
+def _silently_crashed(search: ConformanceSearch, end: Explanation) -> set[Process]:
+    """Return the processes that are down in a search state, if no event records a crash."""
+    if not search.moves.ends_are_crashes:
+        return set()
+    slots = zip(search.moves.matcher.layout.slots, end.state, strict=True)
+    return {(one.indices[0].process, at[0]) for (one, at), is_up in slots if one.role == "up" and not is_up}
 
 
 def unfinished_step(search: ConformanceSearch, end: Explanation) -> Doubt | None:
@@ -254,24 +231,41 @@ def unfinished_step(search: ConformanceSearch, end: Explanation) -> Doubt | None
         has_begun_sending = step.first.event.kind == "send"
         if missing and not has_begun_sending:
             event = step.first.event
-            lines = [f"{_where(event)}{event.node} must send {moves.matcher.text.message(missing)}, but its log ends."]
-            lines += identities(moves.matcher, missing.ends)
+            text = moves.matcher.text
+            lines = [
+                f"{_where(event)}{text.process(step.actor)} should send {text.message(missing)}, but its log ends."
+            ]
             if deciding := step_behind_missing(search, end, missing):
-                lines += describe_step(search, deciding)
+                lines += describe_step(search, deciding).lines
             remedy = "If the program hangs there, --finished rejects the run. If it was stopped, remove that last line."
             return Doubt(Cause.INCOMPLETE, joined(lines) + "\n", remedy, event.place)
     return None
 
 
-def _explain_observation(matcher: StepMatcher, item: RecordedStep, states: Sequence[State]) -> TraceFinding:
+def _explain_observation(
+    trace: Trace, search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation]
+) -> TraceFinding:
     """Explain how an observation differs from the closest of the possible states."""
-    event = item.first.event
-    nearest = min(
-        (list(matcher.variable_mismatches((*item.first.before, *item.first.after), state)) for state in states), key=len
-    )
-    text = matcher.text.differences(nearest) or "the spec reaches this state, but it is not quiescent"
-    head = f"{_where(event)}{matcher.system.protocol} cannot reach the observed state after the preceding steps"
-    return rejected("values", joined((head, text)), [witness(event, "refused")], event=item.index, refused=[[text]])
+    matcher = search.moves.matcher
+    if item.quiet:
+        sources = [source for source in sources if not search.moves.is_active(source.state)] or sources
+    observed = (*item.first.before, *item.first.after)
+    ways = [(list(matcher.variable_mismatches(observed, source.state)), source) for source in sources]
+    nearest, source = min(ways, key=lambda way: len(way[0]))
+    options = list(dict.fromkeys(matcher.text.differences(way) for way, _ in ways if len(way) == len(nearest)))
+    changes = last_changes(search, (one.slot for one in nearest if one.slot is not None), source)
+    refusal = Refusal(options[0], changes=changes)
+    if not nearest:
+        refusal.headline = "the program is at rest, but should take a further step"
+        refusal.lines = options = ["the spec reaches this state, but it is not quiescent"]
+    elif len(options) > 1:
+        refusal.headline = f"{matcher.text.deed(item)}, but may not be in that state here"
+        refusal.lines = [f"in one possible execution, {option}" for option in options[:_MAX_ALTERNATIVES]]
+    else:
+        refusal.lines = [f"{matcher.system.protocol} cannot reach the observed state after the preceding steps"]
+    reason = _reason(trace, search, item.first.event, refusal)
+    core = _core_of_refusal(trace, search, item, refusal, source)
+    return rejected("values", reason, core, event=item.index, refused=[[option] for option in options])
 
 
 def violation_finding(trace: Trace, search: ConformanceSearch, found: SearchResult) -> TraceFinding | None:
@@ -289,10 +283,13 @@ def violation_finding(trace: Trace, search: ConformanceSearch, found: SearchResu
         lines.append(f"by a hidden step, {'after' if any(steps) else 'before'} {_where(event)}{described(event)}")
     elif broken.method is Method.STEPS:
         lines.append(f"by {_where(event)}{described(event)}")
-    reasons = explain_formula(search.moves.matcher.system, broken.condition, violation.after, violation.before)
-    lines += reason_lines(reasons)
-    core = [witness(event, "broken here")]
-    core += (witness(trace.events[index], "before it") for index in _previous_at_node(trace, event))
+    text = search.moves.matcher.text
+    lines += reason_lines(explain_formula(text.system, broken.condition, violation.after, violation.before))
+    conditions = [(broken.condition, scope_of(text.system, violation.after, violation.before))]
+    lines += clock_advice(trace, search.moves, conditions)
+    lines += correspondence(text, conditions)
+    roles = [(item.index, "broken here"), *((index, "before it") for index in _previous_at_node(trace, event))]
+    core = _witnesses(trace, [*roles, *roles_of(last_changes(search, slots_of(conditions), path[at]))])
     return rejected(broken.kind, "\n  ".join(lines), core, property=broken.name)
 
 
@@ -307,29 +304,12 @@ def _reason_lines(reasons: Sequence[Reason]) -> Iterator[str]:
         yield from (f"  {line}" for line in _reason_lines(reason.because))
 
 
-def _last_changes(search: ConformanceSearch, text: str, path: Sequence[Explanation]) -> Iterator[_Change]:
-    """Yield the last recorded change of each variable whose value the explanation `text` of a refusal gives."""
-    matcher = search.moves.matcher
-    for slot, (variable, indices) in enumerate(matcher.layout.slots):
-        names = (matcher.text.slot(slot), entry_text(matcher.system, variable.name, indices))
-        if not any(f" {name} {verb} " in text for name in names for verb in ("is", "=")):
-            continue
-        changes = ((old, new) for new, old in pairwise(reversed(path)) if old.state[slot] != new.state[slot])
-        for later, (old, new) in enumerate(changes):
-            if step := search.step_order.between(old.read, new.read) or new.anticipated:
-                yield _Change(step, new, is_last=later == 0)
-                break
-
-
-def _related_events(trace: Trace, event: Event, changes: Sequence[_Change]) -> Iterator[tuple[int, str]]:
-    """Yield the index and the role of the events that help to understand why an event is refused."""
-    if event.msg is not None:
-        ends = enumerate(zip(column_of(trace.events, "msg"), column_of(trace.events, "kind"), strict=True))
-        others = [index for index, (msg, kind) in ends if msg == event.msg and kind != event.kind]
-        yield from ((index, "the other end of the message") for index in others[:1])
-    for change in changes:
-        yield change.step.index, "changed it last" if change.is_last else "changed it earlier"
-    yield from ((index, "previous event of that node") for index in _previous_at_node(trace, event))
+def _other_end(trace: Trace, event: Event) -> list[int]:
+    """Return the index of the send of a delivery or of the delivery of a send, if their id tells it."""
+    if event.msg is None:
+        return []
+    ends = enumerate(zip(column_of(trace.events, "msg"), column_of(trace.events, "kind"), strict=True))
+    return [index for index, (msg, kind) in ends if msg == event.msg and kind != event.kind][:1]
 
 
 def _previous_at_node(trace: Trace, event: Event) -> list[int]:

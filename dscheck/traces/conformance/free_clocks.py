@@ -85,6 +85,10 @@ class FreeClockSteps(Steps):
             nodes: list[str | None] = [node for node in recorded if node and actors.get(node) == process]
             self._numbers[process] = sorted({number for node in nodes or [None] for number in recorded.get(node, ())})
 
+    def clock_slot(self, process: Process) -> int:
+        """Return the slot of the Lamport clock of a process."""
+        return self._slots[process]
+
     def of(self, actor: Actor, state: State, rules: frozenset[int] | None = None) -> list[Transition]:
         """Return the enabled transitions of an actor, optionally only for some rules."""
         if actor is None:

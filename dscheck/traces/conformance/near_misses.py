@@ -13,8 +13,8 @@ from dscheck.model.analysis.traversal import conjuncts
 from dscheck.model.domains import Bool, Stamp, Value, clocks_in
 from dscheck.model.expressions import Expression, Read
 from dscheck.model.system import Rule
+from dscheck.semantics.comparisons import values_compared
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate, scope_of
-from dscheck.semantics.explain import values_read
 from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.branches import decisions
 from dscheck.traces.conformance.broadcasts import is_torn
@@ -32,7 +32,6 @@ _OUT_OF_ORDER = "the sends are recorded in another order than the spec puts them
 _OTHER_SENDS = "this event does not fit the other recorded sends of its node"
 _MAX_BINDINGS = 1_000
 _MAX_NAMES = 12
-_MAX_DISABLED = 3
 
 
 class _Rank(IntEnum):
@@ -47,12 +46,43 @@ class _Rank(IntEnum):
 
 
 class NearMiss(NamedTuple):
-    """Why a transition does not match. `kind` is that of the finding, and `unmet` has the false guards."""
+    """Why a transition does not match.
+
+    Attributes:
+        kind: that of the finding.
+        unmet: the false guard, if any.
+        requirement: the text of that guard.
+        where_required: replaces the first line where the `requirement` has been stated.
+        step: the transition, if it is enabled.
+        pending: instead, the unrecorded message of an earlier step with which a send was compared.
+    """
 
     distance: tuple[int, ...]
     lines: tuple[str, ...]
     kind: str = "not possible"
     unmet: tuple[Condition, ...] = ()
+    requirement: str = ""
+    where_required: str = ""
+    step: Transition | None = None
+    pending: SentMessage | None = None
+    mismatches: Sequence[Mismatch] = ()
+
+    @property
+    def is_disabled(self) -> bool:
+        """Whether a guard is false."""
+        return self.distance[0] in (_Rank.HANDLER, _Rank.GUARD)
+
+    @property
+    def is_placeholder(self) -> bool:
+        """Whether it stands for no step of the spec."""
+        return self.distance[0] is _Rank.NOTHING
+
+    @property
+    def differs_in_message(self) -> bool:
+        """Whether the kind, the receiver or a field of a message differs, and nothing else."""
+        fields = [one for one in self.mismatches if one.domain and not one.is_variable]
+        ends = [one for one in self.mismatches if one.what in ("the message", "the receiver")]
+        return 0 < len(self.mismatches) == len(fields) + len(ends)
 
     @property
     def lacks_message(self) -> bool:
@@ -75,18 +105,22 @@ class NearMisses:
 
     def __init__(self, moves: Moves, item: RecordedStep, source: Configuration) -> None:
         self._moves, self._item, self._source = moves, item, source
-        self._matcher, self._system, self._text = moves.matcher, moves.matcher.system, moves.matcher.text
+        self._matcher, self._system, self._text = moves.matcher, moves.matcher.text.system, moves.matcher.text
         self._is_delivery = item.first.event.kind == "recv"
         self._kinds = frozenset(item.first.message.kinds or ()) if item.first.message else frozenset[str]()
         self._known = {
             at: recorded_parameters(self._matcher, item, self._system.rules[at]) for at in sorted(item.rules)
         }
 
-    def closest(self, *, follows_handler: bool = False) -> NearMiss:
-        """Return the most informative explanation. If a send `follows_handler`, no delivery is missing."""
+    def closest(self) -> NearMiss:
+        """Return the most informative explanation."""
+        return min(self.all(), key=attrgetter("distance"))
+
+    def all(self, *, follows_handler: bool = False) -> list[NearMiss]:
+        """Return an explanation for each candidate step. If a send `follows_handler`, no delivery is missing."""
         misses = [NearMiss((_Rank.NOTHING,), ())] if follows_handler else list(self._unrecorded_delivery())
         if not (misses or self._known):
-            return self._no_such_step()
+            return [self._no_such_step()]
         misses += self._previous_sends()
         misses += self._overtaking()
         for at, known in self._known.items():
@@ -97,15 +131,7 @@ class NearMisses:
         text = f"{self._text.pattern(self._item.first)} cannot be delivered: none that fits is in flight"
         text += ", or next in its channel" if self._moves.tags.is_fifo else ""
         misses.append(NearMiss((_Rank.DELIVERY if self._is_delivery else _Rank.NOTHING,), (text,)))
-        best = min(misses, key=attrgetter("distance"))
-        if best.distance[0] is not _Rank.GUARD or not self._item.is_lone_send:
-            return best
-        # The event names no step, so any of these may be the one that the program took.
-        disabled = {miss.lines: miss for miss in misses if miss.distance[0] is _Rank.GUARD}.values()
-        if len(disabled) > _MAX_DISABLED:
-            return best
-        lines = tuple(line for miss in disabled for line in miss.lines)
-        return best._replace(lines=lines, unmet=tuple(guard for miss in disabled for guard in miss.unmet))
+        return misses
 
     def silent_sender(self) -> Process | None:
         """Return the only process that can have sent a delivered message, if it has none of that kind in flight."""
@@ -137,15 +163,17 @@ class NearMisses:
                 sent = self._matcher.sent(step)
                 if any(one.receiver == self._item.actor and one.message[0] in self._kinds for one in sent):
                     return NearMiss((_Rank.VARIABLES,), (f"`{rule.name}` would send it, but no event records that",))
-                if step.successor and (branches := decisions(self._system, steps.origin(state, step), step)):
-                    lines = (f"`{rule.name}` would not send it, because:", *(f"  {line}" for line in branches))
-                    misses.append(NearMiss((_Rank.HANDLER,), lines))
+                if step.successor and (why := decisions(self._text, steps.origin(state, step), step)).lines:
+                    lines = tuple(why.under(f"`{rule.name}` would not send it").lines)
+                    misses.append(NearMiss((_Rank.HANDLER,), lines, unmet=tuple(why.conditions)))
         return min(misses, key=attrgetter("distance"), default=None)
 
     def _sending_rules(self) -> list[int]:
         """Return the rules that may send the kind of the recorded message."""
         rules = self._system.rules
-        return [at for at, sent in enumerate(kinds_sent(self._system)) if self._kinds & sent and not rules[at].torn]
+        return [
+            at for at, sent in enumerate(kinds_sent(self._matcher.system)) if self._kinds & sent and not rules[at].torn
+        ]
 
     def _no_such_step(self) -> NearMiss:
         item, system = self._item, self._system
@@ -192,16 +220,20 @@ class NearMisses:
         bindings = {binding.name: binding.value for binding in step.bindings[: len(rule.parameters)]}
         handles_a_message = self._is_delivery and rule.kind == "arrival" and bool(bindings)
         if handles_a_message and not self._is_recorded_message(rule, bindings):
-            head = f"{self._text.pattern(item.first)} cannot be delivered; in the closest message that can:"
+            head = f"{self._text.pattern(item.first)} cannot be delivered; for the closest message that can,"
             return NearMiss(_distance(mismatches), (head, f"  {differences}"))
         steps = self._moves.steps
         least = steps.least_reading(state, step) if isinstance(steps, FreeClockSteps) else None
-        if least and _are_timestamps(mismatches):
-            text = f"`{rule.name}` reads `now`, which must exceed {least - 1}, a timestamp that this node has seen"
-            return NearMiss(_distance(mismatches), (f"{text}; {mismatches[0].recorded} is recorded",), "values")
-        if mismatches:
-            return NearMiss(_distance(mismatches), (f"`{rule.name}` is enabled, but {differences}",), "values")
-        return NearMiss(_distance(()), (self._refused_by_messages(step),))
+        if least and are_timestamps(mismatches):
+            text = f"{mismatches[0].what} is {mismatches[0].recorded}, but `{rule.name}` reads `now`, "
+            text += f"which should exceed {least - 1}, a timestamp that this node has seen"
+            if mismatches[0].is_variable:  # The value in the spec is only one of many.
+                return NearMiss(_distance(mismatches), (text,), "values")
+        elif mismatches:
+            text = f"for `{rule.name}`, {differences}"
+        else:
+            return NearMiss(_distance(()), (self._refused_by_messages(step),), step=step)
+        return NearMiss(_distance(mismatches), (text,), "values", step=step, mismatches=mismatches)
 
     def _refused_by_messages(self, step: Transition) -> str:
         """Explain why a transition with the recorded values does not fit the sends and deliveries before it."""
@@ -214,7 +246,11 @@ class NearMisses:
         ways = [] if is_counted else moves.delivering(item, source.tags, source, None, step)
         votes = source.votes if is_counted else next((votes for _, votes in ways), None)
         if votes is not None and (too_few := moves.deliveries.shortfall(source.state, step, votes)):
-            return f"`{name}` needs {too_few}"
+            needed, senders = too_few
+            names = ", ".join(map(self._text.process, senders))
+            received = f"only from {names}" if senders else "from nobody"
+            kind = self._system.rules[step.rule].about
+            return f"`{name}` needs a quorum of {needed}, but has received such a {kind} {received}"
         if (delivery := delivery_of(item)) is not None and not ways:
             return self._other_message(delivery)
         if any(event.is_broadcast for event in (item.first, *item.sends)):
@@ -269,15 +305,15 @@ class NearMisses:
             if send.torn is not None and send.torn != is_torn(matcher.system, sent):
                 mismatches.append(Mismatch("`torn`", str(send.torn).lower(), str(not send.torn).lower()))
             if send.is_broadcast and not matcher.broadcasts.containing(sent, mine):
-                mismatches.append(Mismatch("the other end", "a broadcast", "not every node"))
+                mismatches.append(Mismatch("the receiver", "every node", "only some"))
             name = self._sending_step(sent)
             differences = self._text.differences(mismatches) or self._conflict_of_sends(pending)
             step = "an earlier step" if sent.is_overtaken else "the previous step"
-            text = f"{step}, `{name}`, sends {self._text.message(sent)}: {differences}"
+            text = f"{step}, `{name}`, should send {self._text.message(sent)}: {differences}"
             lines = [text]
-            if isinstance(self._moves.steps, FreeClockSteps) and _are_timestamps(mismatches):
+            if isinstance(self._moves.steps, FreeClockSteps) and are_timestamps(mismatches):
                 lines.append("a step reads `now` once, and it exceeds every timestamp that the node has seen")
-            yield NearMiss(_distance(mismatches), tuple(lines), "values")
+            yield NearMiss(_distance(mismatches), tuple(lines), "values", pending=sent, mismatches=mismatches)
 
     def _has_recorded_ends(self, sent: SentMessage) -> bool:
         """Return whether a message has the kind and the receiver of the recorded one."""
@@ -293,7 +329,7 @@ class NearMisses:
         if not kinds:
             return
         head = f"the previous step sends no {' or '.join(sorted(kinds))} beyond those already recorded"
-        for at, (rule, sent) in enumerate(zip(self._system.rules, kinds_sent(self._system), strict=True)):
+        for at, (rule, sent) in enumerate(zip(self._system.rules, kinds_sent(self._matcher.system), strict=True)):
             is_handler = rule.kind == "arrival" and rule.process == item.actor[0] and not rule.torn
             could_send_it = is_handler and kinds & sent
             if could_send_it and at not in item.rules:
@@ -307,22 +343,33 @@ class NearMisses:
         if constant_truth(rule.guard) is False and len(self._known) > 1:
             return
         try:
-            obstacles = islice(self._obstacles(rule, 0, scope_of(self._system, state, state), known), _MAX_BINDINGS)
+            obstacles = islice(
+                self._obstacles(rule, 0, scope_of(self._system, state, layout=self._matcher.layout), known),
+                _MAX_BINDINGS,
+            )
             if (best := min(obstacles, key=attrgetter("distance"), default=None)) is None:
                 return
             is_explained = best.expression.span is not None or not best.text  # The count of a quorum is internal.
-            facts = values_read(best.expression, best.scope) if is_explained else []
+            facts = values_compared(best.expression, best.scope, MAX_VALUES) if is_explained else []
         except StepFailed as stopped:
             yield NearMiss((_Rank.GUARD, 1), (f"`{rule.name}` fails: {stopped.failed.failure.message}",))
             return
-        source = self._source_text(best.expression)
+        source = self._text.source(best.expression)
         head = f"`{rule.name}` needs {best.text}" if best.text else f"`{rule.name}` is disabled"
         is_internal_flag = not best.text and isinstance(best.expression, Read)
         if rule.kind == "timeout" and is_internal_flag:
-            head = f"`{rule.name}` needs a running timer"
-        lines = [f"  {fact}" for fact in facts[:MAX_VALUES] if fact != f"{source} = {source}"]
+            head = f"`{rule.name}` needs its timer, which is not running"
+            facts = []
+        lines = [f"  {fact}" for fact in facts if fact != f"{source} = {source}"]
         unmet = ((best.expression, best.scope),) if isinstance(best.expression.domain, Bool) else ()
-        yield NearMiss(best.distance, (f"{head}, but:" if lines else head, *lines), best.kind, unmet)
+        but = ", but:" if lines else ""
+        miss = NearMiss(best.distance, (head + but, *lines), best.kind, unmet)
+        if unmet and (span := best.expression.span):
+            line = self._system.source.line_of(span.calls[0] if span.calls else span)
+            miss = miss._replace(
+                requirement=source, where_required=f"`{rule.name}` needs that (line {line} of the spec){but}"
+            )
+        yield miss
 
     def _obstacles(self, rule: Rule, at: int, scope: EvaluationScope, known: Choices) -> Iterator[_Obstacle]:
         """Yield what disables a rule, for each way to bind its parameters from position `at` on."""
@@ -336,7 +383,7 @@ class NearMisses:
         if values or rule.kind == "arrival":
             return
         span = parameter.over.span  # That of an inlined function is its body.
-        over = self._system.source.words(span.calls[0]) if span and span.calls else self._source_text(parameter.over)
+        over = self._system.source.words(span.calls[0]) if span and span.calls else self._text.source(parameter.over)
         text = "a quorum" if rule.kind == "quorum" else f"{parameter.name} in {over}"
         if at in known and parameter.shown:
             recorded = self._item.first.message.fields if self._item.first.message else self._item.first.arguments
@@ -353,7 +400,7 @@ class NearMisses:
             if not evaluate(conjunct, scope):
                 is_count = rule.kind == "quorum" and conjunct.span is None and not isinstance(conjunct, Read)
                 text = "a quorum, and too few messages can have been delivered" if is_count else ""
-                yield _Obstacle((rank, -passed), text or self._source_text(conjunct), conjunct, scope)
+                yield _Obstacle((rank, -passed), text or self._text.source(conjunct), conjunct, scope)
                 return
 
     def _is_recorded_message(self, rule: Rule, bindings: Mapping[str, Value]) -> bool:
@@ -366,11 +413,9 @@ class NearMisses:
         receiver, sender = ((process_set(one.domain), bindings[one.name]) for one in rule.parameters[:2])
         return self._matcher.is_message(common, bindings["message"], (sender, receiver))
 
-    def _source_text(self, expression: Expression) -> str:
-        return "" if expression.span is None else self._system.source.words(expression.span)
 
-
-def _are_timestamps(mismatches: Sequence[Mismatch]) -> bool:
+def are_timestamps(mismatches: Sequence[Mismatch]) -> bool:
+    """Return whether Lamport timestamps differ, and nothing else."""
     return bool(mismatches) and all(one.domain and Stamp() in clocks_in(one.domain) for one in mismatches)
 
 

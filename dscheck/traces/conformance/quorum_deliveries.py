@@ -172,8 +172,8 @@ class RecordedDeliveries:
         vote = (sender, receiver, note.message)
         return votes | {vote} if (receiver[0], note.message[0]) in self._handlers and vote not in votes else votes
 
-    def shortfall(self, before: State, step: Transition, votes: Votes) -> str | None:
-        """Describe what a quorum handler lacks if it fires with too few of the `votes`, and return None otherwise."""
+    def shortfall(self, before: State, step: Transition, votes: Votes) -> tuple[int, list[Process]] | None:
+        """If a quorum handler fires with too few of the `votes`, return its threshold and the senders that it has."""
         if step.rule not in self._quorums:
             return None
         rule = self._system.rules[step.rule]
@@ -188,6 +188,4 @@ class RecordedDeliveries:
         needed = len(heard) if rule.threshold is None else evaluate(rule.threshold, scope)
         if len(senders) >= needed:
             return None
-        names = ", ".join(self._system.process_name(*entry) for entry in sorted(senders))
-        recorded = f"a delivery from {names} alone" if senders else f"no delivery of such a {rule.about}"
-        return f"a quorum of {needed}, and {recorded} is recorded"
+        return needed, sorted(senders)

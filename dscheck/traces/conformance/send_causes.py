@@ -1,29 +1,29 @@
 """Explains a surplus or missing send by the step that decided what the spec sends."""
 
 from collections.abc import Iterable, Iterator
-from itertools import islice
+from itertools import islice, takewhile
 from typing import NamedTuple
 
-from dscheck.base.wording import listed
 from dscheck.model.layout import State
 from dscheck.semantics.step import Transition
-from dscheck.traces.conformance.branches import decisions
+from dscheck.traces.conformance.branches import Grounds, decisions
 from dscheck.traces.conformance.candidates import kinds_sent
 from dscheck.traces.conformance.constraints import RecordedStep, SentMessage
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation
 from dscheck.traces.conformance.steps import Actor
 
 _MAX_STEPS_BACK = 20
-_MAX_MESSAGES = 4
+_MAX_DISTANCE = 200  # in steps, of a search for related sends
 _MAX_LINES = 10
 
 
 class DecidingStep(NamedTuple):
-    """A matched step, with its transition and the state before it."""
+    """A matched step, with its transition and the states of the spec and of the search before it."""
 
     item: RecordedStep
     state: State
     transition: Transition
+    source: Explanation
 
 
 def step_behind_surplus(search: ConformanceSearch, source: Explanation, send: RecordedStep) -> DecidingStep | None:
@@ -32,7 +32,7 @@ def step_behind_surplus(search: ConformanceSearch, source: Explanation, send: Re
     if not send.is_lone_send or pattern is None or not pattern.kinds:
         return None
     sent = kinds_sent(search.moves.steps.system)
-    recent = list(islice(_steps_back(search, source, send.actor), _MAX_STEPS_BACK))
+    recent = recent_steps(search, source, send.actor)
     requests = [step for step in recent if _is_delivery_from(step.item, pattern.peer)]
     deciding = next((step for step in (*requests, *recent[:1]) if pattern.kinds & sent[step.transition.rule]), None)
     if deciding is None or deciding is recent[0]:
@@ -44,7 +44,12 @@ def step_behind_surplus(search: ConformanceSearch, source: Explanation, send: Re
     # An older request that has had its reply says nothing about this send.
     kinds = pattern.kinds
     has_replied = has_reply(search.moves.matcher.sent(deciding.transition))
-    return None if has_replied and not has_reply(source.configuration.unrecorded) else deciding
+    if has_replied and not has_reply(source.configuration.unrecorded):
+        return None
+    # A request that was queued is answered by a step of another kind, such as a release.
+    since = takewhile(lambda step: step is not deciding, recent)
+    others = (step for step in since if step.transition.rule != deciding.transition.rule)
+    return next((step for step in others if kinds & sent[step.transition.rule]), deciding)
 
 
 def step_behind_unsent(
@@ -55,7 +60,7 @@ def step_behind_unsent(
     if pattern is None or not pattern.kinds:
         return None
     may_send = kinds_sent(search.moves.steps.system)
-    for step in islice(_steps_back(search, source, sender), _MAX_STEPS_BACK):
+    for step in recent_steps(search, source, sender):
         sent = search.moves.matcher.sent(step.transition)
         if any(one.receiver == delivery.actor and one.message[0] in pattern.kinds for one in sent):
             return None  # The earlier steps are about that message.
@@ -70,41 +75,94 @@ def _is_delivery_from(item: RecordedStep, sender: Actor) -> bool:
 
 
 def step_behind_missing(search: ConformanceSearch, source: Explanation, missing: SentMessage) -> DecidingStep | None:
-    """Return the latest step that sent a pending message, or None if `on start` did."""
-    for step in _steps_back(search, source, missing.sender):
-        sent = search.moves.matcher.sent(step.transition)
-        if (missing.rule, missing.message, missing.ends) in [(one.rule, one.message, one.ends) for one in sent]:
+    """Return the step that sent a pending message, or None if `on start` did.
+
+    Equal messages are interchangeable, so it is the latest recent step whose own message no event has followed.
+    """
+    matcher = search.moves.matcher
+    wanted = (missing.rule, missing.message, missing.ends)
+    latest = None
+    end = source
+    for distance, step in enumerate(_steps_back(search, source, missing.sender)):
+        if latest and distance > _MAX_DISTANCE:
+            break
+        if wanted not in [(one.rule, one.message, one.ends) for one in matcher.sent(step.transition)]:
+            continue
+        if not any(matcher.is_sent(send.first, missing) for send in sends_made(search, step, end)):
             return step
-    return None
+        latest = latest or step
+        end = step.source
+    return latest
 
 
-def describe_step(search: ConformanceSearch, step: DecidingStep, qualifier: str = "") -> list[str]:
-    """Say what a step sends and why. The `qualifier` precedes its messages."""
-    steps = search.moves.steps
+def sends_made(search: ConformanceSearch, step: DecidingStep, end: Explanation) -> list[RecordedStep]:
+    """Return the send events from a step up to a search state that match one of its messages."""
     matcher = search.moves.matcher
-    messages = listed([matcher.text.message(one) for one in matcher.sent(step.transition)], _MAX_MESSAGES)
-    sent = f"{qualifier}{messages}" if messages else "nothing"
-    head = f"`{steps.system.rules[step.transition.rule].name}` at {step.item.first.event.place} sends {sent}"
-    reasons = decisions(steps.system, steps.origin(step.state, step.transition), step.transition)
-    if not reasons:
-        return [head]
-    return [f"{head}, because:", *(f"  {line}" for line in reasons[:_MAX_LINES])]
+    messages = matcher.sent(step.transition)
+    made = []
+    while end is not step.source and (before := end.before) is not None:
+        item = search.step_order.between(before.read, end.read)
+        is_own_send = item and item.actor == step.item.actor and item.first.event.kind == "send"
+        if item and is_own_send and any(matcher.is_sent(item.first, one) for one in messages):
+            made.append(item)
+        end = before
+    return made[::-1]
 
 
-def describe_reading(search: ConformanceSearch, send: RecordedStep, matched: Explanation) -> list[str]:
-    """Say as which step a send was `matched`, if the handler that usually makes such a send did not."""
-    if matched.before is None or not matched.passed or send.first.event.action:
-        return []
-    taken = matched.passed[-1].rule
-    usual = step_behind_surplus(search, matched.before, send)
-    if usual is None or usual.transition.rule == taken:
-        return []
+def later_sends(search: ConformanceSearch, source: Explanation, item: RecordedStep) -> Iterator[RecordedStep]:
+    """Yield the sends of a node that soon follow its next step, which is `item`."""
+    order = search.step_order
+    for lane, start in zip(order.lanes, source.read, strict=True):
+        for at in range(start, min(start + _MAX_DISTANCE, len(lane.steps))):
+            step = lane.steps[at]
+            if step.actor == item.actor and step.is_lone_send and lane.indices[at] != item.index:
+                yield order.located(step, lane.indices[at])
+
+
+def describe_step(search: ConformanceSearch, step: DecidingStep, qualifier: str = "") -> Grounds:
+    """Say what a matched step should send and why. The `qualifier` precedes its messages."""
+    name = search.moves.steps.system.rules[step.transition.rule].name
+    return describe_sends(search, step, f"`{name}` at {step.item.first.event.place} should send ", qualifier)
+
+
+def describe_sends(search: ConformanceSearch, step: DecidingStep, start: str, qualifier: str = "") -> Grounds:
+    """Complete the `start` of a sentence with the messages of a step, and give the reasons for them."""
     matcher = search.moves.matcher
-    if any(matcher.is_sent(send.first, one) for one in matcher.sent(usual.transition)):
-        return []
-    head, *reasons = describe_step(search, usual, "only ")
+    messages = matcher.text.messages(matcher.sent(step.transition))
+    grounds = decisions(matcher.text, search.moves.steps.origin(step.state, step.transition), step.transition)
+    grounds = grounds._replace(lines=grounds.lines[:_MAX_LINES])
+    return grounds.under(start + (qualifier + messages if messages else "nothing"))
+
+
+def role_of(search: ConformanceSearch, step: DecidingStep) -> str:
+    """Return the role of a step in a core, such as `should send Reply`."""
+    if step.item.is_lone_send:
+        return f"begins `{search.moves.steps.system.rules[step.transition.rule].name}`"
+    kinds = dict.fromkeys(one.message[0] for one in search.moves.matcher.sent(step.transition))
+    return f"should send {', '.join(kinds) or 'nothing'}"
+
+
+def describe_reading(search: ConformanceSearch, send: RecordedStep, taken: int, source: Explanation) -> Grounds | None:
+    """Say that a send was matched as the rule `taken`, if the handler that usually makes such a reply did not."""
+    usual = step_behind_surplus(search, source, send)
+    pattern = send.first.message
+    if usual is None or pattern is None or usual.transition.rule == taken or send.first.event.action:
+        return None
+    matcher = search.moves.matcher
+    is_sent = any(matcher.is_sent(send.first, one) for one in matcher.sent(usual.transition))
+    if is_sent or not _is_delivery_from(usual.item, pattern.peer):
+        return None
+    grounds = describe_step(search, usual, "only ")
+    head, *reasons = grounds.lines
     name = search.moves.steps.system.rules[taken].name
-    return [f"the send at {send.first.event.place} was read as `{name}`, since {head}", *reasons]
+    return grounds._replace(
+        lines=[f"the send at {send.first.event.place} was read as `{name}`, since {head}", *reasons]
+    )
+
+
+def recent_steps(search: ConformanceSearch, last: Explanation, actor: Actor) -> list[DecidingStep]:
+    """Return the last few recorded steps of a process that took a transition, the latest first."""
+    return list(islice(_steps_back(search, last, actor), _MAX_STEPS_BACK))
 
 
 def _steps_back(search: ConformanceSearch, last: Explanation, actor: Actor) -> Iterator[DecidingStep]:
@@ -116,5 +174,5 @@ def _steps_back(search: ConformanceSearch, last: Explanation, actor: Actor) -> I
             *arrivals, transition = last.passed
             state = arrivals[0].successor if arrivals else before.state
             assert state is not None
-            yield DecidingStep(item, state, transition)
+            yield DecidingStep(item, state, transition, before)
         last = before

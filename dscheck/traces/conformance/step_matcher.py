@@ -30,7 +30,7 @@ from dscheck.traces.conformance.constraints import (
 from dscheck.traces.conformance.name_matching import Naming, aliases, argument_names
 from dscheck.traces.conformance.recorded_ids import RecordedIds
 from dscheck.traces.conformance.recorded_variables import RecordedVariables
-from dscheck.traces.conformance.spec_text import SpecText, recorded_text
+from dscheck.traces.conformance.spec_text import SpecText, logged_names, recorded_text
 from dscheck.traces.conformance.steps import channels_of, messages_between
 from dscheck.traces.events.event import EVERYWHERE, Event
 from dscheck.traces.events.typed_values import TypedValues, first_unpaired
@@ -54,10 +54,11 @@ class StepMatcher:
     ) -> None:
         self.system = system
         self.names = names
+        self.events = events
         self.ignored: dict[str, None] = {}
         messages = messages_between(system)
         self.kinds = {kind.name: kind for message in messages.values() for kind in message.kinds}
-        self.text = SpecText(system, self.kinds)
+        self.text = SpecText(system, self.kinds, logged_names(names, events))
         self.variables = RecordedVariables(system, names, self.text, self.ignore)
         self.ids = RecordedIds(system, events)
         self.recorded = TypedValues(names, system.singletons, self.ignore, ids=self.ids.values)
@@ -117,7 +118,7 @@ class StepMatcher:
             return
         is_reported = is_first_reported and recorded[unpaired] is item.first
         if not is_reported:
-            text = ", ".join(map(self.text.message, self.sent(step))) or "nothing"
+            text = self.text.messages(self.sent(step)) or "nothing"
             yield Mismatch("what is sent", self.text.pattern(recorded[unpaired]), text)
 
     def _incomplete_broadcast(self, send: EventConstraint, step: Transition) -> Iterator[Mismatch]:
@@ -125,7 +126,7 @@ class StepMatcher:
         matching = [one for one in self.sent(step) if self.is_sent(send, one)]
         is_broadcast = any(self.broadcasts.containing(one, matching) for one in matching)
         if matching and not is_broadcast:
-            yield Mismatch("what is sent", self.text.pattern(send), ", ".join(map(self.text.message, matching)))
+            yield Mismatch("what is sent", self.text.pattern(send), self.text.messages(matching))
 
     def accepts(self, item: RecordedStep, before: State, step: Transition) -> bool:
         """Return whether a transition matches the recorded step."""
@@ -140,7 +141,7 @@ class StepMatcher:
             if value == observed.last_match or self.agrees(observed.recorded, value, observed.domain):
                 observed.last_match = value
             else:
-                yield Mismatch(observed.name, observed.recorded, value, observed.domain, is_variable=True)
+                yield Mismatch(observed.name, observed.recorded, value, observed.domain, observed.slot)
 
     def earlier_mismatches(self, send: EventConstraint, origin: State | None, state: State) -> list[Mismatch]:
         """Compare `vars_before` of a send that does not begin its step.
@@ -222,12 +223,13 @@ class StepMatcher:
         sender, receiver = ends
         peer = receiver if pattern.is_send else sender
         if pattern.peer is not None and pattern.peer != peer:
-            yield Mismatch("the other end", self.system.process_name(*pattern.peer), self.system.process_name(*peer))
+            end = "the receiver" if pattern.is_send else "the sender"
+            yield Mismatch(end, self.text.process(pattern.peer), self.text.process(peer))
         layout = self._layout_of(message, ends)
         for key, recorded in pattern.fields.items():
             name = _name_at(key, layout)
             if name not in layout:
-                yield Mismatch(name, recorded_text(recorded), f"not a field of {message[0]}")
+                yield Mismatch(name, recorded_text(recorded), f"absent, since {message[0]} has no such field")
                 continue
             at, domain = layout[name]
             if not self.agrees(recorded, message[at], domain):
@@ -284,7 +286,7 @@ class StepMatcher:
             if key not in bound and constraint.event.node == EVERYWHERE:
                 key = "self"
             if key not in bound:
-                yield Mismatch(f"argument {name}", recorded_text(recorded), "not declared")
+                yield Mismatch(f"argument {name}", recorded_text(recorded), "absent, since it is not declared")
             elif mismatch := self._argument_mismatch(name, recorded, bound[key]):
                 yield mismatch
 

@@ -140,21 +140,12 @@ def _with_any_clocks(
 ) -> TraceFinding:
     """Validate with the Lamport clocks of the spec, or else with the recorded ones."""
     if not _records_timestamps(trace, system):
-        return _with_clock_advice(attempt(habits, EFFORT, as_program=as_program), system)
+        return attempt(habits, EFFORT, as_program=as_program)
     as_specified = attempt(habits, _BRIEF_EFFORT, as_program=as_program)
     if as_specified.outcome is TraceOutcome.ACCEPTED:
         return as_specified
     finding = attempt(replace(habits, has_own_clocks=True), EFFORT, as_program=as_program)
     return assuming(finding, _OWN_CLOCKS) if finding.outcome is TraceOutcome.ACCEPTED else finding
-
-
-def _with_clock_advice(finding: TraceFinding, system: System) -> TraceFinding:
-    names = timestamp_names(system) if lamport_clocks(system) else []
-    rejects_step = finding.outcome is TraceOutcome.REJECTED and finding.kind != STUCK
-    if not rejects_step or not names:
-        return finding
-    advice = f"This uses the spec's Lamport clocks. If the program's tick otherwise, record `args.{names[0]}`."
-    return replace(finding, reason=f"{finding.reason}\n{advice}")
 
 
 def _records_timestamps(trace: Trace, system: System) -> bool:

@@ -126,7 +126,7 @@ def test_a_correct_implementation_passes(ticket):
 def test_a_failure_is_shrunk_reported_and_saved_as_a_trace(ticket):
     error = fails(dscheck.machine_for(ticket, partial(Tickets, wrong="goes back")), Deviation)
     text = str(error)
-    assert "`drop` is enabled, but served is 1, where 0 is recorded" in text
+    assert "served is 0, but should be 1" in text
     assert text.endswith("after\n  1  Guest[0] take (n = 1)\n  2  Guest[0] drop")
     saved = ticket.parent / ".dscheck" / "failures" / "Ticket-Tickets.jsonl"
     assert "next  dscheck verify .dscheck/failures/Ticket-Tickets.jsonl" in error.__notes__
@@ -168,7 +168,7 @@ def test_an_action_may_be_named_like_a_method_of_the_machine(ticket, name):
     ticket.write_text(ticket.read_text().replace("drop", name))
     adapter = type("Renamed", (Tickets,), {name: Tickets.drop})
     machine = dscheck.machine_for(ticket, partial(adapter, wrong="goes back"))
-    assert f"`{name}` is enabled" in str(fails(machine, Deviation))
+    assert f"the step `{name}`" in str(fails(machine, Deviation))
 
 
 @pytest.mark.parametrize("name", ["stop", "observe"])

@@ -14,7 +14,7 @@ from dscheck.model.system import System
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event, Trace
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
 from dscheck.traces.simulation import simulate
 from tests.support.fixtures.conformance_inputs import (
     SPECS,
@@ -162,10 +162,10 @@ def test_mutations_are_rejected_whenever_no_behaviour_records_them(spec: str, ch
 
 def assert_explained(found: TraceFinding) -> None:
     """A rejection names its event and what refuses it, in few lines."""
-    assert len(found.reason.splitlines()) + len(found.core) <= 20
+    assert len(without_details(found.reason).splitlines()) + len(found.core) <= 20
     assert found.core[0] == found.events[0]
     assert str(found.events[0].place) in found.reason
-    assert len(found.reason.splitlines()) >= 2, found.reason
+    assert len(without_details(found.reason).splitlines()) >= 2, found.reason
 
 
 # --- partial observation, hidden steps, order ----------------------------------------------------

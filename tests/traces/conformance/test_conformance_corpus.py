@@ -9,7 +9,7 @@ import pytest
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Trace
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
 from tests.support.fixtures.conformance_inputs import (
     EWD998_IGNORED,
     EWD998_WORDS,
@@ -38,8 +38,8 @@ def test_unlogged_deactivations_must_be_hidden() -> None:
     found = check_trace(trace)
     assert found.outcome is TraceOutcome.REJECTED
     assert "not active" in found.reason
-    assert "Node[4].active" in found.reason
-    assert len(found.reason.splitlines()) + len(found.core) <= 20
+    assert "node 4's active" in found.reason
+    assert len(without_details(found.reason).splitlines()) + len(found.core) <= 20
     assert check_trace(trace, hidden={"deactivate"}).outcome is TraceOutcome.ACCEPTED
 
 

@@ -21,13 +21,13 @@ CASES = {
     "unlogged step lacks a reply": (
         "lamport_mutex",
         ASKS + FIRST + "0 sends Release to 1; 0 sends Release to 2; " + SECOND,
-        ["unlogged `enter`", "q = Node[2]"],
-        "q = Node[1]",
+        ["unlogged `enter`", "q = node 2"],
+        "q = node 1",
     ),
     "enabling step is logged": (
         "lamport_mutex",
         ASKS + FIRST + "0 does leave; " + SECOND + "0 does enter",
-        ["`leave` needs inside"],
+        ["only if `inside`"],
         "unlogged",
     ),
     "reply from inside": (
@@ -40,7 +40,7 @@ CASES = {
     "skipped release": (
         "lamport_mutex",
         ENTERS + "0 sends Release to 1; " + ENTERS + "0 sends Release to 1; 0 sends Release to 2",
-        ["the send of Release to Node[2] is missing"],
+        ["the send of Release to node 2 is missing"],
         "another order",
     ),
 }
@@ -80,7 +80,9 @@ def test_rejection_names_its_cause(spec, log, present, absent, tmp_path):
     assert absent not in finding.reason
 
 
-@pytest.mark.parametrize(("between", "role"), [("", "changed it last"), ("A does look; ", "changed it earlier")])
+@pytest.mark.parametrize(
+    ("between", "role"), [("", "sets `stage`"), ("A does look; ", "sets `stage` before an unlogged step")]
+)
 def test_send_changed_a_variable_last_unless_a_hidden_step_follows(between, role, tmp_path):
     (tmp_path / "stages.dsc").write_text(STAGES, "utf-8")
     log = f"A sends Note to B; B got Note from A; A sends Note to B; {between}A does end"

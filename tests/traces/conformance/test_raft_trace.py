@@ -21,7 +21,7 @@ from dscheck.model.system import System
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event, Trace
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.simulation import simulate
@@ -152,40 +152,40 @@ def without_its_receipt(lines: Lines) -> int:
 
 # What is spoiled, and texts of the reason.
 MUTATIONS: dict[str, tuple[Callable[[Lines], int], tuple[str, ...]]] = {
-    "a vote granted twice": (second_vote, ("Vote.reject is true", "Node[4].vote = Node[1]")),
-    "a leader without votes": (second_leader, ("`lead` needs role == candidate", "Node[3].role = follower")),
+    "a vote granted twice": (second_vote, ("Vote.reject is false, but should be true", "node 5's vote = node 2")),
+    "a leader without votes": (second_leader, ("only if `role == candidate", "node 4's role = follower")),
     "a commit without a majority": (
         spoiled_state(158, "Commit", commit=7),
-        ("Node[1].commit is 6, where 7 is recorded",),
+        ("node 2's commit is 7, but should be 6",),
     ),
     "a commit beyond the log": (
         spoiled_state(133, "Commit", commit=9),
-        ("Node[1].commit is 6, where 9 is recorded",),
+        ("node 2's commit is 9, but should be 6",),
     ),
     "a commit that is told too early": (
         spoiled_message(134, "SendAppendEntriesRequest", commit=7),
-        ("Append.commit is 6, where 7 is recorded",),
+        ("Append.commit is 7, but should be 6",),
     ),
     "a log that shrinks": (
         shrunk(197, "SendAppendEntriesResponse", 6),
-        ("Node[3].log is 7 long, where 6 is recorded",),
+        ("node 4's log is 6 long, but should be 7 long",),
     ),
     "an entry overwritten": (
         spoiled_message(277, "SendAppendEntriesResponse", index=9),
-        ("Appended.index is 10, where 9 is recorded",),
+        ("Appended.index is 9, but should be 10",),
     ),
-    "a term that goes back": (spoiled_state(204, "Ready", term=1), ("Node[0].term is 2, where 1 is recorded",)),
+    "a term that goes back": (spoiled_state(204, "Ready", term=1), ("node 1's term is 1, but should be 2",)),
     "a vote that changes": (
         spoiled_state(204, "Ready", vote="3"),
-        ("Node[0].vote is Node[1]", "where 3 is recorded"),
+        ("node 1's vote is node 3, but should be node 2",),
     ),
     "an acknowledgement of more than was sent": (
         spoiled_message(197, "SendAppendEntriesResponse", index=8),
-        ("Appended.index is 7, where 8 is recorded",),
+        ("Appended.index is 8, but should be 7",),
     ),
     "more entries than there are": (
         spoiled_message(148, "SendAppendEntriesRequest", entries=2),
-        ("Append.entries is 1 long, where 2 is recorded",),
+        ("Append.entries is 2 long, but should be 1 long",),
     ),
     "a receipt without its send": (without_its_send, ("cannot be delivered",)),
     "a send without its receipt": (without_its_receipt, ("`on Append` needs a recorded delivery",)),
@@ -204,7 +204,7 @@ def test_mutated_log_is_rejected_at_the_mutation(name: str) -> None:
     assert found.events[0].place.line == number, found.reason
     for text in texts:
         assert text in found.reason
-    assert len(found.reason.splitlines()) + len(found.core) <= MOST_LINES
+    assert len(without_details(found.reason).splitlines()) + len(found.core) <= MOST_LINES
     assert found.core[0] == found.events[0]
 
 
@@ -266,7 +266,7 @@ SPOILED: dict[str, tuple[Callable[[Event], bool], Callable[[Event], Event], str]
     "a vote for somebody else": (
         lambda event: event.variables.get("vote") == "Node[0]",
         lambda event: variables(event, vote="Node[1]"),
-        "vote is Node[0]",
+        "vote is Node[1], but should be Node[0]",
     ),
     "a commit without a majority": (
         lambda event: "commit" in event.variables and event.action == "on Appended",
@@ -301,7 +301,7 @@ SPOILED: dict[str, tuple[Callable[[Event], bool], Callable[[Event], Event], str]
     "a leader without votes": (
         lambda event: event.action == "campaign" and event.variables.get("role") == "candidate",
         lambda event: variables(event, role="leader"),
-        "role is candidate",
+        "role is leader, but should be candidate",
     ),
 }
 
@@ -320,7 +320,7 @@ def test_a_mutation_of_a_simulated_run_is_refused(name: str) -> None:
             assert found.outcome is TraceOutcome.REJECTED
             assert trace.events[found.data["event"]].other["step"] == step, "the step that the event belongs to"
             assert text in found.reason
-            assert len(found.reason.splitlines()) + len(found.core) <= MOST_LINES
+            assert len(without_details(found.reason).splitlines()) + len(found.core) <= MOST_LINES
             met += 1
     assert met > 0
 
@@ -357,5 +357,5 @@ def test_an_observation_is_no_step() -> None:
     assert found.outcome is TraceOutcome.ACCEPTED, "a set may be recorded by its length"
     found = check_trace(replace(trace, events=(*trace.events, replace(seen, variables={"conf": 2}))))
     assert found.outcome is TraceOutcome.REJECTED
-    assert "conf is 3 long, where 2 is recorded" in found.reason
+    assert "conf is 2 long, but should be 3 long" in found.reason
     assert found.events[0].place.line == 999

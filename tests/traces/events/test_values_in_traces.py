@@ -158,9 +158,9 @@ network:
     ("lines", "message"),
     [
         (["announce 1 2 3 4", "line"], ""),
-        (["announce 1 2 3 4", "line", "line"], "`line` needs left > 0"),
-        (["announce 1 2 3 4", "announce 1 2 3 4"], "`announce` needs left == 0"),
-        (["announce 20 2 3 4"], "`announce` needs a < 20"),
+        (["announce 1 2 3 4", "line", "line"], "only if `left > 0`"),
+        (["announce 1 2 3 4", "announce 1 2 3 4"], "only if `left == 0`"),
+        (["announce 20 2 3 4"], "only if `a < 20`"),
         (["announce 1 99 3 99"], "(recorded: 99)"),
     ],
 )

@@ -149,7 +149,7 @@ class EndCheck:
             steps = self._search.moves.steps
             logged = {step.actor[0] for step in self._grouped.steps.values() if step.actor}
             waits = list(unseen_waits(steps, self._settling, state, self._waived))
-            waits += unlogged_waits(steps, self._settling, state, logged)
+            waits += unlogged_waits(steps, self._search.moves.matcher.text, self._settling, state, logged)
             return warned(replace(accepted, data={**accepted.data, FINAL: True}), *waits)
         self._presumed = self._processes_named(accepted.data.get(PRESUMED_DOWN, ()))
         try:

@@ -12,15 +12,18 @@ from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.expressions import Connective, Expression
 from dscheck.model.layout import State
 from dscheck.model.system import Rule
-from dscheck.semantics.explain import explain_formula, values_read
-from dscheck.traces.conformance.constraints import EventConstraint, ends_of
+from dscheck.semantics.comparisons import values_compared
+from dscheck.semantics.evaluate import scope_of
+from dscheck.semantics.explain import explain_formula
+from dscheck.traces.conformance.causes import correspondence
+from dscheck.traces.conformance.constraints import EventConstraint, SentMessage, ends_of
 from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
 from dscheck.traces.conformance.endings.missing_steps import steps_to_final
 from dscheck.traces.conformance.endings.settling import Settling
-from dscheck.traces.conformance.explanation import identities, joined, reason_lines, rejected
+from dscheck.traces.conformance.explanation import joined, reason_lines, rejected
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
-from dscheck.traces.conformance.send_causes import describe_step, step_behind_missing
+from dscheck.traces.conformance.send_causes import describe_step, recent_steps, role_of, sends_made, step_behind_missing
 from dscheck.traces.conformance.steps import Process
 from dscheck.traces.event_descriptions import witness
 from dscheck.traces.events.event import Event, Place
@@ -77,7 +80,7 @@ class StuckRun:
         self._end = end
         self._moves = search.moves
         self._matcher = search.moves.matcher
-        self._system = search.moves.steps.system
+        self._system = search.moves.matcher.text.system
         self._state = settling.closest.get(end.configuration, end.state)
         self._owed = settling.owed(end.configuration)
         self._conjuncts = false_conjuncts(settling.final.condition, settling.scope(self._state))
@@ -98,7 +101,8 @@ class StuckRun:
         shown = self._concerned[:_MAX_NODES]
         open_steps = list(islice(chain(self._unsent(), self._undelivered(), self._enabled()), _MAX_OPEN))
         undone = [one for one in open_steps if not one.is_routine] or open_steps
-        lines = [*self._broken_final(), *identities(self._matcher, shown)]
+        headline, *values = self._broken_final()
+        lines = [headline, *islice(self._presumed_sends(), 1)]
         if culprit and (len(open_steps) != 1 or undone[0].is_routine):  # The only open step speaks for itself.
             process, names = culprit
             lines.append(f"{self._name(process)} never takes {' and then '.join(names)}, which would make `final` true")
@@ -108,6 +112,7 @@ class StuckRun:
             lines += [one.text, *(f"  {detail}" for detail in one.details)]
         if not undone:
             lines.append(self._nothing_open())
+        lines += values
         core = [one.witness for one in undone[: len(self._owed)] if one.witness]
         for process in shown:
             lines += islice(self._awaited(process), 1)
@@ -118,6 +123,9 @@ class StuckRun:
         core += [one.witness for one in undone if one.witness]
         if crashed := self._crashes_that_settle():
             lines.append(crash_advice(map(self._node, crashed)))
+        final = (self._settling.final.condition, scope_of(self._system, self._state))
+        lines += correspondence(self._matcher.text, [final])
+        core += self._sends_made()
         core = _first_at_each_place(core) or [witness(self._events[-1], "the last event")]
         data = {
             "nodes": list(map(self._node, self._concerned)),
@@ -138,7 +146,9 @@ class StuckRun:
             return
         final = self._settling.final
         yield f"the run ends where `final` is false: {' '.join(final.text.split())}"
-        yield from reason_lines(explain_formula(self._system, final.condition, self._state, self._state))
+        yield "at the end:"
+        reasons = explain_formula(self._system, final.condition, self._state, self._state)
+        yield from (f"  {line}" for line in reason_lines(reasons))
 
     def _concerned_processes(self) -> list[Process]:
         """Return the processes that owe a message, and those whose variables make `final` false."""
@@ -153,12 +163,47 @@ class StuckRun:
 
     def _unsent(self) -> Iterator[_Open]:
         for sent in self._owed:
-            text = f"{self._name(sent.sender)} never sends `{sent.message[0]}` to {self._node(sent.receiver)}"
+            text = f"{self._name(sent.sender)} never sends `{sent.message[0]}` to {self._name(sent.receiver)}"
             if step := step_behind_missing(self._search, self._end, sent):
-                details = describe_step(self._search, step) if sent is self._owed[0] else ()
-                yield _Open(text, witness(step.item.first.event, f"must send {sent.message[0]}"), details)
+                details = describe_step(self._search, step).lines if sent is self._owed[0] else ()
+                yield _Open(text, witness(step.item.first.event, role_of(self._search, step)), details)
             else:
                 yield _Open(text)
+
+    def _sends_made(self) -> Iterator[Witness]:
+        """Yield the other sends of the step that owes the first message."""
+        if self._owed and (step := step_behind_missing(self._search, self._end, self._owed[0])):
+            for send in sends_made(self._search, step, self._end)[:_MAX_VALUES]:
+                yield witness(send.first.event, "sent as expected")
+
+    def _presumed_sends(self) -> Iterator[str]:
+        """Describe the messages that are taken to have arrived, although no line has their declared kind."""
+        recordable = self._settling.recordable
+        unlogged = recordable.declared["send"] - recordable.recorded["send"]
+        received = {kind for _, kind in recordable.recorded["recv"]}
+        for process in self._live:
+            kinds = {kind for sender, kind in unlogged if sender == process[0]} - received
+            if not kinds:
+                continue
+            for step in recent_steps(self._search, self._end, process):
+                for sent in self._matcher.sent(step.transition):
+                    if sent.message[0] in kinds and self._has_arrived(sent):
+                        yield (
+                            f"{self._name(process)} logs no `{sent.message[0]}`, but should send one at "
+                            f"{_position(step.item.first.event)}; the rest assumes that it did"
+                        )
+
+    def _has_arrived(self, sent: SentMessage) -> bool:
+        channel = self._matcher.channels.get(sent.ends)
+        is_in_flight = channel is None or any(one[0] == sent.message[0] for one in self._state[channel.slot])
+        return sent.receiver in self._live and not is_in_flight
+
+    def _why_sent(self, sender: Process, receiver: Process, kind: str) -> Sequence[str]:
+        """Describe the recent step in which the spec sends a message, if there is one."""
+        for step in recent_steps(self._search, self._end, sender):
+            if any((one.receiver, one.message[0]) == (receiver, kind) for one in self._matcher.sent(step.transition)):
+                return describe_step(self._search, step).lines
+        return ()
 
     def _undelivered(self) -> Iterator[_Open]:
         unsent = {(*sent.ends, sent.message[0]) for sent in self._owed}
@@ -167,12 +212,15 @@ class StuckRun:
             for sender, kind in dict.fromkeys(self._in_flight_to(receiver)):
                 if (sender, receiver, kind) in unsent:
                     continue
-                message = f"`{kind}` from {self._node(sender)} to {self._node(receiver)}"
+                message = f"`{kind}` from {self._name(sender)} to {self._name(receiver)}"
                 if event := self._send_event(sender, receiver, kind):
                     text = f"{message} ({_position(event)}) was never delivered"
                     yield _Open(text, witness(event, "never delivered"), self._if_delivery_is_unprinted(receiver, kind))
                 elif (sender[0], kind) in recordable.declared["send"]:
-                    yield _Open(f"{message} was never sent", details=self._if_unprinted(kind))
+                    yield _Open(
+                        f"{message} was never sent",
+                        details=[*self._why_sent(sender, receiver, kind), *self._if_unprinted(kind)],
+                    )
                 else:
                     yield _Open(f"{message} was never delivered", details=self._if_unprinted(kind))
 
@@ -247,7 +295,7 @@ class StuckRun:
         """Describe each fair action whose first condition holds, as in `mode == wanting and granted == others`."""
         if process not in self._live:
             return
-        scope = self._settling.scope(self._state).bind("self", process[1])
+        scope = scope_of(self._system, self._state).bind("self", process[1])
         for rule in self._system.rules:
             is_own_fair_action = _is_fair_action(rule) and rule.process == process[0]
             has_arguments = len(rule.parameters) > 1  # The first parameter is `self`.
@@ -258,7 +306,7 @@ class StuckRun:
             if unmet is not None and unmet is not written[0]:
                 assert unmet.span is not None
                 condition = self._system.source.words(unmet.span.calls[0] if unmet.span.calls else unmet.span)
-                values = listed(values_read(unmet, scope), _MAX_VALUES)
+                values = "; ".join(values_compared(unmet, scope, _MAX_VALUES))
                 yield f"`{rule.name}` at {self._name(process)} waits for `{condition}`: {values}"
 
     def _crashes_that_settle(self) -> Sequence[Process]:
@@ -325,8 +373,7 @@ class StuckRun:
         return self._nodes.get(process) or self._system.process_name(*process)
 
     def _name(self, process: Process) -> str:
-        node = self._node(process)
-        return f"node {node}" if node.isdecimal() else node
+        return self._matcher.text.process(process)
 
 
 def _is_fair_action(rule: Rule) -> bool:

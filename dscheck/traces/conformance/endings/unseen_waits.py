@@ -11,6 +11,7 @@ from dscheck.model.layout import State
 from dscheck.traces.conformance.candidates import kinds_sent
 from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
 from dscheck.traces.conformance.endings.settling import Settling
+from dscheck.traces.conformance.spec_text import SpecText
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.finding import Omission
 
@@ -32,10 +33,12 @@ def unseen_waits(steps: Steps, settling: Settling, end: State, waived: Collectio
         yield Omission("unseen wait", reason, f"{remedy}. To leave such waits unchecked, pass --hidden {name}.")
 
 
-def unlogged_waits(steps: Steps, settling: Settling, end: State, logged: Collection[str]) -> Iterator[Omission]:
+def unlogged_waits(
+    steps: Steps, text: SpecText, settling: Settling, end: State, logged: Collection[str]
+) -> Iterator[Omission]:
     """Yield a warning if `final` concerns none of the `logged` process sets, and one of them has a step left."""
     processes = _processes_of_final(steps, settling)
-    if processes and processes.isdisjoint(logged) and (due := _due_step(steps, end, logged)):
+    if processes and processes.isdisjoint(logged) and (due := _due_step(steps, text, end, logged)):
         names = " or ".join(sorted(processes))
         reason = f"The log may end before {due}. No event is of {names}, so --finished cannot see who waits for it."
         yield Omission("unseen wait", reason, f"Include the logs of {names}, or declare the line of that step.")
@@ -48,7 +51,7 @@ def _processes_of_final(steps: Steps, settling: Settling) -> set[str]:
     return {one.indices[0].process for one in variables if one.indices}
 
 
-def _due_step(steps: Steps, end: State, logged: Collection[str]) -> str | None:
+def _due_step(steps: Steps, text: SpecText, end: State, logged: Collection[str]) -> str | None:
     """Describe a fair action or a timeout that a process with a log has yet to take. A periodic one does not count."""
     rules = steps.system.rules
     forced = frozenset(
@@ -59,7 +62,7 @@ def _due_step(steps: Steps, end: State, logged: Collection[str]) -> str | None:
             continue
         for step in steps.of(actor, end, forced):
             if step.successor is not None and not any(steps.of(actor, step.successor, frozenset({step.rule}))):
-                return f"`{rules[step.rule].name}` of {steps.system.process_name(*actor)}"
+                return f"`{rules[step.rule].name}` of {text.process(actor)}"
     return None
 
 

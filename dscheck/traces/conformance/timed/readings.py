@@ -324,8 +324,8 @@ def excuses_in(execution: Execution, lengths: Lengths) -> Iterator[str]:
         if actor in before.stopped or state.line in moved:
             place = search.trace.events[state.line].place
             lag = _rounded_up(min(lengths.lag, search.timestamps.silence_before(state.line)))
-            yield f"It is assumed that {execution.name(actor)} stopped up to {lag} before {place} reports its crash."
-    for node in sorted(map(execution.name, execution.path[-1].stopped)):
+            yield f"It is assumed that {execution.subject(actor)} stopped up to {lag} before {place} reports its crash."
+    for node in sorted(map(execution.subject, execution.path[-1].stopped)):
         yield f"It is assumed that {node} stopped at some time after its last line; `action=crash` would date that."
     writers = search.timestamps.writers
     if pairs := [f"{node} is {search.system.process_name(*one)}" for node, one in writers.guessed.items()]:
