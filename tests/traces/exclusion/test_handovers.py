@@ -92,3 +92,10 @@ def test_simulated_runs_are_accepted_only_with_a_lock(tmp_path, seed, has_lock):
         holds[node].append((int(start), int(end)))
         ready[node] = end + rng.uniform(0, 5)
     assert verified(tmp_path, holds).ok == has_lock
+
+
+def test_ties_in_hundredths_of_a_second_are_unknown(tmp_path):
+    for node, hold in {"a": (10, 210), "b": (210, 440)}.items():
+        text = "".join(line(node, ms, fields) for ms, fields in zip(hold, LOCK, strict=True))
+        (tmp_path / f"{node}.log").write_text(text.replace("0Z", "Z"), "utf-8")
+    assert verified(tmp_path, {}).outcome == "unknown"
