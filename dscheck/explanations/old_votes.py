@@ -94,7 +94,7 @@ class _Round:
     """The latest round of a poll.
 
     Attributes:
-        addressees: The processes that were sent a request in it.
+        addressees: The processes that were sent a request in it, each with the kind of message.
         asked: The step that began it, if it is in progress and not the first.
         is_explicit: Whether that step made the guard true, or was a step of a handler that counts its rounds.
     """
@@ -143,8 +143,10 @@ class _PollHistory:
                 begins = bool(addressees) or (reopens and self._sends_to_voters(step))
             elif current.has_ended:
                 begins = bool(addressees and is_open)
+            elif reopens:  # A later round that began with a false guard really begins here.
+                begins = bool(addressees) and current.asked is not None
             else:
-                begins = bool(addressees & current.addressees) and (reopens or with_retransmissions)
+                begins = with_retransmissions and bool(is_open and addressees & current.addressees)
             if begins:
                 counts_rounds = at in handler_steps and any(map(incremented_by, writes_in(rule.body)))
                 current = _Round(asked=at, is_explicit=reopens or counts_rounds)
@@ -212,11 +214,11 @@ class _PollHistory:
         return {one.sender for step in steps for one in step.notes if one.note.kind == event and self._is_vote(one)}
 
     def _addressees(self, notes: Iterable[EvaluatedNote]) -> frozenset[Value]:
-        """Return the processes that these events ask for the votes of the poll."""
+        """Return the processes that these events ask for the votes of the poll, each with the kind of message."""
         sent = [one for one in notes if one.note.kind in {"sent", "dropped"} and self._is_request(one)]
         if self._poll.fields:
             sent = [one for one in sent if one.message in self._answered_requests]
-        return frozenset((one.note.receiver.domain, one.receiver) for one in sent)
+        return frozenset((one.note.receiver.domain, one.receiver, one.message[0]) for one in sent)
 
     @cached_property
     def _answered_requests(self) -> set[Value]:

@@ -136,6 +136,7 @@ NOT_REUSED = {
         "ask": "action ask when not asking and won == 0:; asking = true; send Ask to Server",
         "rest": "faults:\n    crash up to 1 of Client\n    recover up to 1 of Client",
     },
+    "asks_before_its_first_round": {"ask": RESENDS, "handler": "on 2 Ok when round == 2 and won < 1:; won += 1"},
     "busy_receiver": {
         "server": "on start:; send Ok to Client | on Ask:; pass",
         "ask": "action work when round < 3:; asking = not asking, round += 1; send Ask to Server",
