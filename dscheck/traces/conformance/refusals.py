@@ -266,6 +266,7 @@ class RefusedStep:
             return None
         name = self._text.process(sender)
         refusal = Refusal(f"{self._deed}, but no such message from {name} should be in flight")
+        self._add_earlier_delivery(refusal)
         if step := step_behind_unsent(self._search, self._sources[0], self._item, sender):
             refusal.add_step(self._search, step, self._sources[0], "only ")
             return refusal

@@ -60,13 +60,18 @@ def step_behind_unsent(
     if pattern is None or not pattern.kinds:
         return None
     may_send = kinds_sent(search.moves.steps.system)
+    able = []
     for step in recent_steps(search, source, sender):
         sent = search.moves.matcher.sent(step.transition)
         if any(one.receiver == delivery.actor and one.message[0] in pattern.kinds for one in sent):
-            return None  # The earlier steps are about that message.
+            break  # The earlier steps are about that message.
         if pattern.kinds & may_send[step.transition.rule]:
-            return step
-    return None
+            able.append(step)
+    if not able:
+        return None
+    # One handler may have taken several requests, of which only that of the receiver matters.
+    alike = (step for step in able if step.transition.rule == able[0].transition.rule)
+    return next((step for step in alike if _is_delivery_from(step.item, delivery.actor)), able[0])
 
 
 def _is_delivery_from(item: RecordedStep, sender: Actor) -> bool:

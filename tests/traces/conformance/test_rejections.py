@@ -37,6 +37,7 @@ CASES = {
         "`on Release`",
         {10, 11, 13},
     ),
+    "receives a withheld reply": (MUTEX, f"{INSIDE}p2 got Reply from p1", "p2 receives Reply", "q = p2", {11, 14}),
     "ignores an answer": (
         "bully",
         "2 > Election > 3; 3 > Answer > 2; 2 > Coordinator > 1; 2 > Coordinator > 3",
