@@ -6,7 +6,8 @@ shows nothing, and leaves no trace in the result.
 """
 
 import time
-from collections.abc import Callable
+from collections import defaultdict
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from math import ceil, inf
 
@@ -50,7 +51,7 @@ def search_trying_deadlines(
     assert timing is not None
     limit = ceil(timing.longest) * (_FACTOR_WITH_CLOCKS if timing.clocks else _FACTOR)
     try:
-        if _hold_within(check, names, limit, lower):
+        if all(_hold_within(check, goals, limit, lower) for goals in _goals(check)):
             check = replace(check, system=check.system.without_checking(names))
             stronger = f"`within {time_text(limit, timing.durations.unit)}`"
             result = with_notes(search(check), f"{', '.join(names)}: proved {stronger} in a separate search")
@@ -65,8 +66,7 @@ def search_trying_deadlines(
 def _may_try(check: RunningCheck) -> bool:
     """Zones can be merged only if no liveness property remains. A checkpoint holds the search of one system."""
     options = check.options
-    declared = (check.checked.properties[prop.name] for prop in check.system.properties if prop.instances)
-    kinds = {syntax.kind_of(_plain(item)) for item in declared}
+    kinds = {syntax.kind_of(item) for goals in _goals(check) for item in goals.values()}
     has_durations = check.plan.configuration.durations.restricts_runs
     is_automatic = options.reduce == "auto" and options.search.kind != "guided" and options.native.checkpoint is None
     is_whole = check.limits.max_depth is None and check.system.constraint is None
@@ -85,17 +85,16 @@ def _needs_larger_searches(check: RunningCheck, found: Exploration) -> bool:
 
 
 def _hold_within(
-    check: RunningCheck, names: list[str], limit: int, lower: Callable[[CheckedSpec, Plan], System]
+    check: RunningCheck, goals: dict[str, syntax.Property], limit: int, lower: Callable[[CheckedSpec, Plan], System]
 ) -> bool:
     """Return whether one hull search proves that these properties hold within `limit`, in the unit of the spec."""
     deadline = syntax.Number(limit)
-    declared = check.checked.properties
-    checked = replace(check.checked, properties={name: _with_deadline(declared[name], deadline) for name in names})
+    checked = replace(check.checked, properties={name: _with_deadline(item, deadline) for name, item in goals.items()})
     configuration = check.plan.configuration
     written = dict(configuration.durations.written)
-    for name in names:
+    for name in goals:
         written["within", name] = deadline
-    durations = replace(configuration.durations, within=dict.fromkeys(names, limit), written=written)
+    durations = replace(configuration.durations, within=dict.fromkeys(goals, limit), written=written)
     plan = replace(check.plan, configuration=replace(configuration, durations=durations, deadlock=False))
     try:
         system = lower(checked, plan)
@@ -107,14 +106,23 @@ def _hold_within(
     return found.end is SearchEnd.EXHAUSTED and all(outcome is Outcome.HOLDS for outcome in found.outcomes.values())
 
 
-def _plain(item: syntax.Property) -> syntax.Property:
-    """Return the one plain property that a temporal formula respells, and any other property unchanged."""
-    conjuncts = plain_properties(item) if isinstance(item, syntax.TemporalProperty) else []
-    return conjuncts[0] if len(conjuncts) == 1 else item
+def _goals(check: RunningCheck) -> list[dict[str, syntax.Property]]:
+    """Return the liveness properties of each attempt. Conjuncts share a name, so they need separate attempts."""
+    attempts: dict[int, dict[str, syntax.Property]] = defaultdict(dict)
+    for prop in check.system.properties:
+        if prop.instances:
+            for number, conjunct in enumerate(_conjuncts(check.checked.properties[prop.name])):
+                attempts[number][prop.name] = conjunct
+    return list(attempts.values())
+
+
+def _conjuncts(item: syntax.Property) -> Sequence[syntax.Property]:
+    if isinstance(item, syntax.TemporalProperty) and (plain := plain_properties(item)):
+        return plain
+    return [item]
 
 
 def _with_deadline(item: syntax.Property, deadline: syntax.Number) -> syntax.Progress:
-    item = _plain(item)
     if isinstance(item, syntax.Progress):
         return replace(item, within=deadline)
     assert isinstance(item, syntax.Eventually)

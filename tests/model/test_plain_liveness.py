@@ -90,20 +90,28 @@ def test_report_is_that_of_the_general_formula(formula):
     assert [run.why[0].text for run in plain.counterexamples] == [run.why[0].text for run in general.counterexamples]
 
 
-def test_large_timed_check_proves_a_formula_as_a_deadline(monkeypatch):
-    text = """protocol Alarms
+@pytest.mark.parametrize(
+    ("formula", "holds"),
+    [
+        ("eventually p.rang", True),
+        ("(eventually p.rang) and (not p.rang ~> p.rang)", True),
+        ("(eventually p.rang) and (p.rang ~> not p.rang)", False),
+    ],
+)
+def test_large_timed_check_proves_a_formula_by_deadlines(formula, holds, monkeypatch):
+    text = f"""protocol Alarms
 process Node[2]:
     var rang: bool = false
     timer alarm = 3
     on start: start alarm
     on timeout alarm: rang = true
-progress f: forall p in Node: eventually p.rang
+progress f: forall p in Node: ({formula})
 check c: expect holds
 """
     monkeypatch.setattr(generous_deadlines, "LARGE", 2)
     check = checked(text, "auto")
-    assert check.met
-    assert any("proved `within" in note for note in check.notes)
+    assert check.met == holds
+    assert any("proved `within" in note for note in check.notes) == holds
 
 
 @pytest.mark.parametrize("small", [10, 30, 1000])
