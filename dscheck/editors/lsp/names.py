@@ -137,9 +137,7 @@ def _kinds_at(parent: object, span: Span) -> tuple[str, ...]:
     match parent:
         case syntax.Send(message) | syntax.Handler(_, message) if message.span == span:
             return ("message",)
-        case syntax.StartTimer() | syntax.StopTimer():
-            return ("timer",)
-        case syntax.Timeout(timer) if timer.span == span:
+        case syntax.StartTimer(timer) | syntax.StopTimer(timer) | syntax.Timeout(timer) if timer.span == span:
             return ("timer",)
         case syntax.Timer(_, after) if after is not None and after.span == span:
             return ("timer",)

@@ -12,11 +12,15 @@ from dscheck.editors.lsp.document import Document, analyse_document
 from dscheck.editors.lsp.hover import size_as_text
 from dscheck.editors.lsp.names import name_at
 from dscheck.language import syntax
+from dscheck.language.block_options import NETWORK_OPTIONS
 from dscheck.language.keywords import WORDS
 from dscheck.language.syntax.traversal import walk
 from dscheck.model import domains
 from dscheck.model.analysis.intervals import domain_size
 from dscheck.model.domains import members
+
+# Words that are keywords only as the value of a setting.
+SETTING_VALUES = {"inf", "every", "unlimited", *(word for option in NETWORK_OPTIONS.values() for word in option.words)}
 
 SMALL = st.one_of(
     st.just(domains.Bool()),
@@ -94,36 +98,47 @@ def test_comments_strings_and_numbers_contain_no_names():
     assert name_at(parsed, text.index("A.first") + 3).declared == Span(text.index("first:"), text.index(": 0"))
 
 
+TIMERS = """protocol P
+const WAIT = 5
+process A[2]:
+    timer watch[A]
+    action begin(peer in A):
+        start watch[peer] for WAIT
+    action end(other in A):
+        stop watch[other]
+"""
+
+
+@pytest.mark.parametrize("name", ["WAIT", "peer", "other", "watch"])
+def test_names_in_start_and_stop_resolve_to_their_declarations(name):
+    parsed = analyse_document(SourceFile("p.dsc", TIMERS)).parsed
+    assert name_at(parsed, TIMERS.rindex(name)).declared.start == TIMERS.index(name)
+
+
 @pytest.mark.slow
-def test_every_name_of_an_example_is_declared_somewhere():
+@pytest.mark.parametrize(
+    "path", sorted((Path(__file__).parents[3] / "specs").glob("*.dsc")), ids=lambda path: path.stem
+)
+def test_every_name_of_an_example_is_declared_somewhere(path):
     unknown = []
-    for path in sorted((Path(__file__).resolve().parents[3] / "specs").glob("*.dsc"))[::3]:
-        source = SourceFile.read(path)
-        parsed = analyse_document(source).parsed
-        assert parsed is not None
-        seen = set()
-        for node in walk(parsed.spec):
-            if isinstance(node, syntax.Check | syntax.Member | syntax.Declaration):
-                seen = set()  # resolve each name once per spec, for speed
-            if isinstance(node, syntax.Linearizable) and isinstance(node.target, syntax.Name):
-                seen.add(node.target.name)  # A built-in sequential object has no declaration.
-            if isinstance(node, syntax.Refines):  # A mapping may use the enum values of the other spec.
-                other = path.with_name(node.target.value).read_text("utf-8")
-                seen |= set(re.findall(r"\w+", " ".join(re.findall(r"\w+(?: \| \w+)+", other))))
-            if isinstance(node, syntax.Name) and node.name not in WORDS | seen:
-                seen.add(node.name)
-                named = name_at(parsed, node.span.start)
-                if named is None or (named.declared is None and named.kind != "built-in"):
-                    if node.name in {
-                        "inf",
-                        "fifo",
-                        "unordered",
-                        "every",
-                        "unlimited",
-                    }:  # contextual keywords
-                        continue
-                    line, column = source.position(node.span.start)
-                    unknown.append(f"{path.name}:{line}:{column} {node.name}")
-                elif named.declared is not None:
-                    assert source.slice(named.declared) == node.name
+    source = SourceFile.read(path)
+    parsed = analyse_document(source).parsed
+    assert parsed is not None
+    seen = set()
+    for node in walk(parsed.spec):
+        if isinstance(node, syntax.Check | syntax.Member | syntax.Declaration):
+            seen = set()  # resolve each name once per spec, for speed
+        if isinstance(node, syntax.Linearizable) and isinstance(node.target, syntax.Name):
+            seen.add(node.target.name)  # A built-in sequential object has no declaration.
+        if isinstance(node, syntax.Refines):  # A mapping may use the enum values of the other spec.
+            other = path.with_name(node.target.value).read_text("utf-8")
+            seen |= set(re.findall(r"\w+", " ".join(re.findall(r"\w+(?: \| \w+)+", other))))
+        if isinstance(node, syntax.Name) and node.name not in WORDS | SETTING_VALUES | seen:
+            seen.add(node.name)
+            named = name_at(parsed, node.span.start)
+            if named is None or (named.declared is None and named.kind != "built-in"):
+                line, column = source.position(node.span.start)
+                unknown.append(f"{path.name}:{line}:{column} {node.name}")
+            elif named.declared is not None:
+                assert source.slice(named.declared) == node.name
     assert not unknown
