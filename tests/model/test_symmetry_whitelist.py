@@ -8,6 +8,8 @@ import pytest
 
 from dscheck.base.options import CheckOptions
 from dscheck.base.source import SourceFile
+from dscheck.engines.reductions.permutations import Symmetry
+from dscheck.engines.reductions.permuted_times import has_physical_clocks
 from dscheck.language.analysis import read_spec
 from dscheck.model.layout import layout_of
 from dscheck.model.lower import lower
@@ -63,21 +65,30 @@ def system_of(text):
     return lower(checked, plans_of(checked, {})[0].configuration)
 
 
+def permuting(system, process):
+    """Return a function that applies an order of the processes to a state."""
+    if has_physical_clocks(system):  # Stored times are numbered by their slots, and the oracle does not renumber them.
+        symmetry = Symmetry(system, [process])
+        return lambda state, order: symmetry.renamed(state, {process: order})
+    layout = layout_of(system)
+    return lambda state, order: permuted(layout, state, process, order)
+
+
 def commutes(system, process, steps=12):
     """Compare the states of a random execution with their permuted images."""
     random = Random(0)
-    layout = layout_of(system)
+    permute = permuting(system, process)
     size = system.processes[process]
     state = random.choice(initial_states(system)[0])
     for _ in range(steps):
         order = (*range(1, size), 0) if process in system.rings else tuple(random.sample(range(size), size))
-        image = permuted(layout, state, process, order)
+        image = permute(state, order)
         successors = [(step.rule, step.successor) for step in transitions(system, state) if step.successor]
-        expected = {(rule, permuted(layout, successor, process, order)) for rule, successor in successors}
+        expected = {(rule, permute(successor, order)) for rule, successor in successors}
         if expected != {(step.rule, step.successor) for step in transitions(system, image) if step.successor}:
             return False
         after = random.choice(successors)[1] if successors else state
-        scopes = scope_of(system, after, state), scope_of(system, permuted(layout, after, process, order), image)
+        scopes = scope_of(system, after, state), scope_of(system, permute(after, order), image)
         properties = [item for item in system.properties if item.kind != "final" or not successors]
         if any(len({evaluate(item.condition, scope) for scope in scopes}) > 1 for item in properties):
             return False
