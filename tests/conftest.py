@@ -16,7 +16,7 @@ from dscheck.host.cache_folder import cache_folder as find_cache_folder
 from dscheck.testing.pytest_support.settings import ASSUMPTION
 from tests.support.fixtures.browser import browser, tab  # noqa: F401 - fixtures
 from tests.support.fixtures.compilers import cache_folder, fake_compiler  # noqa: F401 - fixtures
-from tests.support.fixtures.sweeps import is_sampled
+from tests.support.fixtures.sampling import TimedSample
 
 # Deadlines are off and the examples are fixed, so that results depend neither on machine load nor on luck.
 # `--hypothesis-profile=searching` tries new examples.
@@ -37,12 +37,15 @@ CACHE_FOLDER = find_cache_folder()
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--update-golden", action="store_true", help="write the actual output to tests/golden/")
     parser.addoption("--require-tlc", action="store_true", help="run only the tests that need TLC, and fail without it")
-    parser.addoption("--one-in", type=int, default=1, metavar="N", help="run a fixed sample of one test in N")
-    parser.addoption("--salt", default="", metavar="TEXT", help="with --one-in, the sample for this text")
+    parser.addoption("--sample", type=float, metavar="SECONDS", help="run one case of each function, for this long")
+    parser.addoption("--salt", default="", metavar="TEXT", help="with --sample, determines the cases and their order")
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Let xdist steal work by default. `--dist` in `addopts` would make every pytest in the clone need xdist."""
+    seconds = config.getoption("--sample")
+    if seconds is not None:
+        config.pluginmanager.register(TimedSample(seconds, config.getoption("--salt")))
+    # xdist steals work by default. `--dist` in `addopts` would make every pytest in the clone need xdist.
     is_chosen = any(argument.startswith("--dist") for argument in config.invocation_params.args)
     if config.getoption("dist", None) == "load" and not is_chosen:
         config.option.dist = "worksteal"
@@ -63,8 +66,6 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         from tests.support.oracles.tlc import needs_tlc
 
         items[:] = [item for item in items if needs_tlc.mark in item.iter_markers()]
-    many = config.getoption("--one-in")
-    items[:] = [item for item in items if is_sampled(item.nodeid, many, config.getoption("--salt"))]
 
 
 @pytest.hookimpl(tryfirst=True)

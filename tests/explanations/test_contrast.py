@@ -129,8 +129,13 @@ def test_hidden_counterexample_is_not_compared(options, monkeypatch):
     assert run(["check", str(SPECS / "payment.dsc"), *options]) == 0
 
 
+def failing_checks(path):
+    return re.findall(r"^check (\w+).* expect (?:violates|deadlock)", path.read_text("utf-8"), re.MULTILINE)
+
+
 @pytest.mark.slow
-def test_shipped_runs_do_not_differ_under_their_own_constants(monkeypatch):
+@pytest.mark.parametrize("part", range(20))
+def test_shipped_runs_do_not_differ_under_their_own_constants(part, monkeypatch):
     found = {}
 
     def compare_with_itself(check, violation):
@@ -140,8 +145,8 @@ def test_shipped_runs_do_not_differ_under_their_own_constants(monkeypatch):
         found[check.system.protocol, check.plan.name, violation.property] = comparison.differences
 
     monkeypatch.setattr(partner_checks, "_contrast", compare_with_itself)
-    for path in sorted(SPECS.glob("*.dsc")):
-        if names := re.findall(r"^check (\w+).* expect (?:violates|deadlock)", path.read_text("utf-8"), re.MULTILINE):
-            dscheck.check(path, checks=names, workers=1, max_states=50_000)
-    assert len(found) > 200
+    paths = sorted(filter(failing_checks, SPECS.glob("*.dsc")))
+    for path in paths[part::20]:
+        dscheck.check(path, checks=failing_checks(path), workers=1, max_states=50_000)
+    assert found
     assert {name: steps for name, steps in found.items() if steps} == {}

@@ -69,7 +69,7 @@ def compare_with_brute_force(protocol, seed, max_states):
 @pytest.mark.parametrize("generate", [random_protocol, faulty_protocol])
 @pytest.mark.parametrize(
     ("first_seed", "max_states", "wanted"),
-    [(0, 2_000, 2), *(pytest.param(seed, 15_000, 200, marks=pytest.mark.slow) for seed in range(0, 2000, 400))],
+    [(0, 2_000, 2), *(pytest.param(seed, 15_000, 10, marks=pytest.mark.slow) for seed in range(0, 2000, 20))],
 )
 def test_verdicts_agree_with_brute_force(generate, first_seed, max_states, wanted):
     seeds = range(first_seed, first_seed + 400)

@@ -8,6 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import dscheck
+from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.generators.mutations import SPECS, mutated
 
 TEXTS = [path.read_text("utf-8") for path in SPECS]
@@ -57,9 +58,9 @@ def test_mutated_specs(block: int) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("block", range(15))
-def test_mutated_specs_by_the_thousand(block: int) -> None:
-    for seed in range(10_000 + 200 * block, 10_200 + 200 * block):
+@pytest.mark.parametrize("seeds", slow_blocks(range(10_000, 13_000), 50))
+def test_mutated_specs_by_the_thousand(seeds: range) -> None:
+    for seed in seeds:
         random = Random(seed)
         ask(mutated(random.choice(TEXTS), random, TEXTS))
 

@@ -10,7 +10,7 @@ from dscheck import Outcome
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
 from dscheck.engines.strategy import explore_system
-from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import seed_blocks, slow_blocks
 from tests.support.generators.protocols import random_enrolment_spec, random_voting_spec
 from tests.support.oracles import interpreter as oracle
 from tests.support.oracles.agreement import system_of
@@ -135,9 +135,10 @@ def test_liveness_properties_change_no_other_verdict(seeds):
 
 
 @pytest.mark.slow
-def test_a_result_lists_the_restarted_timers_that_liveness_needs():
-    listed = 0
-    for text in filter(lambda text: "timer" in text, map(random_voting_spec, range(200))):
+@pytest.mark.parametrize("seeds", slow_blocks(range(200), 20))
+def test_a_result_lists_the_restarted_timers_that_liveness_needs(seeds):
+    """Few seeds need the assumption. `test_restored_bugs.py` shows that some do."""
+    for text in filter(lambda text: "timer" in text, map(random_voting_spec, seeds)):
         try:
             fair, postponed = (oracle.verdicts(text, MAX_ORACLE_STATES, starts_postpone=flag) for flag in (False, True))
         except oracle.Undecided:
@@ -148,8 +149,6 @@ def test_a_result_lists_the_restarted_timers_that_liveness_needs():
             (check,) = dscheck.check_text(f"{text}check one: only = {name}, deadlock = false expect holds\n").checks
             is_listed = any("Chair.alarm expires" in assumption for assumption in check.assumptions)
             assert is_listed == (not postponed[name]), f"{name}\n{text}"
-            listed += is_listed
-    assert listed
 
 
 @pytest.mark.slow

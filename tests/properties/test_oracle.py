@@ -74,16 +74,16 @@ def test_the_oracle_runs_without_the_model_package():
 
 
 @pytest.mark.slow
-def test_the_oracle_agrees_on_the_catalogue():
+@pytest.mark.parametrize("path", sorted((ROOT / "specs").glob("*.dsc")), ids=lambda path: path.stem)
+def test_the_oracle_agrees_on_the_catalogue(path):
     """The oracle reads no settings, so each spec is compared with the default values of its constants."""
-    complete = 0
-    for path in sorted((ROOT / "specs").glob("*.dsc")):
-        spec = parse_text(path.read_text("utf-8"))
-        declarations = tuple(node for node in spec.declarations if not isinstance(node, syntax.Check))
-        has_clocks = any(isinstance(node, syntax.Clock) and node.kind == "physical" for node in walk(spec))
-        if any(isinstance(node, syntax.Process) for node in declarations) and not has_clocks:  # They have their own.
-            complete += agrees_with_oracle(format_syntax(syntax.Spec(declarations)), 500)
-    assert complete >= 10
+    spec = parse_text(path.read_text("utf-8"))
+    declarations = tuple(node for node in spec.declarations if not isinstance(node, syntax.Check))
+    if not any(isinstance(node, syntax.Process) for node in declarations):
+        pytest.skip("the spec has no processes")
+    if any(isinstance(node, syntax.Clock) and node.kind == "physical" for node in walk(spec)):
+        pytest.skip("physical clocks have their own oracle")
+    agrees_with_oracle(format_syntax(syntax.Spec(declarations)), 500)
 
 
 def variants_of(node_type):

@@ -13,6 +13,7 @@ from tests.support.oracles.tlc import assert_confirmed, cross_checked, generated
 
 pytestmark = [pytest.mark.second_tier, needs_tlc]
 
+LARGE = 3_000  # reduced states. TLC has no reductions, and may take minutes for more.
 SAMPLE = {"lamport_mutex:two", "paxos:remembers_its_promise", "byzantine_generals:three", "names", "control_flow"}
 
 
@@ -22,12 +23,12 @@ def _unconfirmed():
     return {name for line in lines if not line.startswith("#") for name in line.split()}
 
 
-SHIPPED = [
-    f"{path.stem}:{check}"
+SHIPPED = {
+    f"{path.stem}:{check}": counts["states"]
     for path in sorted((ROOT / "tests/specs/counts").glob("*.json"))
     for check, counts in json.loads(path.read_text("utf-8")).items()
     if "states" in counts
-]
+}
 CASES = [
     path
     for folder in (
@@ -44,7 +45,10 @@ CASES.append(ROOT / "tests/cases/timed/paused_predicate.dsc")
 
 
 def _sampled(value, name):
-    return pytest.param(value, id=name, marks=() if name in SAMPLE else pytest.mark.slow)
+    marks = [] if name in SAMPLE else [pytest.mark.slow]
+    if SHIPPED.get(name, 0) > LARGE:
+        marks.append(pytest.mark.unsampled)
+    return pytest.param(value, id=name, marks=marks)
 
 
 @pytest.mark.parametrize("name", [_sampled(name, name) for name in sorted(set(SHIPPED) - _unconfirmed())])

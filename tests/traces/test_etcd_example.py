@@ -14,6 +14,7 @@ ROOT = Path(__file__).parents[2]
 
 @pytest.mark.slow
 @pytest.mark.skipif(shutil.which("etcd") is None, reason="etcd is not on the PATH (Debian package etcd-server)")
+@pytest.mark.unsampled  # depends on the timing of a real server
 def test_only_serializable_reads_are_stale(tmp_path):
     subprocess.run([sys.executable, ROOT / "docs/examples/etcd_stale_reads.py", tmp_path], check=True)
     dscheck.assert_linearizable(tmp_path / "linearizable.jsonl")

@@ -22,6 +22,7 @@ from dscheck.search.exploration import Exploration
 from dscheck.verdicts.counterexamples import counterexample_of
 from tests.properties.test_semantics_cases import CASES, systems_of
 from tests.support.fixtures.native import system_of
+from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec
 from tests.support.oracles.runtime_library import MODELS, RUNTIME, WARNINGS
 
@@ -84,7 +85,7 @@ def test_semantics_cases(path: Path) -> None:
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize("name", FEATURE_SETS)
-@pytest.mark.parametrize("seeds", [range(5), pytest.param(range(5_000, 5_200), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("seeds", [range(5), *slow_blocks(range(5_000, 5_200), 50)])
 def test_generated_specs(name: str, seeds: range) -> None:
     compared = 0
     for seed in seeds:

@@ -60,6 +60,7 @@ THREADED = (
     [("address,undefined", "libasan.so", SELECTED), ("thread", "libtsan.so", f"({SELECTED}) and ({THREADED})")],
     ids=["memory", "threads"],
 )
+@pytest.mark.unsampled  # takes minutes
 def test_the_runtime_is_clean(sanitizers, preloaded, selected, tmp_path):
     library = tmp_path / "runtime.so"
     flags = [

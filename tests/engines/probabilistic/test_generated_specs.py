@@ -33,7 +33,11 @@ def solved_specs(first_seed):
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
-    ("first_seed", "specs"), [(0, 2), pytest.param(1_000, 50, marks=pytest.mark.slow)], ids=["few", "many"]
+    ("first_seed", "specs"),
+    [
+        pytest.param(0, 2, id="few"),
+        *(pytest.param(seed, 5, id=f"many-{seed}", marks=pytest.mark.slow) for seed in range(1_000, 1_200, 20)),
+    ],
 )
 def test_all_methods_agree(first_seed, specs):
     for text, (chance, mean, eventually, *_) in islice(solved_specs(first_seed), specs):

@@ -13,6 +13,7 @@ from dscheck.engines.reductions import local_states
 from dscheck.engines.reductions.local_states import LocalAnalysis
 from dscheck.engines.reductions.partial_order import order_of
 from tests.support.fixtures.native import system_of
+from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.generators.racing_protocols import racing_protocol
 from tests.support.oracles.unreduced_search import compared, random_protocol, systems
 
@@ -48,8 +49,9 @@ def test_native_analyses_agree_with_python(protocol, seed):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", [random_protocol, racing_protocol])
-def test_the_analyses_of_many_protocols_agree(protocol):
-    for seed in range(1_000, 1_200):
+@pytest.mark.parametrize("seeds", slow_blocks(range(1_000, 1_200), 10))
+def test_the_analyses_of_many_protocols_agree(protocol, seeds):
+    for seed in seeds:
         assert_all_ways_agree(systems(protocol(seed))[0])
 
 

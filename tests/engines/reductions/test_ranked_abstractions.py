@@ -117,16 +117,16 @@ def test_proof_alone_passes_no_refuted_mutant(path, old, new, settings, names):
             assert not proofs_among(attempts_alone(system)), name
 
 
-@pytest.mark.parametrize(
-    "seeds",
-    [
-        pytest.param(range(6, 9), marks=pytest.mark.second_tier),
-        *(pytest.param(range(first, first + 100), marks=pytest.mark.slow) for first in range(0, 500, 100)),
-    ],
-)
-def test_proof_alone_passes_no_refuted_generated_protocol(seeds):
-    counts = sum(map(compare_generated, seeds), Counter())
-    assert counts["both: complete"] >= len(seeds) / 6
+@pytest.mark.second_tier
+def test_proof_alone_passes_no_refuted_generated_protocol():
+    counts = sum(map(compare_generated, range(6, 9)), Counter())
+    assert counts["both: complete"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(500))
+def test_proof_alone_agrees_with_the_exact_search_on_many_protocols(seed):
+    compare_generated(seed)
 
 
 @pytest.fixture

@@ -82,9 +82,10 @@ def is_small(system, most):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("reduce", COMBINATIONS)
-def test_generated_protocols(reduce):
+@pytest.mark.parametrize("offset", range(0, 25, 5))
+def test_generated_protocols(reduce, offset):
     features, first = generator.Features(timers=True, faults=True), 100 * COMBINATIONS.index(reduce)
-    for seed in range(first, first + 25):
+    for seed in range(first + offset, first + offset + 5):
         generated = generator.random_spec(seed, features)
         for text in (racing_protocol(seed), random_protocol(seed), generated):
             system = systems(text)[0]

@@ -7,6 +7,7 @@ from itertools import permutations, product
 import pytest
 
 import dscheck
+from tests.support.fixtures.sweeps import slow_blocks
 
 DOTS = [(replica, number) for replica in "ab" for number in (1, 2, 3)]
 
@@ -78,7 +79,7 @@ def can_be_completed(events):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(10), pytest.param(range(10, 600), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("seeds", [range(10), *slow_blocks(range(10, 600), 100)])
 def test_gaps_are_accepted_exactly_if_some_contexts_fit(seeds):
     for seed in seeds:
         events = random_store(random.Random(seed))

@@ -6,6 +6,7 @@ import random
 import pytest
 
 import dscheck
+from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.oracles.versions import broken_rule, mutate, random_trace
 from tests.traces.causality.test_missing_writes import (
     A1,
@@ -24,7 +25,7 @@ from tests.traces.causality.test_missing_writes import (
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(3), pytest.param(range(3, 200), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("seeds", [range(3), *slow_blocks(range(3, 200), 25)])
 def test_a_trace_that_breaks_a_rule_gets_no_plain_acceptance(seeds):
     for seed in seeds:
         rng = random.Random(seed)

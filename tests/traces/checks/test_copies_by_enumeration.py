@@ -5,6 +5,7 @@ from random import Random
 import pytest
 
 import dscheck
+from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.oracles.retransmissions import has_valid_assignment, random_trace
 from tests.traces.checks.test_one_copy_for_all_rules import header, recv, send
 
@@ -31,8 +32,9 @@ def test_verdict_agrees_with_enumeration():
 
 
 @pytest.mark.slow
-def test_verdict_agrees_with_enumeration_on_many_traces():
-    compare(range(40, 1500))
+@pytest.mark.parametrize("seeds", slow_blocks(range(40, 1500), 146))
+def test_verdict_agrees_with_enumeration_on_many_traces(seeds):
+    compare(seeds)
 
 
 @pytest.mark.parametrize(("delivery", "expected"), [(["fifo", "duplicates"], "unknown"), (["fifo"], "rejected")])

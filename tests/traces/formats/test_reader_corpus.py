@@ -141,7 +141,7 @@ def test_consistency_logs_are_read(name: str, count: int) -> None:
     assert trace.events[1].arguments == {"tx": 0, "v": 2, "seqno": 10}
 
 
-@pytest.mark.slow  # test_mapping_files.py reads and judges the same logs
+@pytest.mark.slow
 def test_lock_server_logs_are_read_and_sorted() -> None:
     counts = {}
     for path in sorted((CORPUS / "pobserve").rglob("*_log_*.txt")):

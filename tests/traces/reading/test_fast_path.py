@@ -13,11 +13,12 @@ from dscheck.traces.long_runs import progress_to
 from dscheck.traces.reading import plans
 from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, USUAL, fast_path
 from dscheck.traces.reading.word_queries import WordIndex, pattern_query
+from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.generators.fast_reading import LAYOUTS, MAPPINGS, PREFIXES, outcome, random_log, random_text_log
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(150), pytest.param(range(150, 5000), marks=pytest.mark.slow)], ids=str)
+@pytest.mark.parametrize("seeds", [range(150), *slow_blocks(range(150, 5000), 970)])
 @pytest.mark.parametrize(("generate", "form"), [(random_log, "log"), (random_text_log, "text")], ids=["log", "text"])
 def test_fast_path_agrees_with_general_reader(seeds: range, generate, form: str) -> None:
     with_events = 0

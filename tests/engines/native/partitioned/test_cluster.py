@@ -17,6 +17,7 @@ QUIET = {"RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0", "RAY_USAGE_STATS_ENABLED": "0
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize("chosen", ["not slow", pytest.param("slow", marks=pytest.mark.slow)])
+@pytest.mark.unsampled  # takes minutes
 def test_on_ray(chosen, tmp_path):
     if find_spec("ray") is None:
         pytest.skip("Ray is not installed: pip install 'dscheck[ray]'")
