@@ -30,6 +30,7 @@ WALK_PREFIX = "walk_"  # of its name
 _WALK_STEPS_PER_STATE = 4  # the budget of all walks, as a multiple of the state limit
 _WALK_WORK_PER_STATE = 120  # likewise for their `Moves.work`, since a state may have hundreds of transitions
 _FIRST_WALK_LENGTH = 50
+_MAX_STORED_DEGREE = 30  # of a state with more transitions, the search for a missing action keeps a sample
 _MAX_LOOK_AHEAD = 500  # the transitions through which a walk searches for a new one
 _DECLARED_KINDS = {"action", "arrival", "quorum", "timeout"}
 
@@ -134,6 +135,7 @@ class _Graph:
         self._spontaneous_out: dict[State, list[tuple[_Step, State]]] = {}
         self._left_out = frozenset(left_out)
         self.out: dict[State, tuple[Edge, ...]] = {}
+        self._samples: list[Edge] = []  # transitions of states that are not in `out`
         self.fired_at_start: dict[State, _Fired] = {}
         self.unsettled: dict[str, None] = {}
         self.degrees: dict[State, int] = {}
@@ -188,7 +190,7 @@ class _Graph:
                 if self.moves.work > max_work:
                     return
                 budget -= 1
-                if not missing or not (edges := self._expand(state)):
+                if not missing or not (edges := self._expand_or_sample(state, random)):
                     break
                 for edge in edges:
                     self.parent_edge.setdefault(edge.end, edge)
@@ -199,6 +201,22 @@ class _Graph:
     def _expand(self, state: State) -> tuple[Edge, ...]:
         edges = self.out[state] = self.edges_from(state)
         return edges
+
+    def _expand_or_sample(self, state: State, random: Random) -> tuple[Edge, ...]:
+        """Store and return the transitions of a state or, if they are many, one for each set of rules that they fire.
+
+        An action with many arguments would otherwise fill the memory, and crowd the other actions out of a walk.
+        """
+        edges = self.edges_from(state)
+        if len(edges) <= _MAX_STORED_DEGREE:
+            self.out[state] = edges
+            return edges
+        by_rules: defaultdict[frozenset[str], list[Edge]] = defaultdict(list)
+        for edge in edges:
+            by_rules[frozenset(self.fired([edge]))].append(edge)
+        sample = tuple(random.choice(alike) for alike in by_rules.values())
+        self._samples += sample
+        return sample
 
     def edges_from(self, state: State) -> tuple[Edge, ...]:
         """Return the transitions of a state without storing them."""
@@ -250,9 +268,10 @@ class _Graph:
         return quiescent
 
     def edges(self) -> Iterator[Edge]:
-        """Yield all transitions in breadth-first order."""
+        """Yield the stored transitions in breadth-first order, and then the sampled ones."""
         for state in self.parent_edge:
             yield from self.out.get(state, ())
+        yield from self._samples
 
     def path(self, edge: Edge) -> tuple[Edge, ...]:
         """Return a run that ends with `edge`. In a complete graph it is a shortest one."""

@@ -81,3 +81,16 @@ def test_the_search_for_a_missing_action_is_bounded_in_transitions(tmp_path, mon
     coverage = cover_actions(runs_of(tmp_path, members), limit=20)
     assert coverage.unreachable == ("never",)
     assert coverage.edges < 5_000
+
+
+@pytest.mark.second_tier
+def test_an_action_with_many_arguments_does_not_crowd_out_the_way_to_a_missing_one(tmp_path, monkeypatch):
+    monkeypatch.setattr(covering, "MAX_STATES", 1000)
+    members = """    var digest: 0..99990 = 0
+    var age: 0..20 = 0
+    action put(k in 1..300): digest = (digest * 301 + k) % 99991, age = 0
+    action tick when age < 20: age += 1
+    action compact when age == 20: age = 0
+"""
+    coverage = cover_actions(runs_of(tmp_path, members), limit=20)
+    assert coverage.cases[0].steps[-21:] == (*["P tick"] * 20, "P compact")
