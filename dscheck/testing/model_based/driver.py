@@ -6,7 +6,6 @@ with the steps and observations so far. The implementation deviates from the spe
 
 import os
 import reprlib
-import sys
 import warnings
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -26,7 +25,6 @@ from dscheck.model.system import UNOBSERVED_KINDS, WAITING_KINDS
 from dscheck.results.counterexample import Counterexample, is_same_label, upgrade_label
 from dscheck.test_generation.forbidden_calls import describe_guard
 from dscheck.test_generation.labelled import Label, SpecRuns
-from dscheck.test_generation.pytest_text import is_generated_module
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.testing.model_based.awaiting import AdapterLoop
 from dscheck.testing.model_based.drivable_steps import AnotherWay, is_among, is_spontaneous, require_run_of_spec
@@ -556,8 +554,9 @@ def drive(
         strict: fail if the spec takes a listed spontaneous step only on runs that are not `settled`. Tests from
             `generate --settled` set it.
         save_to: the file in which to save the trace on failure.
-        rotate_refusals: rotate the order of the actions in the adapter's `refuses` by this many places. Generated
-            tests give each walk another number.
+        rotate_refusals: vary the order of the actions in the adapter's `refuses`. The first visit to a state rotates
+            the declared order by this many places, and each later visit by one more. By default, only the first
+            visit makes forbidden calls, in the declared order.
 
     Returns:
         The trace of steps and observations.
@@ -575,9 +574,6 @@ def drive(
     roles = roles_of(runs.system, adapter, None if spontaneous is None else list(spontaneous), list(left_out))
     labels = runs.labels_of(steps) if isinstance(steps, Counterexample) else list(steps)
     ends_in_failure = isinstance(steps, Counterexample) and any(step.failure for step in steps.steps)
-    # A generated file that passes no rotation keeps its exact calls: a further one could hide a bug that it finds.
-    if rotate_refusals is None and not is_generated_module(sys._getframe(1).f_globals):
-        rotate_refusals = 0
     loop = AdapterLoop(lambda: adapter)
     try:
         driver = Driver(runs, adapter, roles, loop, settled=settled, save_to=save_to, rotation=rotate_refusals)

@@ -1,6 +1,5 @@
 """A refused call can erase the state that the next one needs to show its bug, so their order varies."""
 
-import re
 from itertools import permutations
 from types import SimpleNamespace
 
@@ -69,26 +68,37 @@ def spec(tmp_path):
     return path
 
 
-def generated(spec, *options, edit=str):
+def generated(spec, *options):
     """Return the globals of a generated test file."""
     path = spec.with_name("cases.py")
     assert run(["generate", str(spec), *options, "-o", str(path)]) == 0
     namespace = {"__file__": str(path)}
-    exec(edit(path.read_text("utf-8")), namespace)
+    exec(path.read_text("utf-8"), namespace)
     return namespace
 
 
 def test_the_declared_order_is_rotated_at_each_visit_until_every_action_has_been_first(spec):
     lease = Lease()
-    drive(lease, spec, ["P take", "P expire"] * 3)
+    drive(lease, spec, ["P take", "P expire"] * 3, rotate_refusals=0)
     assert lease.refused == ["release", "renew", "take", "renew", "release"]
 
 
-def test_a_generated_file_without_a_rotation_makes_no_further_calls(spec):
-    cases = generated(spec, edit=lambda text: re.sub(r"rotate_refusals=.*", "", text))
+def test_rotation_is_off_by_default_because_a_further_refusal_can_hide_a_bug(spec):
+    class StuckLease(Lease):
+        def take(self, process):
+            self.require(not self.has_ticket, "take")  # The bug: a stale ticket blocks it.
+            super().take(process)
+
+    steps = ["P take", "P expire", "P take"]
+    drive(StuckLease(), spec, steps, rotate_refusals=0)
+    with pytest.raises(Denied):
+        drive(StuckLease(), spec, steps)
+
+
+def test_a_generated_file_without_walks_rotates_too(spec):
     lease = Lease()
-    cases["test_run"](lease, ["P take", "P expire"] * 3)
-    assert lease.refused == ["release", "renew", "take"]
+    generated(spec)["test_run"](lease, ["P take", "P expire"])
+    assert lease.refused == ["release", "renew", "take", "renew", "release"]
 
 
 @pytest.mark.second_tier
