@@ -99,6 +99,11 @@ class Guide:
         """Return the properties whose violation decides the check. Those that reductions add never do."""
         return set(filter(self._stop_at, queries_of(self._system).kinds))
 
+    def refutes_reduction(self, result: Exploration) -> bool:
+        """Return whether a property that a reduction has added fails, so that the reduction may discard the result."""
+        added = result.kinds.keys() - queries_of(self._system).kinds.keys()
+        return not added.isdisjoint({*result.violations, *result.unevaluated})
+
     def next_seed(self) -> int:
         """Return the seed of the next guided search, so that a restart does not repeat the previous one."""
         self._searches += 1

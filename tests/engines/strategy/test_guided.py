@@ -20,6 +20,7 @@ from dscheck.results.verdict import Outcome
 from dscheck.verdicts.counterexamples import counterexample_of, witness_of
 from tests.support.generators.protocols import FEATURE_SETS, random_spec
 from tests.support.oracles.agreement import system_of
+from tests.support.oracles.unreduced_votes import few_samples
 
 # The noise gives 10^12 states, and the bug needs 40 steps of one process.
 DEEP = """protocol Deep
@@ -246,3 +247,45 @@ def test_a_guided_counterexample_ends_the_analysis_of_order_unless_counts_must_r
     auto.rule_out("dead")
     auto.between_levels(iter([Level(10**9, 10**12)]), lambda: None, is_symmetric=False)
     assert bool(auto.decisions) is is_analysed
+
+
+# Random runs suggest that the ping is dead from the start. The epoch wraps around on the way to the bug.
+WRAPPING_EPOCH = """protocol Wrapping
+message Ping(e: 0..1)
+process Noise[12] ordered:
+    var digit: 0..3 = 0
+    action turn(d in 1..3) when digit == 0:
+        digit = d
+process Client:
+    on start: send Ping(0) to Climber
+process Climber:
+    var height: 0..20 = 0
+    var epoch: 0..1 = 1
+    var seen: bool = false
+    action climb when height < 20:
+        height += 1
+        epoch = 0 if height >= 16 else 1
+    on Ping(e) when e == epoch:
+        seen = true
+invariant low: Climber.height < 20
+final: true
+"""
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("limit", [{"max_states": 30_000}, {"timeout": 20}], ids=["no_cutoff", "cutoff"])
+def test_guided_search_continues_after_its_run_has_refuted_a_guess(limit, searches):
+    with few_samples():
+        result = run("expect violates low", WRAPPING_EPOCH, search="auto", reduce="dead", **limit)
+    assert result.met
+    assert len(searches) > 1
+
+
+@pytest.mark.second_tier
+def test_a_search_that_finishes_between_polls_uses_up_its_seed(monkeypatch):
+    """Otherwise the seeds of later searches, and so the result under a limit on states, would depend on timing."""
+    guides = []
+    monkeypatch.setattr(scheduling, "LARGE", 100)
+    monkeypatch.setattr(scheduling.Companion, "_poll", lambda companion, _: guides.append(companion._guide))
+    assert run("only = sane expect holds", SMALL, search="auto", max_states=10_000, seed=1).met
+    assert guides[0].next_seed() != 1

@@ -141,6 +141,7 @@ class Companion:
             supervisor.companion = None
             self._closing.set()
             # Unlike the last polled count, the final one does not depend on timing.
+            self._note_states(result.statistics.states)
             self._guide.earlier_states += result.statistics.states - supervisor.counted_states
             supervisor.counted_states = result.statistics.states
             return result if result.end in FINISHED or self._only_proves else self._with_findings(result)
@@ -156,7 +157,6 @@ class Companion:
         self._deep_runs.attempt(min(states // STATES_PER_DEEP_STATE, _MAX_DEEP_STATES), lassos)
 
     def _with_findings(self, result: Exploration) -> Exploration:
-        self._note_states(result.statistics.states)
         search = self._search
         if search is None:
             return result
@@ -164,8 +164,10 @@ class Companion:
             end = _run_to(search, self._quota(), self._supervisor)
             result = replace(result, end=end or result.end)
         guided = search.finish(SearchEnd.GUIDED, self._supervisor)
-        self._guide.record_guided(guided)
-        return with_findings(result, guided)
+        result = with_findings(result, guided)
+        if not self._guide.refutes_reduction(result):  # Otherwise the next search must find the bug again.
+            self._guide.record_guided(guided)
+        return result
 
     def _poll(self, states: int) -> SearchEnd | None:
         self._note_states(states)
