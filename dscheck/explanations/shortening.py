@@ -41,13 +41,18 @@ def with_shortened_runs(system: System, exploration: Exploration, limits: Limits
         end = SearchEnd.INTERRUPTED
     shortened = replace(exploration, end=end, violations=violations)
     notes = [
-        f"the counterexample to {name} may not be the shortest; none has fewer than {bound} steps, "
-        "and `--search bfs` finds a shortest one"
+        _note_about_length(name, bound)
         for name, violation in violations.items()
         if (bound := shortened.lower_bound(name)) is not None
         and KINDS[violation.kind].claim is not Claim.EXPECTED_VIOLATION
     ]
     return replace(shortened, notes=(*exploration.notes, *notes))
+
+
+def _note_about_length(name: str, bound: int) -> str:
+    known = f"none has fewer than {bound} steps, and " if bound > 1 else ""
+    advice = "`--search bfs` without a limit finds a shortest one"
+    return f"the counterexample to {name} may not be the shortest; {known}{advice}"
 
 
 def _shorter_violations(shrinker: "Shrinker", violation: Violation) -> Iterator[Violation]:

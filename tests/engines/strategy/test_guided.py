@@ -289,3 +289,30 @@ def test_a_search_that_finishes_between_polls_uses_up_its_seed(monkeypatch):
     monkeypatch.setattr(scheduling.Companion, "_poll", lambda companion, _: guides.append(companion._guide))
     assert run("only = sane expect holds", SMALL, search="auto", max_states=10_000, seed=1).met
     assert guides[0].next_seed() != 1
+
+
+DEEP_DIVISION = """protocol Division
+message Ping
+process Noise[12] ordered:
+    var digit: 0..3 = 0
+    action turn(d in 1..3) when digit == 0:
+        digit = d
+process Climber:
+    var height: 0..20 = 0
+    on start: send Ping to Sink
+    action climb when height < 20:
+        height += 1
+process Sink:
+    var seen: bool = false
+    on Ping: seen = true
+invariant positive: 20 / (20 - Climber.height) > 0
+final: true
+"""
+
+
+@pytest.mark.second_tier
+def test_a_failing_invariant_outlasts_the_cutoff_of_all_interleavings():
+    result = run("expect holds", DEEP_DIVISION, search="auto", reduce="order", timeout=20)
+    assert result.met is False
+    assert any("interleavings" in note for note in result.notes)
+    assert not any("fewer than 0" in note for note in result.notes)
