@@ -86,14 +86,6 @@ def small_collections() -> None:
     gc.freeze()
 
 
-@pytest.fixture(scope="session", autouse=True)
-def reproducible_remarks():
-    """Let the random runs for reused votes take all their steps, so that two results of a spec can be compared."""
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("dscheck.verdicts.vacuity.reused_votes._SECONDS", 600)
-        yield
-
-
 @pytest.fixture
 def pytester(pytester, monkeypatch):
     """Share the cache folder with nested pytest runs. They get a new home folder and would rebuild the runtime."""

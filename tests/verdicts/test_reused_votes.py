@@ -1,6 +1,8 @@
 """A quorum that counts the votes of an earlier round gets a remark after a pass, and a reason in a counterexample."""
 
 import re
+import time
+from itertools import count
 
 import pytest
 
@@ -74,6 +76,13 @@ REUSED = {
     "round_wraps": numbering("round = (round + 1) % 2"),
     "round_saturates": numbering("if round < 2:;     round += 1"),
     "round_is_reset": numbering("round += 1; if round == 2:;     round = 0"),
+    "round_wraps_in_the_handler": {**numbering("round += 1"), "handler": NUMBERED["handler"] + "; round = round % 2"},
+    "each_of_eleven_kept": {
+        **WITH_VALUES,
+        "size": 11,
+        "messages": "Ask\nmessage Ok(v: 0..1) kept",
+        "handler": "on 6 Ok(each v) when asking:; asking = false, won = max(values(v))",
+    },
     "one_term": numbering("pass"),
     "only_the_request_is_numbered": {
         **NUMBERED,
@@ -165,7 +174,7 @@ final: true
 
 
 def remarks(text):
-    return reused_votes.reused_votes(lower_plan(*plan_of(text)), 0)
+    return reused_votes.reused_votes(lower_plan(*plan_of(text)))
 
 
 @pytest.mark.parametrize("name", REUSED)
@@ -191,9 +200,27 @@ def test_reuse_beyond_the_depth_bound_gets_no_remark():
     assert check.warnings == ()
 
 
-def test_random_runs_stop_at_their_time_limit(monkeypatch):
-    monkeypatch.setattr(reused_votes, "_SECONDS", 0)
+def test_random_runs_stop_at_their_work_limit(monkeypatch):
+    monkeypatch.setattr(reused_votes, "_WORK", 10)
     assert remarks(spec()) == ()
+
+
+def test_remark_is_the_same_on_a_slow_machine(monkeypatch):
+    expected = remarks(spec())
+    monkeypatch.setattr(time, "process_time", count(step=100).__next__)
+    assert remarks(spec()) == expected != ()
+
+
+def test_ordinary_votes_with_too_many_quorums_are_not_delivered():
+    system = lower_plan(*plan_of(spec(**REUSED["each"] | {"size": 7})))
+    subjects = {rule.about for rule in reused_votes._affordable_rules(system)}
+    assert subjects & {"Ask", "Ok"} == {"Ask"}
+
+
+def test_each_check_of_a_file_gets_the_remark():
+    text = spec(size=2, rest="check a: expect holds\ncheck b: faults.crash.Server = 1 expect holds")
+    checks = dscheck.check_text(text).checks
+    assert [[warning.kind for warning in check.warnings] for check in checks] == [["remark"]] * 2
 
 
 def test_remark_leaves_a_strict_check_met():
@@ -224,4 +251,4 @@ def test_shipped_spec_gets_no_remark(path):
     checked = read_spec(SourceFile.of_bytes(str(path), path.read_bytes()))
     for plan in plans_of(checked, {}):
         if not plan.every and not isinstance(plan.expectation, syntax.ExpectViolates):
-            assert reused_votes.reused_votes(lower_plan(checked, plan), 0) == (), plan.name
+            assert reused_votes.reused_votes(lower_plan(checked, plan)) == (), plan.name

@@ -54,8 +54,13 @@ def _round_numbers(system: System, quorum: QuorumGuard, rules: list[Rule]) -> fr
     for part in conjuncts(quorum.when):
         if isinstance(part, Apply) and part.operator == "==" and free_names(part) - {"self"}:
             compared |= read_by(system, tuple(side for side in part.arguments if isinstance(side, Read)))
-    reset = {write.variable for rule in rules for write in writes_in(rule.body) if isinstance(write.value, Literal)}
+    reset = {write.variable for rule in rules for write in writes_in(rule.body) if _may_reset(write)}
     return frozenset(compared - reset)
+
+
+def _may_reset(write: Write) -> bool:
+    """Return whether a write neither increments a round number nor adopts one, as from a message."""
+    return not incremented_by(write) and free_names(write.value) <= {"self"}
 
 
 def incremented_by(effect: Effect) -> str | None:

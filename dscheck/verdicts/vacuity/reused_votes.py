@@ -1,7 +1,7 @@
 """Adds a remark to a pass if seeded random runs show a quorum handler that counts the votes of an earlier round.
 
-The search cannot tell, because its states do not record the age of a vote. Random runs reach a second round at any
-size, but may miss a rare one. It is no warning, since some votes rightly stay valid: a stored write stays stored.
+The search cannot tell, because its states do not record the age of a vote. Random runs soon reach a second
+round, but may miss a rare one. It is no warning, since some votes rightly stay valid: a stored write stays stored.
 """
 
 from collections.abc import Iterator
@@ -11,14 +11,16 @@ from itertools import cycle
 from random import Random
 
 from dscheck.base.explanation_errors import explanatory
-from dscheck.base.limits import Deadline
 from dscheck.base.property_kinds import Claim
 from dscheck.base.wording import counted
 from dscheck.explanations.old_votes import Reuse, reuses_in
 from dscheck.model.analysis.vote_requests import may_ask_again, requests_for
 from dscheck.model.constraints import restricted_rules
+from dscheck.model.domains import Set
+from dscheck.model.expressions import Literal
 from dscheck.model.layout import State, layout_of
-from dscheck.model.system import Rule, System
+from dscheck.model.real_time import EMPTY_ZONE, ZONE
+from dscheck.model.system import Parameter, QuorumGuard, Rule, System
 from dscheck.results.verdict import Caution
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, initial_states
@@ -26,30 +28,66 @@ from dscheck.traces.conformance.steps import Steps
 
 _STEPS = 600
 _STEPS_PER_RUN = 150
-_SECONDS = 0.35  # Steps with large zones or many possible quorums are slow, so the CPU time is limited too.
-_SHARE_OF_SEARCH = 0.2  # A long search allows more.
+# Some steps are far slower than others, so their work is limited too. It is counted, and not timed, so that a command
+# always prints the same. One unit is a plain transition, or an attempt to find one.
+_WORK = 5000
+_BOUNDS_PER_UNIT = 16  # of a zone that a transition updates
+_EVENTS_PER_UNIT = 2  # messages that it sends or receives
+_FEW_VOTERS = 5  # With more, a single step that tries every quorum can take seconds.
+_SAMPLED_QUORUMS = 4
 _DELIVERY_WEIGHTS = (100, 10, 1)  # The runs take turns. Prompt deliveries complete rounds, and slow ones abandon them.
 _FAULT_WEIGHT = 0.1
 _LOOP_PROBABILITY = 0.3
 
 
 @explanatory
-def reused_votes(system: System, search_seconds: float, max_depth: int | None = None) -> Iterator[Caution]:
+def reused_votes(system: System, max_depth: int | None = None) -> Iterator[Caution]:
     """Yield at most one remark, preferably on votes that have already formed a quorum."""
-    deadline = Deadline(max(_SECONDS, _SHARE_OF_SEARCH * search_seconds), counts_cpu_time=True)
     handlers = [(quorum, requests_for(system, quorum)) for quorum in system.quorums if may_ask_again(system, quorum)]
     if not handlers:
         return
-    # Forged votes are slow to enumerate, so the runs have no Byzantine process.
-    system = replace(system, rules=tuple(rule for rule in restricted_rules(system) if rule.fault_variant != "lie"))
+    system = replace(system, rules=_affordable_rules(system))
     found: list[Reuse] = []
-    for run in _RandomRuns(system, deadline, max_depth):
+    for run in _RandomRuns(system, max_depth):
         for quorum, requests in handlers:
             found += (reuse for reuse in reuses_in(system, run, quorum, requests) if _may_mislead(system, reuse))
         if any(reuse.formed_quorum for reuse in found):
             break
     if found:
         yield _remark(system, min(found, key=lambda reuse: (not reuse.formed_quorum, reuse.new_votes)))
+
+
+def _affordable_rules(system: System) -> tuple[Rule, ...]:
+    """Omit the steps that are too slow to enumerate. The remaining runs are still runs of the system.
+
+    These are forged votes, and most quorums among many voters. Ordinary votes must run their handler for any quorum,
+    so they are then not delivered at all if it reads them.
+    """
+    undelivered = {rule.about for rule in system.rules if rule.tally and _sender_sets(rule) > 1 << _FEW_VOTERS}
+    rules = []
+    for rule in restricted_rules(system):
+        if rule.fault_variant == "lie" or rule.about in undelivered:
+            continue
+        parameters = rule.parameters
+        if rule.quorum and rule.quorum.voters.size > _FEW_VOTERS and not rule.tally:
+            parameters = tuple(_with_few_quorums(parameter, rule.quorum) for parameter in parameters)
+        rules.append(replace(rule, parameters=parameters))
+    return tuple(rules)
+
+
+def _sender_sets(rule: Rule) -> int:
+    """Return a bound on the sets of senders that a handler of ordinary votes tries."""
+    return 1 << rule.quorum.voters.size if rule.quorum and rule.quorum.reads_votes else 1
+
+
+def _with_few_quorums(parameter: Parameter, quorum: QuorumGuard) -> Parameter:
+    """Restrict a parameter to a sample of its values, if it is the set of senders."""
+    over = parameter.over
+    if parameter.shown or parameter.domain != Set(quorum.voters) or not isinstance(over, Literal):
+        return parameter
+    every = sorted(over.value, key=sorted)
+    sample = Random(0).sample(every, min(len(every), _SAMPLED_QUORUMS))  # noqa: S311  (nothing secret)
+    return replace(parameter, over=Literal(frozenset(sample), over.domain))
 
 
 def _may_mislead(system: System, reuse: Reuse) -> bool:
@@ -69,12 +107,14 @@ def _remark(system: System, reuse: Reuse) -> Caution:
 
 
 class _RandomRuns:
-    """Runs of `_STEPS` steps in total, or fewer at the deadline, in which all processes are honest."""
+    """Runs of `_STEPS` steps in total, or fewer if `_WORK` runs out, in which all processes are honest."""
 
-    def __init__(self, system: System, deadline: Deadline, max_depth: int | None) -> None:
+    def __init__(self, system: System, max_depth: int | None) -> None:
         self._length = _STEPS_PER_RUN if max_depth is None else min(max_depth, _STEPS_PER_RUN)
         self._system = system
-        self._deadline = deadline
+        self._work_left = _WORK
+        self._zone_slot = layout_of(system).base.get(ZONE)
+        self._attempt_work = [_attempt_work(system, rule) for rule in system.rules]
         self._random = Random(0)  # noqa: S311  (nothing secret)
         self._steps = Steps(system)
         self._enabled = cache(self._find_enabled)  # The runs of a small system repeat the same few states.
@@ -83,7 +123,7 @@ class _RandomRuns:
         starts = self._honest_starts()
         delivery_weights = cycle(_DELIVERY_WEIGHTS)
         left = _STEPS
-        while starts and left > 0 and self._deadline.left:
+        while starts and left > 0 and self._work_left > 0:
             run = self._run(self._random.choice(starts), min(left, self._length), next(delivery_weights))
             left -= max(1, len(run.steps))
             yield run
@@ -108,7 +148,7 @@ class _RandomRuns:
         """Try the rules in a weighted random order, so that only one of them computes its successors."""
         random = self._random
         for rule in sorted(range(len(weights)), key=lambda rule: random.expovariate(weights[rule])):
-            if not self._deadline.left:
+            if self._work_left <= 0:
                 break
             steps = self._enabled(rule, state)
             # A step that leaves the state unchanged may still repeat a persistent request, or restart a timer.
@@ -119,7 +159,21 @@ class _RandomRuns:
         return None
 
     def _find_enabled(self, rule: int, state: State) -> list[Transition]:
-        return [step for step in self._steps.of_rule(rule, state, {}) if step.failed is None]
+        self._work_left -= self._attempt_work[rule]
+        _, bounds = EMPTY_ZONE if self._zone_slot is None else state[self._zone_slot]
+        steps = []
+        for step in self._steps.of_rule(rule, state, {}):
+            self._work_left -= 1 + len(bounds) // _BOUNDS_PER_UNIT + len(step.notes) // _EVENTS_PER_UNIT
+            if step.failed is None:
+                steps.append(step)
+            if self._work_left <= 0:
+                break
+        return steps
+
+
+def _attempt_work(system: System, rule: Rule) -> int:
+    """Return the work of testing a rule. It tries every set of senders if a handler reads its ordinary votes."""
+    return max((_sender_sets(other) for other in system.rules if other.tally and other.about == rule.about), default=1)
 
 
 def _weight(rule: Rule, delivery_weight: int) -> float:
