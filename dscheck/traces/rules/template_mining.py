@@ -25,6 +25,7 @@ _MAX_LISTED_VALUES = 8
 # The scripts that put no space between a word and a number: Thai, Lao, Burmese, Khmer, Japanese, Chinese and Korean
 _UNSPACED = r"\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3005\u3040-\u30ff\u3400-\u9fff\uac00-\ud7af\uff66-\uff9f"
 _PHRASE = re.compile(rf"([{_UNSPACED}]++)")  # `节点` and `进入临界区` in `节点1进入临界区`
+_PHRASE_AFTER_PATH = re.compile(rf"(?<=[A-Za-z0-9])[{_UNSPACED}]++$")  # `请求失败` in `/api/cart请求失败`
 _NAME_AND_WORD = re.compile(r"[A-Za-z_-]*+\d++([:_][^\W\d]{3,})")  # a whole message such as `node1:enter`
 _MONTH = f"(?:{'|'.join(MONTH_NAMES)})"
 # `Wed Apr 2 08:00:00 UTC 2025` or `2 Apr 2025 08:00:00`
@@ -37,7 +38,11 @@ _OBJECT = re.compile(r"\{[^{}]*+\}")  # an innermost object, such as `{'id': 7}`
 _LIST = re.compile(r"\[(?![\w.-]++(?: \w++)?(?:=|: ))(?:[^\[\],]|\[\.\.\.\])*+,(?:[^\[\]]|\[\.\.\.\])*+\]")
 # A word with its inner punctuation: `done`, `-3.5`, `../a/b.txt`, `ann@example.org` or `g++`
 _WORD = re.compile(r"(?:(?<!\w)[-+]|(?<![\w.])(?:\.\.?|~)(?=/))?[\w/@](?:(?:---|[.:%?&+~\\-]{1,2})?[\w/@]|\+\+)*+")
-_URL = re.compile(r"(?<![\w/.:-])[\w.:-]*+/[\w/.:%@+~-]*+\?[^\s'()\[\]{}<>]++")  # with a query: `/find?q=a`
+# With a query: `/find?q=a`. A phrase is part of it only as a value.
+_URL = re.compile(
+    r"(?<![A-Za-z0-9_/.:-])[A-Za-z0-9_.:-]*+/[\w/.:%@+~-]*+\?"
+    rf"(?:=[{_UNSPACED}]++|[^\s'()\[\]{{}}<>{_UNSPACED}])++"
+)
 _LABEL = re.compile(r"(?![a-f]++:)[A-Za-z_][A-Za-z_.]++:(?![/:])")  # of a value, as in `port:80`
 _VALUE = re.compile(r"[\d/\\]|.@|^[a-f]{8,}$")  # found in `n1`, `/tmp`, `ann@host` and `deadbeef`
 _SKIPPED = re.compile(r"(?:\{_\})?\.{3,}+(?:[ ,]*+(?:\{_\})?\.{3,}+|\{_\})*+")  # `..., ...` or `{_}...`
@@ -90,7 +95,7 @@ def masked(message: str) -> str:
     if joined := _NAME_AND_WORD.fullmatch(text):
         return DISCARD + joined[1]
     if "?" in text:
-        text = _URL.sub("/", text)
+        text = _URL.sub("/0", text)
     if not text.isprintable():
         text = "".join(character if character.isprintable() else SKIP for character in text)
     text = _WORD.sub(_masked_word, _collapsed(_DATE.sub(SKIP, text)))
@@ -115,8 +120,10 @@ def _collapsed(text: str) -> str:
 def _masked_word(word: re.Match[str]) -> str:
     if not _VALUE.search(word[0]):
         return word[0]
-    is_path = word[0].startswith(("/", ".", "~"))
-    if _PHRASE.search(word[0]) and not is_path:
+    if word[0].startswith(("/", ".", "~")):
+        ending = _PHRASE_AFTER_PATH.search(word[0])
+        return DISCARD + ending[0] if ending else DISCARD
+    if _PHRASE.search(word[0]):
         parts = _PHRASE.split(word[0])
         parts[::2] = [_WORD.sub(_masked_word, part) for part in parts[::2]]
         return "".join(parts)

@@ -31,6 +31,8 @@ WORDS = [
         (["노드1이 잠금을 획득", "노드2이 잠금을 획득"], ["노드{_}이 잠금을 획득"]),
         ([f"用户{name}登录成功" for name in NAMES], ["用户{_}登录成功"]),
         ([f"节点1任期2时刻3{verb}" for verb in VERBS], [f"节点{{_}}任期{{_}}时刻{{_}}{verb}" for verb in VERBS]),
+        (["/api/x请求成功", "/api/y请求失败"], ["{_}请求成功", "{_}请求失败"]),
+        (["访问http://a.b/c?x=1成功", "访问http://a.b/c?x=书&y=2失败"], ["访问{_}成功", "访问{_}失败"]),
         (["opened /数据/1.txt"], ["opened {_}"]),
         (["node1:enter", "node2:enter"], ["{_}:enter"]),
         (["vote n.sid:1", "vote n.sid:2"], ["vote n.sid:{_}"]),
