@@ -1,5 +1,6 @@
 """The `dscheck convert` command."""
 
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -19,6 +20,7 @@ from dscheck.traces.causality.history_order import why_files_overlap
 from dscheck.traces.causality.vector_clocks import with_vector_clocks
 from dscheck.traces.checks import mutual_exclusion, single_leader
 from dscheck.traces.checks.histories import guesses_types, may_start_with_data
+from dscheck.traces.checks.replayed_times import logged_times_suffice
 from dscheck.traces.declared.crashes import may_depend_on_other_lines
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, Trace
@@ -35,6 +37,7 @@ from dscheck.traces.formats.header_fields import (
 )
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.saved_replays import with_saved_replays
 from dscheck.traces.formats.sources import keeping_pipes
 from dscheck.traces.formats.time_bases import header_with_time_bases
 from dscheck.traces.formats.writers import WRITERS, itf, json_lines, shiviz
@@ -118,7 +121,7 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
 
 
 def _read_with_true_times(files: list[str], form: str | None, reading: ReadOptions) -> tuple[list[Part], str]:
-    """Return the runs, and why the files were not merged. Omit the times at which Go has replayed a test."""
+    """Return the runs, and why the files were not merged. Omit or mark the times of cached Go tests."""
 
     def read() -> tuple[list[Part], str]:
         runs = Runs(reading, len(files), raised)
@@ -128,13 +131,16 @@ def _read_with_true_times(files: list[str], form: str | None, reading: ReadOptio
         parts, apart = read()
         if not cache.files or not any(cache.of_events(part.trace).any() for part in parts):
             return parts, apart
-        problem = "Go has replayed a cached test"
-        remedy = "pass -count=1 to `go test`"
-        if any(cache.replays(file).keeps_times for file in cache.files):
-            raise UserError(f"{problem}, so the times of its lines are false", remedy)
-        write_stderr(f"note: {problem}, so its events keep only the times that it has logged; {remedy}")
-        cache.omits_times = True
-        return read()
+        if not any(cache.replays(file).keeps_times for file in cache.files):
+            cache.omits_times = True
+            with suppress(TraceError):  # A mapping may require the omitted times.
+                by_logger, apart_by_logger = read()
+                is_whole = [len(one.trace.events) for one in by_logger] == [len(one.trace.events) for one in parts]
+                if is_whole and all(logged_times_suffice(part.trace, cache) for part in by_logger):
+                    write_stderr("note: Go has replayed a cached test, so its events get the times that it has logged")
+                    return by_logger, apart_by_logger
+        write_stderr("note: Go has replayed a cached test, so its times show only an order; pass -count=1 to `go test`")
+        return [replace(one, trace=with_saved_replays(one.trace, cache.of_files(one.trace))) for one in parts], apart
 
 
 def _refuse_stacks(traces: list[Trace]) -> None:

@@ -6,10 +6,11 @@ from typing import NamedTuple
 from dscheck.traces.account import Cause, Subject
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.checks import CONFORMANCE, clock_bounds, could_precede, mutual_exclusion, single_leader, subjects_of
+from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.events.packed_events import packed
+from dscheck.traces.events.packed_events import at_nodes, packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.reading.go_cache import REPLAYED, GoCache, noticed_cache
@@ -50,7 +51,8 @@ def unless_replayed(finding: TraceFinding, trace: Trace, cache: GoCache, use: Ti
     is_blurred = bool(trace.header.skew) and finding.cause is Cause.ORDER
     measures = use.measures or is_blurred
     orders_packages = use.orders_packages
-    if is_rejected and use.is_proved_by_core and not use.reads_ends:
+    rests_on_core = is_rejected and use.is_proved_by_core and not use.reads_ends
+    if rests_on_core:
         cited = {cache.at(witness.place) for witness in finding.core}
         measures &= cited != {None}
         orders_packages &= len(cited) != 1
@@ -62,9 +64,40 @@ def unless_replayed(finding: TraceFinding, trace: Trace, cache: GoCache, use: Ti
     lacks_times = (use.events & (replays > 0) & ~packed(trace.events).marks("time")).any()
     if lacks_times and (orders_packages or not is_rejected):
         return _withheld(finding)
+    overrated = np.flatnonzero(use.events & _overrated_times(trace, replays))
+    _, firsts = np.unique(replays[overrated], return_index=True)
+    doubted = {cache.at(trace.events[at].place) for at in overrated[firsts].tolist()}
+    if rests_on_core:
+        doubted &= cited
+    if doubted:
+        return _withheld(finding)
     if orders_packages and use.follows_lines and _lines_mislead(trace, replays, use.events):
         return _withheld(finding)
     return finding
+
+
+def logged_times_suffice(trace: Trace, cache: GoCache) -> bool:
+    """Return whether the times of a second reading order all events as their lines do, and have a known precision."""
+    events = packed(trace.events)
+    if not events.marks("time").all() or len({base.scale for base in trace.time_bases.values()}) > 1:
+        return False
+    by_line = np.lexsort((events.lines(), events.files()[1]))
+    ascends = (np.diff(events.numbers("time")[by_line]) > 0).all()
+    return bool(ascends) and not _overrated_times(trace, cache.of_events(trace)).any()
+
+
+def _overrated_times(trace: Trace, replays: Numbers) -> Marks:
+    """Mark the events of packages that log whole seconds, as Go's `log` does, at nodes that also have finer times.
+
+    A node has one resolution, so these times would be taken as exact.
+    """
+    events = packed(trace.events)
+    second = NANOSECONDS["s"] // NANOSECONDS[trace.header.unit]
+    is_timed = events.marks("time")
+    fine_replays = replays[is_timed & (events.numbers("time") % second != 0)]
+    coarse_nodes = {node for node, base in trace.time_bases.items() if base.resolution >= second}
+    is_coarse: Marks = is_timed & (replays > 0) & ~np.isin(replays, fine_replays)
+    return is_coarse & ~at_nodes(events, coarse_nodes)
 
 
 def _withheld(finding: TraceFinding) -> TraceFinding:

@@ -8,8 +8,8 @@ its lines, but no durations, and no order against other lines. Only the times th
 import re
 from array import array
 from collections.abc import Iterable, Sequence
-from itertools import repeat
 
+from dscheck.traces.events.arrays import np
 from dscheck.traces.events.suites import Replays
 from dscheck.traces.formats.go_records import OUTPUT
 from dscheck.traces.formats.json_text import object_or_none
@@ -18,6 +18,11 @@ from dscheck.traces.formats.service_logs.log_lines import TIME_OF_DAY
 from dscheck.traces.formats.sources import LineBlock
 
 _RECORD = re.compile(r'"Action": ?"([a-z]++)"(?:,\s*+"Package": ?"([^"]*+)")?')
+# Successive records of the tests of one package.
+_TEST_RECORDS = re.compile(
+    rb'\{"Time":"[^"]*+","Action":"[^"]*+","Package":"([^"]*+)","Test":.*+\n'
+    rb'(?:\{"Time":"[^"]*+","Action":"[^"]*+","Package":"\1","Test":.*+\n)*+'
+)
 _SUMMARY = re.compile(r"(?:ok  |FAIL)\t(?P<package>\S++)\s(?P<cached>\(cached\))?")
 _FIRST_TEST = "=== RUN"
 _RECORD_TIME = re.compile(r'(?<="Time":) ?"[^"]*+"')
@@ -26,16 +31,19 @@ _DOCKER_TIME = re.compile(r'(?<="time":) ?"[^"]*+"')
 _TIME_IN_DOCKER = re.compile(r'(?<=\\"Time\\":) ?\\"[^\\]*+\\"')
 
 
-def find_replays(lines: Iterable[tuple[int, str, str]], *, is_wrapped: bool) -> Replays:
-    """Find the replays in a file.
+def find_replays(blocks: Iterable[LineBlock]) -> Replays:
+    """Find the replays in the lines of a file."""
+    finder = _Finder(is_wrapped=False)
+    for block in blocks:
+        finder.add_block(block)
+    return finder.replays
 
-    Args:
-        lines: the number, the container and the text of each line. The text may still have prefixes.
-        is_wrapped: the lines come from a collector's export or a JSON array.
-    """
-    finder = _Finder(is_wrapped=is_wrapped)
-    for number, container, line in lines:
-        finder.add(number, container, line)
+
+def find_wrapped_replays(messages: Iterable[tuple[int, str, str]]) -> Replays:
+    """Find the replays in an export or a JSON array, given the line, the container and the text of each message."""
+    finder = _Finder(is_wrapped=True)
+    for number, container, text in messages:
+        finder.add(number, container, text)
     return finder.replays
 
 
@@ -47,6 +55,23 @@ class _Finder:
         self._count = 0
         self._open: dict[tuple[str, str | None], array[int]] = {}  # the numbers of the lines that await a summary
         self._ended: dict[tuple[str, str | None], int] = {}  # the replays whose last record is still to come
+
+    def add_block(self, block: LineBlock) -> None:
+        data = block.data
+        number = block.first_line
+        start = 0
+        while start < len(data):
+            if records := _TEST_RECORDS.match(data, start):
+                end = records.end()
+                count = data.count(b"\n", start, end - 1)
+                self._open.setdefault(("", records[1].decode()), array("q")).extend(range(number, number + count))
+                number += count
+                # The last record may be the summary, if a test has not reported its end.
+                start = data.rfind(b"\n", 0, end - 1) + 1
+            end = data.index(b"\n", start)
+            self.add(number, "", data[start:end].decode())
+            number += 1
+            start = end + 1
 
     def add(self, number: int, container: str, line: str) -> None:
         text = line
@@ -96,9 +121,9 @@ class _Finder:
 
     def _mark(self, numbers: Sequence[int], replay: int) -> None:
         by_line = self.replays.by_line
-        by_line.extend(repeat(0, max(numbers) + 1 - len(by_line)))
-        for number in numbers:
-            by_line[number] = replay
+        missing = int(np.max(numbers)) + 1 - len(by_line)
+        by_line.frombytes(bytes(by_line.itemsize * max(missing, 0)))
+        np.asarray(by_line)[np.asarray(numbers)] = replay
 
 
 def without_replay_times(block: LineBlock, replays: Replays) -> LineBlock:

@@ -66,7 +66,7 @@ class GoCache:
         return without_replay_times(block, self.replays(path))
 
     def adopt(self, trace: Trace) -> None:
-        """Add the replays of a trace in memory, which cannot be read again."""
+        """Add the replays of a converted trace or one in memory, whose logs cannot be read again."""
         for file, replays in trace.edges.replays:
             self.files[file] = file
             self._replays[file] = replays._replace(keeps_times=True)
@@ -78,7 +78,7 @@ class GoCache:
         return self._replays[file]
 
     def _search(self, path: str) -> Replays:
-        from dscheck.traces.formats.go_replays import find_replays
+        from dscheck.traces.formats.go_replays import find_replays, find_wrapped_replays
         from dscheck.traces.formats.service_logs.log_envelopes import array_elements
         from dscheck.traces.formats.service_logs.log_lines import CONTAINER
 
@@ -90,9 +90,9 @@ class GoCache:
         elif starts_array_of_objects(source.head):
             messages = array_elements(source)
         else:
-            return find_replays(((number, "", line) for number, line in source.lines("replace")), is_wrapped=False)
+            return find_replays(source.line_blocks("replace"))
         lines = ((number, envelope.get(CONTAINER, ""), text) for number, envelope, text in messages)
-        return find_replays(lines, is_wrapped=True)
+        return find_wrapped_replays(lines)
 
     def of_files(self, trace: Trace) -> dict[str, Replays]:
         """Return the replays of each file of a trace that has any."""

@@ -112,7 +112,7 @@ def _is_filter(term: Term, variable: Variable) -> bool:
 
 def _may_span_packages(reading: _Reading, log: Log, replays: Numbers) -> bool:
     """Return whether a term may compare different packages. `a.id == b.id` prevents that, if each has its own ids."""
-    if len(set(replays[_events_of(reading, log)].tolist())) < 2:
+    if not np.diff(replays).any() or not np.diff(replays[_events_of(reading, log)]).any():
         return False
     links = [free_variables(term) for term in reading.context if _joins_within_packages(term, log, replays)]
     linked = {next(iter(reading.variables))}

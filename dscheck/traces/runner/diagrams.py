@@ -15,6 +15,7 @@ from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import STUCK, TraceFinding, TraceOutcome, is_of_rule
 from dscheck.traces.histories.models.object_type import format_value
+from dscheck.traces.reading.go_cache import has_replay_time
 from dscheck.traces.runner.source_lines import with_source_lines
 from dscheck.traces.time_formatting import format_time_in
 from dscheck.traces.verdict import TraceResult
@@ -135,6 +136,7 @@ def _diagram(
     lanes = tuple(dict.fromkeys([*known, *nodes]))
     times = [time for at in order if (time := chosen[at].time) is not None]
     on_one_axis = len(times) == len(order) and times == sorted(times)
+    on_one_axis &= not any(has_replay_time(event.place) for event in chosen.values())
     variables = not notes and len(order) <= _MAX_EVENTS_WITH_VARIABLES
     events: list[DiagramEvent] = []
     place: dict[int, int] = {}

@@ -16,6 +16,7 @@ from dscheck.traces.formats.header_fields import GUESSED, GUESSED_TYPES, HEADER_
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.readers.json_lines import OF_HEADER
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.saved_replays import GO_REPLAYS
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.time_bases import TIME_BASES
 from dscheck.traces.formats.writers import WRITERS
@@ -39,7 +40,17 @@ def test_schema_is_valid_and_lists_every_field() -> None:
 
 
 def test_schema_lists_every_header_field_that_is_read() -> None:
-    read = {*OF_HEADER, *HEADER_FIELDS, TIME_BASES, GUESSED, GUESSED_TYPES, MERGED, NODE_LOGS, REPLICATED_LOG}
+    read = {
+        *OF_HEADER,
+        *HEADER_FIELDS,
+        TIME_BASES,
+        GUESSED,
+        GUESSED_TYPES,
+        MERGED,
+        NODE_LOGS,
+        GO_REPLAYS,
+        REPLICATED_LOG,
+    }
     assert SCHEMA["$defs"]["header"]["properties"].keys() == read
 
 
@@ -58,6 +69,7 @@ COPIERS = {
     "dscheck/traces/reading/node_logs.py",
     "dscheck/traces/runner/specs.py",
     "dscheck/traces/runner/validation.py",
+    "dscheck/traces/formats/saved_replays.py",
     "dscheck/traces/simulation.py",
 }
 

@@ -1,6 +1,7 @@
 """The times at which Go replays a cached test show only the order within its package."""
 
 import json
+import re
 
 import pytest
 
@@ -44,6 +45,7 @@ def package(prints: str, name: str = "depot", *, cached: bool = True, dated: boo
             "Time": not cached and f"2026-03-04T10:00:0{second}00001001Z",
             "Action": "output",
             "Package": name,
+            **({} if text.startswith("ok  ") else {"Test": "TestA"}),
             "Output": f"{text}\n",
         }
         for second, text in lines
@@ -52,6 +54,10 @@ def package(prints: str, name: str = "depot", *, cached: bool = True, dated: boo
 
 def undated(prints: str, name: str = "depot") -> list[dict]:
     return package(prints, name, dated=False)
+
+
+def in_seconds(prints: str) -> list[dict]:
+    return [one | {"Output": re.sub(r"\.\d{6}", "", one["Output"])} for one in package(prints)]
 
 
 def compact(record: dict) -> str:
@@ -82,6 +88,18 @@ DATED_SPLIT = package("2.1 ordered 1") + package("1.1 shipped 1", "b")
 CASES = {
     "no own times": (undated(LATE), DEADLINE, "unknown"),
     "t.Log after a dated line": (package("0.1 up")[:-1] + undated(LATE)[1:], DEADLINE, "unknown"),
+    "whole seconds": (in_seconds(LATE), DEADLINE, "rejected"),
+    "whole seconds hide a delay beside finer times": (
+        package(OTHER, "b") + in_seconds("2.1 ordered 1, 2.9 shipped 1"),
+        PAIRS + "b.ts - a.ts <= 500ms",
+        "unknown",
+    ),
+    "whole seconds feign a delay beside finer times": (
+        package(OTHER, "b") + in_seconds("2.9 ordered 1, 3.0 shipped 1"),
+        PAIRS + "b.ts - a.ts <= 500ms",
+        "unknown",
+    ),
+    "violation beside whole seconds": (package(LATE, "b") + in_seconds("4.1 ordered 3"), DEADLINE, "rejected"),
     "wait": (package(TIMELY), PAIRS + "b.ts - a.ts >= 200ms", "accepted"),
     "date": (package(TIMELY), PAIRS + 'a.ts >= "2026-03-04 10:30"', "rejected"),
     "elapsed": (package(LATE), PAIRS + "elapsed(b) < 1s", "rejected"),
@@ -191,3 +209,37 @@ def test_converted_trace_has_the_times_of_the_logger(tmp_path):
     converted = tmp_path / "trace.jsonl"
     assert run(["convert", str(written(tmp_path, package(FIELDS))), "-o", str(converted)]) == 0
     assert dscheck.verify(converted, lease="1s").outcome == "rejected"
+
+
+@pytest.mark.parametrize("form", ["native", "itf"])
+@pytest.mark.parametrize(
+    ("records", "is_array"), [(undated(FIELDS), False), (in_seconds(FIELDS), False), (package(FIELDS), True)]
+)
+def test_converted_trace_without_true_times_keeps_only_its_order(tmp_path, records, is_array, form):
+    log = written(tmp_path, records)
+    if is_array:
+        log.write_text(f"[{','.join(log.read_text('utf-8').splitlines())}]", "utf-8")
+    for converted in (tmp_path / "once.txt", tmp_path / "twice.txt"):
+        assert run(["convert", str(log), "--to", form, "-o", str(converted)]) == 0
+        log.unlink()
+        log = converted
+        assert outcome_of(log, "") == "accepted"
+        assert outcome_of(log, "", lease="1s") == "unknown"
+    assert outcome_of(log, "rule r: forall a in events, b in events: b.ts - a.ts < 1s") == "unknown"
+    assert dscheck.verify(dscheck.read_trace(log), lease="1s").outcome == "unknown"
+
+
+def test_diagram_has_no_times_of_a_replay(tmp_path, capsys):
+    assert run(["verify", str(written(tmp_path, undated(FIELDS))), "--format", "diagram"]) == 0
+    diagram = capsys.readouterr().out
+    assert "acquires" in diagram
+    assert "10:45" not in diagram
+
+
+def test_interrupted_second_reading_is_unknown(tmp_path, monkeypatch, capsys):
+    def interrupt(*_):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr("dscheck.traces.formats.go_replays.without_replay_times", interrupt)
+    assert run(["verify", str(written(tmp_path, package(FIELDS))), "--lease", "1s"]) == 130
+    assert "1 unknown" in capsys.readouterr().out

@@ -60,6 +60,7 @@ from dscheck.traces.formats.json_text import (
 )
 from dscheck.traces.formats.line_order import in_order_of_time
 from dscheck.traces.formats.reading import ReadOptions, no_event
+from dscheck.traces.formats.saved_replays import with_restored_replays
 from dscheck.traces.formats.service_logs.log_lines import StackTraces
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import decode, has_tags, may_have_tags
@@ -165,6 +166,7 @@ def _with_text_keys(value: Any, file: str, line: int, *, in_list: bool = False) 
 def with_converted_fields(trace: Trace, file: str) -> Trace:
     """Apply what `dscheck convert` has saved in the header about the original log, and doubt bounds that are 0."""
     trace = with_declared_node_logs(trace, file)
+    trace = with_restored_replays(trace, file)
     trace = with_unread_zeros(with_declared_time_bases(trace, file), file)
     return replace(trace, is_guessed=True) if has_mark(trace.header, GUESSED) else trace
 
