@@ -79,21 +79,26 @@ class Transition:
         return tuple(self.counts.get(counter, 0) for counter in system.counters)
 
 
-class _TooManyPaths(Exception):
-    """The initialisation has more paths than its limit allows."""
+@record
+class InitialSample:
+    """Some distinct initial states, whether they are all, and an estimate of the combinations of initial choices."""
+
+    states: list[State]
+    is_complete: bool
+    combinations: int
 
 
 @mutable
 class _PathLimit:
-    """The number of further paths that the initialisation may have."""
+    """The number of further paths that a stage of the initialisation may have."""
 
     left: float
 
-    def add(self, paths: int) -> None:
-        """Count new paths, and raise `_TooManyPaths` beyond the limit."""
+    def allows(self, paths: int) -> bool:
+        """Count new paths, and return whether the limit had not been exceeded before."""
+        had_room = self.left >= 0
         self.left -= paths
-        if self.left < 0:
-            raise _TooManyPaths
+        return had_room
 
 
 @mutable
@@ -128,12 +133,10 @@ def initial_states(system: System) -> tuple[list[State], list[Failed]]:
     return found.states.copy(), found.failures.copy()
 
 
-def has_more_starts(system: System, limit: int) -> bool:
-    """Return whether the initial choices have more than `limit` combinations, without listing more than that."""
-    try:
-        return len(_initialisation(system, limit).starts) > limit
-    except _TooManyPaths:
-        return True
+def initial_sample(system: System, size: int) -> InitialSample:
+    """Return the initial states of about `size` combinations of the initial choices."""
+    found = _initialisation(system, size)
+    return InitialSample(found.states.copy(), found.is_complete, found.combinations)
 
 
 def initial_choices(system: System, end: Failed | State) -> tuple[Binding, ...]:
@@ -154,11 +157,13 @@ def initial_timing(system: System, state: State) -> tuple[Value, ...]:
 
 
 class _Initialisation:
-    """All ways through the initial effects of a system, in the order of their choices."""
+    """The ways through the initial effects of a system, in the order of their choices, up to about `limit`."""
 
     def __init__(self, system: System, limit: float = inf) -> None:
         self.system = system
         self._limit = limit
+        self.is_complete = True
+        self.combinations = 1  # extrapolated once ways are omitted
         undefined: State = (None,) * len(layout_of(system).slots)
         self.starts: list[_Start] = [(undefined, _Path(undefined), None)]
         for stage in stages_of(system):
@@ -174,13 +179,21 @@ class _Initialisation:
         def paths_with_writes(*values: Value) -> list[tuple[_Path, list[tuple[int, Value]]]]:
             known = dict(zip(read, values, strict=True))
             before = tuple([known.get(slot, _UNREAD) for slot in slots])
+            limit = _PathLimit(self._limit)
+            paths = list(_run(stage.effects, _Path(before, limit=limit), scope))
+            self.is_complete &= limit.left >= 0
             return [
                 (path, [(slot, value) for slot, value in enumerate(path.state) if value is not before[slot]])
-                for path in _run(stage.effects, _Path(before, limit=_PathLimit(self._limit)), scope)
+                for path in paths
             ]
 
         following: list[_Start] = []
+        continued = 0
         for state, last, earlier in self.starts:
+            if len(following) > self._limit:
+                self.is_complete = False
+                break
+            continued += 1
             if last.failed is not None:
                 following.append((state, last, earlier))
                 continue
@@ -190,8 +203,7 @@ class _Initialisation:
                 for slot, value in writes:
                     after[slot] = value
                 following.append((tuple(after), path, trail))
-            if len(following) > self._limit:
-                raise _TooManyPaths
+        self.combinations = self.combinations * len(following) // max(continued, 1)
         self.starts = following
 
 
@@ -206,7 +218,9 @@ def _initialisation(system: System, limit: float = inf) -> _Initialisation:
         or last.system.initial is not system.initial
         or (last.system.variables, last.system.definitions) != (system.variables, system.definitions)
     ):
-        last = _last = _Initialisation(system, limit)
+        last = _Initialisation(system, limit)
+        if last.is_complete:  # A search must never start from a sample.
+            _last = last
     return last
 
 
@@ -353,8 +367,8 @@ def _execute(effect: Effect, path: _Path, scope: EvaluationScope) -> Iterator[_P
             values = alternatives(over, scope)
             if not values:
                 raise StepFailed(failure, "")
-            if path.limit is not None:
-                path.limit.add(len(values) - 1)
+            if path.limit is not None and not path.limit.allows(len(values) - 1):
+                values = values[:1]
             weights = {} if weight is None else {item: evaluate(weight, scope.bind(name, item)) for item in values}
             total = sum(weights.values())
             for value in values:

@@ -10,6 +10,7 @@ from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.pipeline import check as pipeline_check
 from dscheck.pipeline import check_text
 from dscheck.report.text.as_text import TextOptions, report_as_text
+from dscheck.verdicts.unfinished import initial_states
 from dscheck.verdicts.unfinished.advice import next_step
 
 SPEC = """protocol Counting
@@ -30,8 +31,8 @@ MONOTONIC = {"member": "clock monotonic", "variable": "var x: time? = none", "st
 TIMED = {"member": "timer t = 5", "variable": "on timeout t: pass", "statement": "start t"}
 
 
-def stopped_early(text, reduce="auto"):
-    options = CheckOptions(limits=Limits(max_states=1000), native=NativeOptions(workers=1), reduce=reduce)
+def stopped_early(text, reduce="auto", max_states=1000):
+    options = CheckOptions(limits=Limits(max_states=max_states), native=NativeOptions(workers=1), reduce=reduce)
     return check_text(text, options)
 
 
@@ -133,9 +134,10 @@ def test_only_a_violation_stands_after_an_interrupt(most, expect, heading):
             ),
             "`choose v` (line 6)",
         ),
+        ("P[7] ordered:\n    var x: 0..9 in 0..9", "`P.x` (line 3)"),
         ("P[4] ordered:\n    var x: 0..6 in 0..6", "`P.x` (line 3)"),
     ],
-    ids=["ordered", "symmetric", "one process", "on start", "just above the limit"],
+    ids=["ordered", "symmetric", "one process", "on start", "listable", "just above the limit"],
 )
 def test_the_state_limit_bounds_the_initial_states(process, choice):
     (check,) = stopped_early(f"protocol Many\nprocess {process}\nfinal: true\n", "none").checks
@@ -144,5 +146,33 @@ def test_the_state_limit_bounds_the_initial_states(process, choice):
 
 
 @pytest.mark.second_tier
-def test_initial_states_that_symmetry_merges_fit_the_limit():
-    assert stopped_early("protocol Many\nprocess P[5]:\n    var x: 0..7 in 0..7\nfinal: true\n", "symmetry").ok
+@pytest.mark.parametrize(
+    ("process", "limit"),
+    [
+        ("P[4]:\n    var x: 0..3 in 0..3", 40),
+        ("P[3]:\n    var x: P in P\n    var y: P in P\n    var z: bool in bool", 1100),
+        (
+            "P[4] ordered:\n    var x: bool = false\n    on start:\n        choose r in 0..3:\n            x = r == 0",
+            20,
+        ),
+        ("P[4] ordered:\n    var x: 0..3 in 0..3\ninvariant i: P.first.x > 0\ncheck c: expect violates i", 20),
+    ],
+    ids=["symmetric values", "symmetric IDs", "equal states", "expected violation"],
+)
+def test_more_initial_choices_than_the_limit_can_be_met(process, limit, monkeypatch):
+    monkeypatch.setattr(initial_states, "_CHEAP", 2)
+    assert stopped_early(f"protocol Many\nprocess {process}\nfinal: true\n", "all", limit).ok
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("process", "states"),
+    [
+        ("P[3] ordered:\n    var x: 0..2 in 0..2", 27),
+        ("P:\n    var x: 0..1 in 0..1\n    var y: 0..4 in 0..4", 10),
+    ],
+)
+def test_a_sample_of_the_initial_states_hides_none_from_the_search(process, states, monkeypatch):
+    monkeypatch.setattr(initial_states, "_CHEAP", 2)
+    (check,) = stopped_early(f"protocol Many\nprocess {process}\nfinal: true\n", "none").checks
+    assert check.statistics.states == states
