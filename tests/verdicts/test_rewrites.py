@@ -134,6 +134,12 @@ EARLY_RETURN = ":\n        if t != term:\n            return\n        leads = tr
 BOTH = " when not leads:\n        if t == term or t == 2:\n            leads = true"
 HELPER = {"votes += {q}": "add(q)", "    on Vote": "    def add(p):\n        votes += {p}\n    on Vote"}
 SPELLINGS = {
+    "counter": (GUARDED, {WHEN: ":\n        term += 1"}, "line 11 would", True),
+    "bounded counter": (GUARDED, {WHEN: " when term < 2:\n        term = term + 1"}, "line 11 would", True),
+    "counter of rounds": (GUARDED, {WHEN: " when t == term:\n        term += 1"}, "would count", False),
+    "counter with a flag": (GUARDED, {WHEN: " when not leads:\n        leads = true, term += 1"}, "would count", False),
+    "maximum": (GUARDED, {WHEN: ":\n        term = max(term, t)"}, "would count", False),
+    "senders": (GUARDED, {WHEN: f" from Q{WHEN}"}, "`Q`", True),
     "early return": (ELECTION, {IF: EARLY_RETURN}, "`when t == term`", True),
     "if beside when": (ELECTION, {IF: BOTH}, "`when not leads and (t == term or t == 2)`", True),
     "else": (ELECTION, {IF: f"{IF}\n        else:\n            leads = false"}, "`if`", False),

@@ -1,6 +1,6 @@
 """Finds constructs that have a much cheaper spelling. Each may change the meaning, so only the user can apply it."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from dscheck.base.diagnostics import SpecError
@@ -219,7 +219,7 @@ def _tests_round(checked: CheckedSpec, handler: syntax.Handler, tally: str) -> b
 
 
 def _kept_votes(
-    checked: CheckedSpec, settings: Configuration, handlers: Iterable[syntax.Handler], seconds: float
+    checked: CheckedSpec, settings: Configuration, handlers: Sequence[syntax.Handler], seconds: float
 ) -> Iterator[Rewrite]:
     votes = {handler.message.name: checked.messages[handler.message.name] for handler in handlers}
     if not votes or not allows_kept(settings):
@@ -235,4 +235,29 @@ def _kept_votes(
         "all deliveries of a quorum. That adds runs: the handler may run later, and again unless its `when` prevents "
         "that"
     )
+    if senders := next((handler.sender for handler in handlers if handler.sender), None):
+        text += f". `{senders.name}` may then have more senders than the first quorum"
+    if counting := next((handler for handler in handlers if _counts_repetitions(checked, handler)), None):
+        text += (
+            f". The handler in line {checked.source.line_of(counting.span)} would count one quorum many times. First "
+            "give it a `when` that one run makes false, such as `not done`, or `r == round` for a round in the message"
+        )
     yield _rewrite(checked, votes.values(), text)
+
+
+def _counts_repetitions(checked: CheckedSpec, handler: syntax.Handler) -> bool:
+    """Return whether a handler advances a number or a list, and no test seems to stop a second run."""
+    assigned: set[str] = set()
+    advanced: set[str] = set()
+    for node, tables in walk_with_callees(handler.body, checked.tables):
+        if isinstance(node, syntax.Assign):
+            assigned.add(_assigned(node.target))
+            is_update = node.operator != "=" or (
+                isinstance(node.value, syntax.Binary) and node.target in walk(node.value)
+            )
+            if is_update and isinstance(tables.type_of.get(id(node.value)), types.Int | types.List):
+                advanced.add(_assigned(node.target))
+    if not advanced or _variables_in(handler.when, checked.tables) & (assigned - advanced):
+        return False
+    equations = (node for node in walk(handler) if isinstance(node, syntax.Comparison) and "==" in node.operators)
+    return not _variables_in(tuple(equations), checked.tables) & assigned
