@@ -43,7 +43,8 @@ def check(
     Args:
         path: a spec, a directory to search for `*.dsc` files, or an iterable of these.
         checks: names of the checks, schedules and timing blocks to run; None runs all.
-        constants: overrides of constants and settings, as with `--set`. A value set by a check takes precedence.
+        constants: overrides of constants and settings, as with `--set`. A value set by a check takes precedence,
+            unless the key names that check, as `safe.N` does.
         engine: the search engine, as with `--engine`.
         max_states: limit on distinct states per check.
         max_depth: limit on the search depth, in steps.

@@ -164,9 +164,10 @@ def overrides_of(constants: Mapping[str, str]) -> dict[str, syntax.Expression]:
         SpecError: A value has none of these forms.
     """
     for option, policy in POLICY_SETTINGS.items():
-        words = constants.get(f"network.{option}", "").split()
-        if len(words) == 2 and words[1].isalpha():
-            constants = {**constants, f"network.{option}": words[0], f"network.{policy}": words[1]}
+        for key, text in constants.items():
+            words = text.split()
+            if key.split(".")[-2:] == ["network", option] and len(words) == 2 and words[1].isalpha():
+                constants = {**constants, key: words[0], key.removesuffix(option) + policy: words[1]}
     return {key: _parse_value(key, text.strip()) for key, text in constants.items()}
 
 

@@ -16,6 +16,7 @@ from dscheck.model.settings import Configuration, configure, full_key
 
 IMPLICIT = "everything"
 MAX_SWEEP_CHECKS = 10_000
+_SETTING_GROUPS = ("network", "faults", "timers", "clock", "within")
 
 
 @record
@@ -87,8 +88,9 @@ def plans_of(
     for written, line in declared:
         check = _with_inherited_settings(checked, written)
         addressed = _addressed_to(checked, check, overrides)
-        check = replace(check, settings=tuple(one for one in check.settings if _key(one) not in addressed))
+        check = _without_settings(checked, check, addressed)
         command_line = (*(one for one in general if one.name not in addressed), *command_line_overrides(addressed))
+        errors += _shadowed(check, addressed)
         errors += _open_ranges(checked, check, _effective(check, command_line))
         for member in _expand_sweeps(checked, check, command_line, errors):
             if not wanted(member.name.name):
@@ -119,7 +121,9 @@ def plans_of(
 def general_overrides(checked: CheckedSpec, overrides: Mapping[str, syntax.Expression]) -> tuple[Override, ...]:
     """Return the command-line settings that are not addressed to one check."""
     addressed = {
-        f"{check.name.name}.{key}" for check in checked.checks for key in _addressed_to(checked, check, overrides)
+        f"{check.name.name}.{key}"
+        for check in _declarations(checked)
+        for key in _addressed_to(checked, check, overrides)
     }
     return tuple(override for override in command_line_overrides(overrides) if override.name not in addressed)
 
@@ -127,9 +131,34 @@ def general_overrides(checked: CheckedSpec, overrides: Mapping[str, syntax.Expre
 def _addressed_to(
     checked: CheckedSpec, check: syntax.Check, overrides: Mapping[str, syntax.Expression]
 ) -> dict[str, syntax.Expression]:
-    """Return the values of `--set CHECK.KEY=…` by their keys, each a constant or a setting that the check has."""
-    keys = {f"{check.name.name}.{key}": key for key in (*checked.constants, *map(_key, check.settings))}
-    return {keys[qualified]: value for qualified, value in overrides.items() if qualified in keys}
+    """Return the values of `--set CHECK.KEY=…` by their keys."""
+    name = check.name.name
+    addressed = {key.removeprefix(f"{name}."): value for key, value in overrides.items() if key.startswith(f"{name}.")}
+    if name not in {*_SETTING_GROUPS, *checked.blocks}:
+        return addressed
+    # A check that is called `network` must not capture `network.loss`.
+    own = {*checked.constants, *map(_key, check.settings)}
+    return {key: value for key, value in addressed.items() if key in own}
+
+
+def _without_settings(checked: CheckedSpec, check: syntax.Check, keys: Iterable[str]) -> syntax.Check:
+    """Remove the settings that these keys replace. `clock.drift` also replaces `clock.drift.Node`."""
+    prefixes = tuple(f"{full_key(checked, key)}." for key in keys)
+    kept = (one for one in check.settings if not f"{full_key(checked, _key(one))}.".startswith(prefixes))
+    return replace(check, settings=tuple(kept))
+
+
+def _shadowed(check: syntax.Check, keys: Iterable[str]) -> list[Diagnostic]:
+    """Report keys such as `clock.drift.Node` if the check sets all of `clock.drift`, which would win."""
+    name = check.name.name
+    return [
+        Diagnostic(
+            "DS0502", f"--set {name}.{key} cannot replace a part of this", one.span, help=f"set `{name}.{_key(one)}`"
+        )
+        for one in check.settings
+        for key in keys
+        if key.startswith(f"{_key(one)}.")
+    ]
 
 
 def _as_check(scenario: syntax.Scenario) -> syntax.Check:
@@ -227,22 +256,28 @@ def overridden_keys(checked: CheckedSpec, keys: Iterable[str], plans: Sequence[P
 def unused_override_warnings(
     checked: CheckedSpec, overrides: Mapping[str, syntax.Expression], plans: Sequence[Plan]
 ) -> tuple[Diagnostic, ...]:
-    """Warn about command-line settings that every selected check overrides.
+    """Warn about command-line settings that every selected check overrides, or that are for another check.
 
     Raises:
         SpecError: Such a setting is also invalid. It is not validated anywhere else.
     """
+    names = {plan.name.partition("[")[0] for plan in plans}
+    unselected = tuple(
+        Diagnostic("", f"--set {name}.{key} has no effect: `{name}` is not selected", severity=Severity.WARNING)
+        for check in _declarations(checked)
+        if (name := check.name.name) not in names
+        for key in _addressed_to(checked, check, overrides)
+    )
     unused = overridden_keys(checked, overrides, plans)
     if not unused:
-        return ()
+        return unselected
     _, problems = configure(checked, command_line_overrides({key: overrides[key] for key in unused}))
     if problems:
         raise SpecError(checked.source, tuple(problems))
-    names = {plan.name.partition("[")[0] for plan in plans}
     who = "every check" if len(names) == len(_declarations(checked)) else "every selected check"
     is_timed = any(isinstance(block, syntax.Timing) for block in checked.blocks.values())
     scope = " outside timing blocks" if is_timed else ""
-    return tuple(
+    return unselected + tuple(
         Diagnostic(
             "",
             f"--set {key} has no effect{scope}: {who} sets `{key}` itself",

@@ -515,9 +515,11 @@ class _ConfigurationBuilder:
             self._unknown(override, [param.name.name for _, param in declared_parameters(self.checked)])
 
     def _unknown(self, override: Override, parameters: Sequence[str] = ()) -> None:
+        addressed = [name for name in override.key[1:] if name in self.checked.constants and override.span is None]
         known = [
             *self.checked.constants,
             *parameters,
+            *(f"{check.name.name}.{name}" for check in self.checked.checks for name in addressed),
             "network.order",
             "network.full",
             "network.on_cut",

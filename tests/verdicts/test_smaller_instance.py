@@ -123,3 +123,27 @@ def test_a_setting_for_one_check_changes_no_other():
     assert [check.settings["N"] for check in report.checks] == ["2", "1"]
     for invalid in ({"big.M": "2"}, {"huge.N": "2"}, {"big.N": "true"}):
         assert check_text(text, CheckOptions(constants=invalid)).exit_code() == 2
+
+
+@pytest.mark.parametrize(
+    ("name", "settings", "given", "expected"),
+    [
+        ("big", "", {"big.network.loss": "1"}, {"network.loss": "1"}),
+        ("big", "faults.byzantine.Node = 2", {"big.faults.byzantine": "1"}, {"faults.byzantine.Node": "1"}),
+        ("big", "faults.byzantine = 2", {"big.faults.byzantine.Node": "1"}, {"faults.byzantine.Node": "1"}),
+        ("big", "network.capacity = 1 block", {"big.network.capacity": "2 drop"}, {"network.full": "drop"}),
+        ("network", "N = 4", {"network.loss": "1", "network.N": "2"}, {"network.loss": "1", "N": "2"}),
+    ],
+)
+def test_any_setting_can_be_addressed_to_a_check(name, settings, given, expected):
+    text = SPEC.format(**PLAIN | {"settings": settings}).replace("big", name)
+    plan = plan_of(read_spec(SourceFile("spec.dsc", text)), name, given)
+    assert expected.items() <= plan.configuration.shown().items()
+
+
+@pytest.mark.second_tier
+def test_a_setting_for_one_check_is_never_dropped_silently():
+    text = SPEC.format(**PLAIN | {"n": "1", "settings": "clock.drift = 0"}) + "check other: expect holds\n"
+    for key, check in (("big.N", "other"), ("big.clock.drift.Node", "big")):
+        (file,) = check_text(text, CheckOptions(checks=(check,), constants={key: "0"})).files
+        assert any(key in diagnostic.message for diagnostic in file.diagnostics)
