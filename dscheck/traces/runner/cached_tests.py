@@ -49,6 +49,8 @@ def verify_by_true_times(
 
 def _completed(first: TraceResult, second: TraceResult) -> TraceResult:
     """Replace the withheld findings of a run by those of the second reading."""
+    if second.events < first.events:  # A pattern may match only with the omitted times.
+        return first
     known_doubts = {finding.kind for finding in first.findings if finding.check == INPUT}
     has_new_doubt = any(one.check == INPUT and one.kind not in known_doubts for one in second.findings)
 

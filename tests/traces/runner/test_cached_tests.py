@@ -2,11 +2,15 @@
 
 import json
 import re
+from dataclasses import replace
 
 import pytest
 
 import dscheck
 from dscheck.cli.commands import run
+from dscheck.traces.checks.evidence import INPUT
+from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.runner.cached_tests import _completed
 
 pytestmark = pytest.mark.second_tier
 EVENTS = 'event begun = "ordered {n}"\nevent ended = "shipped {n}"\n'
@@ -243,3 +247,22 @@ def test_interrupted_second_reading_is_unknown(tmp_path, monkeypatch, capsys):
     monkeypatch.setattr("dscheck.traces.formats.go_replays.without_replay_times", interrupt)
     assert run(["verify", str(written(tmp_path, package(FIELDS))), "--lease", "1s"]) == 130
     assert "1 unknown" in capsys.readouterr().out
+
+
+def test_pattern_that_needs_the_time_of_a_ci_loses_no_events(tmp_path):
+    fresh = package(FIELDS.replace("3.5", "0.4"), "b", cached=False, dated=False)
+    log = written(tmp_path, fresh + undated(FIELDS), WRAPPERS["text in a CI"])
+    pattern = r"(?P<ts>\S+Z) .* node=(?P<node>\w+) lock=(?P<lock>\w+) hold=(?P<hold>\w+)"
+    assert dscheck.verify(log, lease="1s", pattern=pattern, skip_unmatched=True).outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    "change", [{"check": INPUT, "outcome": TraceOutcome.UNKNOWN}, {"outcome": TraceOutcome.NOT_ASKED}]
+)
+def test_doubtful_or_inapplicable_second_reading_decides_nothing(tmp_path, change):
+    log = written(tmp_path, undated(FIELDS))
+    (first,) = dscheck.verify(log, lease="1s").traces
+    (second,) = dscheck.verify(log).traces
+    changed = [replace(finding, **change) for finding in second.answered]
+    assert _completed(first, second) != first
+    assert _completed(first, replace(second, findings=(*changed, *second.findings))) == first
