@@ -35,6 +35,8 @@ from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.finding import Fault, Witness
 
+_MAX_CLOCKS_FOR_HINT = 50_000  # Finding an earlier wrong merge copies the clocks, and cannot change the verdict.
+
 # For each kind of fault: the reason, and how the expected value bounds the entry.
 _EXPLANATIONS = {
     GAP: ("with {found} as its own entry, but the recorded events of {node} account for {expected}", ""),
@@ -85,7 +87,8 @@ def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
     if (fault := check_recorded_vectors(trace).fault) is not None:
         other = int(rows[fault.other]) if fault.other >= 0 else -1
         explained = _explained(columns, matching, rows, replace(fault, row=int(rows[fault.row]), other=other))
-        explained = _with_first_wrong_merge(trace, matching, rows, fault.row, explained)
+        if fault.kind == NOT_CLOSED or len(rows) <= _MAX_CLOCKS_FOR_HINT:
+            explained = _with_first_wrong_merge(trace, matching, rows, fault.row, explained)
         deliveries = stamped[matching.send_of.deliveries].sum() + stamped[list(matching.candidates)].sum()
         return ClockResult(explained, int(deliveries))
     merges = Merges(trace, matching)
