@@ -48,6 +48,7 @@ CPU_SHARE = 0.09  # Of the process. This is what a check that holds pays for the
 STATES_PER_GUIDED_STATE = 150  # Replaces both under a limit on states, where the result must be repeatable.
 TIMED_STATES_PER_GUIDED_STATE = 12  # Likewise; both searches spend most of their time on zones.
 STATES_PER_DEEP_STATE = 64  # Likewise, for each attempt to find a lasso.
+SMALL_TABLE_STATES = 65_536  # Until then its memo tables are small. Full ones add up to a third to a check's memory.
 
 # --- the cutoff of the search for a shorter counterexample (`request.Guide`) ------------------------------------------
 

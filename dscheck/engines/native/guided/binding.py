@@ -45,6 +45,7 @@ class GuidedOptionsStruct(Structure):
         ("pursued_count", c_uint32),
         ("first_capacity", c_uint32),
         ("first_style", c_uint32),
+        ("small_table_states", c_uint32),
     )
 
 

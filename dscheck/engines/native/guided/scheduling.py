@@ -18,6 +18,7 @@ from dscheck.engines.thresholds import (
     LARGE,
     LARGE_IF_INCLUDED,
     LARGE_IF_TIMED,
+    SMALL_TABLE_STATES,
     STATES_PER_DEEP_STATE,
     STATES_PER_GUIDED_STATE,
     TIMED_STATES_PER_GUIDED_STATE,
@@ -45,7 +46,9 @@ _IDLE_SECONDS = 0.05
 def _new_search(job: SearchJob, guide: Guide, max_bytes: int) -> "GuidedSearch":
     from dscheck.engines.native.guided.search import GuidedSearch
 
-    return GuidedSearch(job, guide.decisive_properties().__contains__, guide.next_seed(), max_bytes)
+    stop_at = guide.decisive_properties().__contains__
+    small_table_states = 0 if guide.is_alone else SMALL_TABLE_STATES
+    return GuidedSearch(job, stop_at, guide.next_seed(), max_bytes, small_table_states=small_table_states)
 
 
 def _run_to(search: "GuidedSearch", states: int, supervisor: Supervisor) -> SearchEnd | None:

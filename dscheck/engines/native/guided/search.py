@@ -59,9 +59,17 @@ class GuidedSearch:
     """
 
     def __init__(
-        self, job: SearchJob, stop_at: Callable[[str], bool], seed: int, max_bytes: int, pursuit: Pursuit = _NO_PURSUIT
+        self,
+        job: SearchJob,
+        stop_at: Callable[[str], bool],
+        seed: int,
+        max_bytes: int,
+        pursuit: Pursuit = _NO_PURSUIT,
+        small_table_states: int = 0,
     ) -> None:
         """Prepare a search of the attempt's bytecode, which includes its reductions.
+
+        For about `small_table_states`, its memo tables are small, which saves memory and costs time.
 
         Raises:
             MemoryError: it does not fit into `max_bytes`.
@@ -90,6 +98,7 @@ class GuidedSearch:
             len(pursuit.instances),
             pursuit.states,
             pursuit.style,
+            small_table_states,
         )
         self._handle = self._c.guided_new(self.model.program.handle, self._options)
         if not self._handle:

@@ -299,6 +299,7 @@ static void start_round(struct guided *search)
         capacity = max_capacity(search);
     const struct style *style = &STYLES[(search->options.first_style + search->report.rounds) % (sizeof STYLES / sizeof *STYLES)];
     free_round(round);
+    set_small_tables(program, search->report.states < search->options.small_table_states);
     if (!allocate_round(round, capacity, program->model.words) || capacity < MIN_CAPACITY + initial ||
         !novelty_reset(search->novelty, style->novelty, COUNTERS_PER_ENTRY * round->index_size, next_random(search))) {
         search->status = GUIDED_NO_MEMORY;

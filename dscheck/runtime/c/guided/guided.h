@@ -41,6 +41,7 @@ struct guided_options {
     uint32_t pursued_count;
     uint32_t first_capacity; /* of the first round, without the initial states */
     uint32_t first_style;
+    uint32_t small_table_states; /* a round that begins with fewer states in total has small memo tables */
 };
 
 /* Totals over all rounds. */
