@@ -41,7 +41,11 @@ def _conjuncts(node: syntax.Expression, context: _Context) -> list[PlainProperty
     node = _with_inner_negation(node)
     match node:
         case syntax.Quantifier("forall", binders, body):
-            return _conjuncts(body, replace(context, binders=(*context.binders, *binders)))
+            cases = _conjuncts(body, replace(context, binders=(*context.binders, *binders)))
+            if cases and context.premise is not None:
+                # `P ~> P` always holds, but reports a premise that fails even if the range is empty.
+                return [*cases, *_awaiting(context.premise, context)]
+            return cases
         case syntax.Binary("and", left, right):
             first = _conjuncts(left, context)
             second = _conjuncts(right, context)

@@ -90,6 +90,18 @@ def test_report_is_that_of_the_general_formula(formula):
     assert [run.why[0].text for run in plain.counterexamples] == [run.why[0].text for run in general.counterexamples]
 
 
+@pytest.mark.parametrize("values", ["1..0", "{k for k in 0..2 if k > 2}"])
+@pytest.mark.parametrize("goal", ["true", "false"])
+def test_premise_fails_before_an_empty_range(values, goal):
+    premise = "min({p.stage for p in Node if p.stage > 0}) == 1"
+    formula = f"(eventually {goal}) and (always ({premise} implies (forall n in {values}: eventually at(n))))"
+    plain = checked(STAGES.format(formula), "all")
+    with with_automata():
+        general = checked(STAGES.format(formula), "none")
+    assert plain.met is False
+    assert plain.properties == general.properties
+
+
 @pytest.mark.parametrize(
     ("formula", "holds"),
     [
