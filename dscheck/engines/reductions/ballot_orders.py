@@ -49,6 +49,10 @@ def _ballots(system: System, idle: IdleDeliveries) -> Iterator[_Operands]:
         numbers = list(filter(_are_integers, parts))
         if numbers and numbers[0] != parts[0]:  # In `Lease(holder, epoch)`, only the epoch may grow.
             yield _lexicographic(numbers)
+        if len(numbers) > 1:  # As in `Position(index, term)`.
+            yield _lexicographic(numbers[::-1])
+        if any(part.is_undefined != parts[0].is_undefined for part in parts):  # As in `View(number, none)`.
+            yield parts[0]
 
 
 def _split_ballot(system: System, idle: IdleDeliveries) -> Iterator[_Operands]:

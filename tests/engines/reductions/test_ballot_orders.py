@@ -18,6 +18,8 @@ NAMES_NO_VOTER = {name: ballot for name, ballot in BALLOTS.items() if not name.s
 NAMES_NO_VOTER["ordered ID"] = Ballot(
     "process Rank[3] ordered:\n    var x: bool = false", "Rank", "Rank[0]", "Rank[round]"
 )
+NAMES_NO_VOTER["major last"] = Ballot("record B(minor: 0..1, major: 0..1)", "B", "B(0, 0)", "B(round % 2, round / 2)")
+NAMES_NO_VOTER["absent field"] = Ballot("type M = 0..1\nrecord B(n: 0..2, m: M?)", "B", "B(0, none)", "B(round, none)")
 
 
 def states(ballot, test, **options):
