@@ -134,7 +134,7 @@ def _quorums_for_sets(checked: CheckedSpec, settings: Configuration) -> Iterator
     text = (
         f"count the senders with a quorum handler, as in `on QUORUM {first.message.name}{fields}`, instead of in "
         f"{variables}, so that one step stands for all deliveries. It counts every vote ever sent with equal fields, "
-        "and can run again unless its `when` prevents that"
+        "and can run again unless its guard prevents that"
     )
     yield _rewrite(checked, (handler for handler, _ in found), text)
 
@@ -232,7 +232,7 @@ def _kept_votes(
         return
     text = (
         f"add `kept` to the declaration of {' and '.join(f'`{kind}`' for kind in votes)}, so that one step stands for "
-        "all deliveries of a quorum. That adds runs: the handler may run later, and again unless its `when` prevents "
+        "all deliveries of a quorum. That adds runs: the handler may run later, and again unless its guard prevents "
         "that"
     )
     if senders := next((handler.sender for handler in handlers if handler.sender), None):
@@ -240,7 +240,7 @@ def _kept_votes(
     if counting := next((handler for handler in handlers if _counts_repetitions(checked, handler)), None):
         text += (
             f". The handler in line {checked.source.line_of(counting.span)} would count one quorum many times. First "
-            "give it a `when` that one run makes false, such as `not done`, or `r == round` for a round in the message"
+            "give it a guard that one run makes false, such as `not done`, or `r == round` for a round in the message"
         )
     yield _rewrite(checked, votes.values(), text)
 
