@@ -129,7 +129,13 @@ def _read_with_true_times(files: list[str], form: str | None, reading: ReadOptio
 
     with GoCache(form, reading).watching() as cache:
         parts, apart = read()
-        if not cache.files or not any(cache.of_events(part.trace).any() for part in parts):
+        marked = []
+        has_replays = False
+        for part in parts if cache.files else ():
+            cache.adopt(part.trace)  # The original logs of two converted traces may have one name.
+            has_replays |= bool(cache.of_events(part.trace).any())
+            marked.append(replace(part, trace=with_saved_replays(part.trace, cache.of_files(part.trace))))
+        if not has_replays:
             return parts, apart
         if not any(cache.replays(file).keeps_times for file in cache.files):
             cache.omits_times = True
@@ -140,7 +146,7 @@ def _read_with_true_times(files: list[str], form: str | None, reading: ReadOptio
                     write_stderr("note: Go has replayed a cached test, so its events get the times that it has logged")
                     return by_logger, apart_by_logger
         write_stderr("note: Go has replayed a cached test, so its times show only an order; pass -count=1 to `go test`")
-        return [replace(one, trace=with_saved_replays(one.trace, cache.of_files(one.trace))) for one in parts], apart
+        return marked, apart
 
 
 def _refuse_stacks(traces: list[Trace]) -> None:

@@ -64,11 +64,9 @@ def unless_replayed(finding: TraceFinding, trace: Trace, cache: GoCache, use: Ti
     lacks_times = (use.events & (replays > 0) & ~packed(trace.events).marks("time")).any()
     if lacks_times and (orders_packages or not is_rejected):
         return _withheld(finding)
-    overrated = np.flatnonzero(use.events & _overrated_times(trace, replays))
-    _, firsts = np.unique(replays[overrated], return_index=True)
-    doubted = {cache.at(trace.events[at].place) for at in overrated[firsts].tolist()}
+    doubted = _overrated_lines(trace, cache, use.events)
     if rests_on_core:
-        doubted &= cited
+        doubted &= {(witness.place.file, witness.place.line) for witness in finding.core}
     if doubted:
         return _withheld(finding)
     if orders_packages and use.follows_lines and _lines_mislead(trace, replays, use.events):
@@ -83,21 +81,22 @@ def logged_times_suffice(trace: Trace, cache: GoCache) -> bool:
         return False
     by_line = np.lexsort((events.lines(), events.files()[1]))
     ascends = (np.diff(events.numbers("time")[by_line]) > 0).all()
-    return bool(ascends) and not _overrated_times(trace, cache.of_events(trace)).any()
+    return bool(ascends) and not _overrated_lines(trace, cache, events.marks("time"))
 
 
-def _overrated_times(trace: Trace, replays: Numbers) -> Marks:
-    """Mark the events of packages that log whole seconds, as Go's `log` does, at nodes that also have finer times.
+def _overrated_lines(trace: Trace, cache: GoCache, chosen: Marks) -> set[tuple[str, int]]:
+    """Return the file and line of replayed events in whole seconds, as of Go's `log`, at nodes with finer times too.
 
     A node has one resolution, so these times would be taken as exact.
     """
     events = packed(trace.events)
     second = NANOSECONDS["s"] // NANOSECONDS[trace.header.unit]
-    is_timed = events.marks("time")
-    fine_replays = replays[is_timed & (events.numbers("time") % second != 0)]
+    is_whole = events.marks("time") & (events.numbers("time") % second == 0)
     coarse_nodes = {node for node, base in trace.time_bases.items() if base.resolution >= second}
-    is_coarse: Marks = is_timed & (replays > 0) & ~np.isin(replays, fine_replays)
-    return is_coarse & ~at_nodes(events, coarse_nodes)
+    doubted = chosen & is_whole & (cache.of_events(trace) > 0) & ~at_nodes(events, coarse_nodes)
+    files, codes = events.files()
+    places = zip(codes[doubted].tolist(), events.lines()[doubted].tolist(), strict=True)
+    return {(files[code], line) for code, line in places} - cache.zero_fractions
 
 
 def _withheld(finding: TraceFinding) -> TraceFinding:

@@ -64,6 +64,15 @@ def in_seconds(prints: str) -> list[dict]:
     return [one | {"Output": re.sub(r"\.\d{6}", "", one["Output"])} for one in package(prints)]
 
 
+def mixed(fine: str, coarse: str) -> list[dict]:
+    """Return one package with two loggers."""
+    return package(fine)[:-1] + in_seconds(coarse)[1:]
+
+
+def in_milliseconds(prints: str) -> list[dict]:
+    return [one | {"Output": one["Output"].replace("001 ", " ")} for one in package(prints)]
+
+
 def compact(record: dict) -> str:
     return json.dumps(record, separators=(",", ":"))
 
@@ -104,6 +113,16 @@ CASES = {
         "unknown",
     ),
     "violation beside whole seconds": (package(LATE, "b") + in_seconds("4.1 ordered 3"), DEADLINE, "rejected"),
+    "a second logger hides a delay": (mixed("1.5 ordered 1", "2.9 shipped 1"), DEADLINE, "unknown"),
+    "a second logger feigns a delay": (
+        mixed(OTHER, "2.9 ordered 1, 3.0 shipped 1"),
+        PAIRS + "b.ts - a.ts <= 500ms",
+        "unknown",
+    ),
+    "a fraction in the message": (mixed("1.5 ordered 1", "2.9 shipped 1 due 11:00:00.000"), DEADLINE, "unknown"),
+    "violation beside a second logger": (mixed(LATE, "4.1 ordered 3"), DEADLINE, "rejected"),
+    "a second logger without events": (mixed(TIMELY, "4.1 done"), DEADLINE, "accepted"),
+    "milliseconds on a whole second": (in_milliseconds("1.5 ordered 1, 2.0 shipped 1"), DEADLINE, "accepted"),
     "wait": (package(TIMELY), PAIRS + "b.ts - a.ts >= 200ms", "accepted"),
     "date": (package(TIMELY), PAIRS + 'a.ts >= "2026-03-04 10:30"', "rejected"),
     "elapsed": (package(LATE), PAIRS + "elapsed(b) < 1s", "rejected"),
@@ -231,6 +250,29 @@ def test_converted_trace_without_true_times_keeps_only_its_order(tmp_path, recor
         assert outcome_of(log, "", lease="1s") == "unknown"
     assert outcome_of(log, "rule r: forall a in events, b in events: b.ts - a.ts < 1s") == "unknown"
     assert dscheck.verify(dscheck.read_trace(log), lease="1s").outcome == "unknown"
+
+
+def journal_entry(record: dict) -> str:
+    time = f"1772621100{record['Time'][20:26]}"
+    return compact({"__CURSOR": "s", "__REALTIME_TIMESTAMP": time, "_HOSTNAME": "ci", "MESSAGE": compact(record)})
+
+
+@pytest.mark.parametrize(
+    ("records", "wrap"), [(package(FIELDS), journal_entry), (mixed(*FIELDS.rsplit(", ", 1)), compact)]
+)
+def test_converted_export_or_mixture_of_loggers_keeps_only_its_order(tmp_path, records, wrap):
+    converted = tmp_path / "trace.jsonl"
+    assert run(["convert", str(written(tmp_path, records, wrap)), "-o", str(converted)]) == 0
+    assert outcome_of(converted, "") == "accepted"
+    assert outcome_of(converted, "", lease="3s") == "unknown"
+
+
+def test_converted_logs_of_one_name_keep_their_own_replays(tmp_path):
+    first, second, both = (str(tmp_path / f"{name}.jsonl") for name in ("first", "second", "both"))
+    for converted, before in (first, []), (second, package(TIMELY, "b", cached=False)):
+        assert run(["convert", str(written(tmp_path, before + undated(FIELDS))), "-o", converted]) == 0
+    assert run(["convert", first, second, "-o", both]) == 0
+    assert [one.outcome for one in dscheck.verify(both, lease="1s").traces] == ["unknown", "unknown"]
 
 
 def test_diagram_has_no_times_of_a_replay(tmp_path, capsys):
