@@ -43,6 +43,8 @@ class GoCache:
         self._form = form
         self._options = options
         self._replays: dict[str, Replays] = {}
+        self._noticed: dict[str, str] = {}  # the entries of `files` that can be searched
+        self._adopted: set[str] = set()  # the files whose `_replays` come from a trace
 
     @contextmanager
     def watching(self) -> Iterator["GoCache"]:
@@ -57,7 +59,7 @@ class GoCache:
         """Look for a summary in some whole lines of a file."""
         # A single byte is found much faster than a word.
         if b"(" in data and _CACHED in data and any(mark in data for mark in _AFTER_TAB):
-            self.files[path] = path
+            self.files[path] = self._noticed[path] = path
 
     def edited(self, path: str, block: LineBlock) -> LineBlock:
         """Return some lines of a file as the current reading needs them."""
@@ -71,7 +73,12 @@ class GoCache:
 
     def adopt(self, trace: Trace) -> None:
         """Add the replays of a converted trace or one in memory, whose logs cannot be read again."""
+        # A log may have been overwritten since its conversion. It may also have been read with its times by now.
+        for file in self._adopted.intersection(self._noticed, (trace.name, trace.execution_of, *trace.files)):
+            self._adopted.remove(file)
+            self._replays[file] = self._search(self._noticed[file])._replace(keeps_times=True)
         for file, replays in trace.edges.replays:
+            self._adopted.add(file)
             self.files[file] = file
             self._replays[file] = replays._replace(keeps_times=True)
 

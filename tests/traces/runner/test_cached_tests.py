@@ -273,6 +273,8 @@ def test_converted_logs_of_one_name_keep_their_own_replays(tmp_path):
         assert run(["convert", str(written(tmp_path, before + undated(FIELDS))), "-o", converted]) == 0
     assert run(["convert", first, second, "-o", both]) == 0
     assert [one.outcome for one in dscheck.verify(both, lease="1s").traces] == ["unknown", "unknown"]
+    beside_newer_log = dscheck.verify([first, tmp_path / "test.log"], lease="1s", merge=False)
+    assert [one.outcome for one in beside_newer_log.traces] == ["unknown", "unknown"]
 
 
 def test_diagram_has_no_times_of_a_replay(tmp_path, capsys):
