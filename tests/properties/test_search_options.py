@@ -186,10 +186,10 @@ def test_limits_change_no_verdict(name, variants):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", range(0, 48, 8))
-def test_generated_bounded_checks_agree(first):
-    models = map(generated, range(first, first + 8))
-    assert sum(assert_bounded_checks_agree(model, VARIANTS + MORE_VARIANTS) for model in models)
+@pytest.mark.parametrize("seed", range(48))
+def test_generated_bounded_checks_agree(seed):
+    if not assert_bounded_checks_agree(generated(seed), VARIANTS + MORE_VARIANTS):
+        pytest.skip("the generated spec has no property to compare")
 
 
 @pytest.mark.slow

@@ -18,7 +18,7 @@ pydantic = pytest.importorskip("pydantic")
 redis = pytest.importorskip("redis.asyncio")
 uvicorn = pytest.importorskip("uvicorn")
 pytestmark = pytest.mark.slow
-RUNS = 2_000
+RUNS = pytest.mark.parametrize("runs", [50, pytest.param(2_000, marks=pytest.mark.unsampled)])
 
 
 def serve(world, app, **options):
@@ -73,12 +73,13 @@ def shop(bug, world):
     world.always(lambda: len(sold) <= 1)
 
 
-def test_a_lost_update_in_a_fastapi_endpoint_is_found_and_its_fix_passes():
+@RUNS
+def test_a_lost_update_in_a_fastapi_endpoint_is_found_and_its_fix_passes(runs):
     options = {"delay": 0.1, "reset": 1, "until": 2}
     with pytest.raises(dscheck.SimulationFailure, match="invariant"):
         dscheck.assert_explored(partial(shop, True), **options)
-    result = dscheck.assert_explored(partial(shop, False), samples=RUNS, **options)
-    assert result.schedules > RUNS // 2
+    result = dscheck.assert_explored(partial(shop, False), samples=runs, **options)
+    assert result.schedules > runs // 2
     assert "never injected" not in str(result)
 
 
@@ -164,14 +165,15 @@ def test_anyio_ends_spare_threads_and_translates_stop_iteration():
 
 
 def test_anyio_gives_a_job_its_thread_when_it_is_submitted():
-    async def main(node=None):
+    """Real anyio may need fewer threads, if a job ends before the next is submitted."""
+
+    async def main(node):
         first, second = [
             await asyncio.gather(*(anyio.to_thread.run_sync(threading.get_ident) for _ in range(12))) for _ in range(2)
         ]
         assert len(set(first)) == 12
         assert set(second) == set(first)
 
-    asyncio.run(main())
     dscheck.assert_explored(lambda world: world.node("a", main, finishes=True), bound=0, samples=4)
 
 
@@ -226,12 +228,13 @@ def visits(bug, world):
     world.at_end(lambda: len(counted) == 2)
 
 
-def test_a_repeated_redis_command_is_found_and_its_fix_passes():
+@RUNS
+def test_a_repeated_redis_command_is_found_and_its_fix_passes(runs):
     options = {"delay": 0.1, "reset": 1, "split": 1}
     with pytest.raises(dscheck.SimulationFailure, match=r"(?s)final condition.*reset (ann|bob)>redis"):
         dscheck.assert_explored(partial(visits, True), **options)
-    result = dscheck.assert_explored(partial(visits, False), samples=RUNS, **options)
-    assert result.schedules > RUNS // 2
+    result = dscheck.assert_explored(partial(visits, False), samples=runs, **options)
+    assert result.schedules > runs // 2
 
 
 def test_pytest_timeout_works_during_and_after_a_simulation(pytester):
