@@ -40,6 +40,11 @@ def tied_events(trace: Trace, doubts: Iterable[str]) -> list[list[int]]:
     return [group for doubt in doubts if isinstance(doubt, UnorderedLines) for group in _tied(trace, doubt.ties)]
 
 
+def tied_places(trace: Trace) -> set[Place]:
+    """Return the lines of a trace that share a timestamp in an export which does not order them."""
+    return {place for doubt in trace.unparsed if isinstance(doubt, UnorderedLines) for place in doubt.ties}
+
+
 def _tied(trace: Trace, ties: Mapping[Place, Place]) -> list[list[int]]:
     events = packed(trace.events)
     names, nodes = events.nodes()

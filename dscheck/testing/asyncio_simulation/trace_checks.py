@@ -20,7 +20,7 @@ from dscheck.traces.conformance.event_classes import NATIVE_FIELDS
 from dscheck.traces.events.confused_values import ConfusedValues
 from dscheck.traces.events.event import REPORTED_LEADER, Trace
 from dscheck.traces.events.snapshots import Snapshots
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
 from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions
@@ -301,6 +301,6 @@ class TraceChecks:
                 self._expected[finding.check] = finding.reason
                 self._note(f"{finding.check} had nothing to check in some run: {finding.reason.partition('. ')[0]}.")
             elif finding.outcome is TraceOutcome.UNKNOWN:
-                unknown = f"{finding.check} is undecided: {finding.reason}"
+                unknown = f"{finding.check} is undecided: {without_details(finding.reason)}"
         has_applied = any(finding.outcome is not TraceOutcome.NOT_ASKED for finding in result.findings)
         return Verdict(unknown=unknown, examined=has_applied and unknown is None)

@@ -87,6 +87,7 @@ from dscheck.traces.finding import (
     unknown,
 )
 from dscheck.traces.formats.header_fields import RECORDER, REPLICATED_LOG, has_mark
+from dscheck.traces.unordered_lines import tied_places
 
 EFFORT = 50_000
 _UNPRINTED_EFFORT = 10_000  # Hidden steps make each state more expensive.
@@ -596,7 +597,7 @@ def _end_check(
     recordable = _recordable(problem, moves.matcher, grouped)
     recordable.skip_deliveries_at(_without_log(problem, moves.matcher))
     settling = partial(Settling, moves, final, recordable, properties)
-    return EndCheck(grouped, initial, settling, ending)
+    return EndCheck(grouped, initial, settling, ending, tied_places(problem.trace))
 
 
 def _without_log(problem: _Problem, matcher: StepMatcher) -> frozenset[str]:

@@ -4,7 +4,7 @@ The core of a rejection consists of the event, the steps and sends that its expl
 message, the events that set the variables shown, and the previous event of its node.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import filterfalse, islice, pairwise
@@ -22,10 +22,13 @@ from dscheck.traces.conformance.refusals import Refusal, RefusedStep
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchResult
 from dscheck.traces.conformance.send_causes import (
     describe_reading,
-    describe_step,
+    describe_unsent,
+    has_choice_of_receiver,
+    last_request,
     later_sends,
     recent_steps,
     step_behind_missing,
+    step_behind_surplus,
 )
 from dscheck.traces.conformance.steps import Process
 from dscheck.traces.conformance.unprinted_steps import UnprintedSteps
@@ -33,6 +36,7 @@ from dscheck.traces.event_descriptions import described, witness
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import column_of, sequence_numbers
 from dscheck.traces.finding import DETAIL, UNPRINTED, TraceFinding, TraceOutcome, Witness, unconfirmed
+from dscheck.traces.unordered_lines import tied_places
 
 NAME = "conformance"
 MISSING_SEND = "missing send"
@@ -103,23 +107,36 @@ def _core_of_refusal(
 ) -> list[Witness]:
     event = item.first.event
     roles = [(item.index, "refused"), *refusal.roles.items()]
-    roles += ((index, "the other end of the message") for index in _other_end(trace, event))
+    other_end = _other_end(trace, event)
+    roles += ((index, "the other end of the message") for index in other_end)
     rules = search.moves.matcher.system.rules
     restarts = [one for one in recent_steps(search, source, item.actor) if rules[one.transition.rule].kind == "recover"]
     roles += ((one.item.index, "restarts") for one in restarts[:1] if one.item.first.event.seq > 1)
     roles += roles_of(refusal.changes)
-    # A rejection is in doubt if it cites a line whose order is unknown, which the previous one may be.
-    if not refusal.roles or trace.unparsed:
-        roles += ((index, "previous event of that node") for index in _previous_at_node(trace, event))
-    return _witnesses(trace, roles)
+    has_ties = bool(tied_places(trace))
+    previous = _previous_at_node(trace, event) if has_ties or not refusal.roles else []
+    roles += ((index, "previous event of that node") for index in previous)
+    proof = [*refusal.proof, *other_end, *previous]
+    if has_ties:
+        proof += last_request(search, source, item) if step_behind_surplus(search, source, item) else []
+        roles += ((index, "leads up to it") for index in proof)
+    return _witnesses(trace, roles, () if item.observes else proof)
 
 
-def _witnesses(trace: Trace, roles: Sequence[tuple[int, str]]) -> list[Witness]:
-    """Present each event once, with the first of its roles."""
+def _witnesses(trace: Trace, roles: Sequence[tuple[int, str]], proof: Collection[int]) -> list[Witness]:
+    """Present each event once, with the first of its roles. The first event is the offending one.
+
+    A rejection becomes unknown if it cites a line whose order is unknown. Such a line is therefore omitted if it only
+    illustrates. If it is part of the `proof`, it comes early, so that a shortened core keeps it.
+    """
     first: dict[int, str] = {}
     for index, role in roles:
         first.setdefault(index, role)
-    return [witness(trace.events[index], role) for index, role in first.items()]
+    offender, *others = first
+    tied = tied_places(trace)
+    ordered = [index for index in others if trace.events[index].place not in tied]
+    unordered = [index for index in others if index not in ordered and index in proof]
+    return [witness(trace.events[index], first[index]) for index in (offender, *unordered, *ordered)]
 
 
 def _blocking_step(
@@ -192,7 +209,7 @@ def _explain_missing_send(
     send = None if item.is_lone_send else next(later_sends(search, source, item), None)
     if send and send.first.message and send.first.message.peer == missing.receiver:
         roles.append((send.index, "its next send"))
-    core = _witnesses(trace, [*roles, *roles_of(refusal.changes)])
+    core = _witnesses(trace, [*roles, *roles_of(refusal.changes)], [item.index])
     return rejected(MISSING_SEND, _reason(trace, search, step.item.first.event, refusal), core, refused=[refusal.lines])
 
 
@@ -232,11 +249,12 @@ def unfinished_step(search: ConformanceSearch, end: Explanation) -> Doubt | None
         if missing and not has_begun_sending:
             event = step.first.event
             text = moves.matcher.text
-            lines = [
-                f"{_where(event)}{text.process(step.actor)} should send {text.message(missing)}, but its log ends."
-            ]
-            if deciding := step_behind_missing(search, end, missing):
-                lines += describe_step(search, deciding).lines
+            deciding = step_behind_missing(search, end, missing)
+            is_open = deciding and has_choice_of_receiver(search, deciding, missing)
+            message = text.content(missing.message) if is_open else text.message(missing)
+            lines = [f"{_where(event)}{text.process(step.actor)} should send {message}, but its log ends."]
+            if deciding:
+                lines += describe_unsent(search, deciding, missing).lines
             remedy = "If the program hangs there, --finished rejects the run. If it was stopped, remove that last line."
             return Doubt(Cause.INCOMPLETE, joined(lines) + "\n", remedy, event.place)
     return None
@@ -288,8 +306,9 @@ def violation_finding(trace: Trace, search: ConformanceSearch, found: SearchResu
     conditions = [(broken.condition, scope_of(text.system, violation.after, violation.before))]
     lines += clock_advice(trace, search.moves, conditions)
     lines += correspondence(text, conditions)
-    roles = [(item.index, "broken here"), *((index, "before it") for index in _previous_at_node(trace, event))]
-    core = _witnesses(trace, [*roles, *roles_of(last_changes(search, slots_of(conditions), path[at]))])
+    previous = _previous_at_node(trace, event)
+    roles = [(item.index, "broken here"), *((index, "before it") for index in previous)]
+    core = _witnesses(trace, [*roles, *roles_of(last_changes(search, slots_of(conditions), path[at]))], previous)
     return rejected(broken.kind, "\n  ".join(lines), core, property=broken.name)
 
 

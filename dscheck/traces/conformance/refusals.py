@@ -47,6 +47,7 @@ class Refusal:
         conditions: those of the spec that `lines` show.
         roles: by index, the events that `lines` mention.
         changes: where the variables that `lines` show were set.
+        proof: the indices of the events on whose order the refusal rests. The others only illustrate it.
     """
 
     headline: str = ""
@@ -54,16 +55,20 @@ class Refusal:
     conditions: list[Condition] = field(default_factory=list)
     roles: dict[int, str] = field(default_factory=dict)
     changes: list[Change] = field(default_factory=list)
+    proof: list[int] = field(default_factory=list)
 
     def add(self, search: ConformanceSearch, grounds: Grounds, source: Explanation) -> None:
         """Append grounds whose values are those of a search state."""
         self.lines += grounds.lines
         self.conditions += grounds.conditions
-        self.changes += last_changes(search, {*grounds.slots, *slots_of(grounds.conditions)}, source)
+        changes = last_changes(search, {*grounds.slots, *slots_of(grounds.conditions)}, source)
+        self.changes += changes
+        self.proof += [change.step.index for change in changes]
 
     def add_step(self, search: ConformanceSearch, step: DecidingStep, end: Explanation, qualifier: str = "") -> None:
         """Append what a matched step should send, and cite the sends that it has made up to a search state."""
         self.add(search, describe_step(search, step, qualifier), step.source)
+        self.proof.append(step.item.index)
         self.roles.setdefault(step.item.index, role_of(search, step))
         for send in sends_made(search, step, end)[-_MAX_SENDS:]:
             self.roles.setdefault(send.index, "sent as expected")
@@ -345,6 +350,7 @@ class RefusedStep:
         refusal.roles[early.item.index] = "sent too early"
         if withholding := step_behind_surplus(self._search, early.source, early.item):
             refusal.add_step(self._search, withholding, early.source, "only ")
+        refusal.proof = [early.item.index, *direct.proof]
         own = self._item.first.event.place
         refusal.lines += [
             f"the send at {place} was read as `{action}`, which cannot happen again at {own}",
@@ -363,6 +369,7 @@ class RefusedStep:
         place, later = item.first.event.place, send.first.event.place
         refusal = Refusal(f"{self._text.deed(send)} ({later}), but may not after it {self._text.verb_phrase(item)}")
         refusal.roles[send.index] = "conflicts with it"
+        refusal.proof = direct.proof
         for after, _ in search.moves.matching(before.configuration, item)[:1]:
             disabled = [miss for miss in NearMisses(search.moves, send, after).all() if miss.is_disabled]
             refusal.lines += [line for miss in disabled[:_MAX_ALTERNATIVES] for line in miss.lines]

@@ -52,6 +52,16 @@ def step_behind_surplus(search: ConformanceSearch, source: Explanation, send: Re
     return next((step for step in others if kinds & sent[step.transition.rule]), deciding)
 
 
+def last_request(search: ConformanceSearch, source: Explanation, send: RecordedStep) -> list[int]:
+    """Return the index of the recent delivery from the receiver of a send whose handler may make it, if any."""
+    pattern = send.first.message
+    if not send.is_lone_send or pattern is None or not pattern.kinds:
+        return []
+    sent = kinds_sent(search.moves.steps.system)
+    able = (step for step in recent_steps(search, source, send.actor) if pattern.kinds & sent[step.transition.rule])
+    return [step.item.index for step in able if _is_delivery_from(step.item, pattern.peer)][:1]
+
+
 def step_behind_unsent(
     search: ConformanceSearch, source: Explanation, delivery: RecordedStep, sender: Actor
 ) -> DecidingStep | None:
@@ -98,6 +108,24 @@ def step_behind_missing(search: ConformanceSearch, source: Explanation, missing:
         latest = latest or step
         end = step.source
     return latest
+
+
+def has_choice_of_receiver(search: ConformanceSearch, step: DecidingStep, sent: SentMessage) -> bool:
+    """Return whether a step could send a message elsewhere instead, as in a ring whose order the log has not shown."""
+    moves = search.moves
+    rule = step.transition.rule
+    count = len(moves.steps.system.rules[rule].parameters)
+    for other in moves.steps.of(sent.sender, step.state, frozenset((rule,))):
+        if other.successor is not None and other.bindings[:count] == step.transition.bindings[:count]:
+            receivers = {one.receiver for one in moves.matcher.sent(other) if one.message == sent.message}
+            if receivers and sent.receiver not in receivers:
+                return True
+    return False
+
+
+def describe_unsent(search: ConformanceSearch, step: DecidingStep, sent: SentMessage) -> Grounds:
+    """Describe a step whose message the log lacks. A receiver that the spec leaves open is only an example."""
+    return describe_step(search, step, "for example " if has_choice_of_receiver(search, step, sent) else "")
 
 
 def sends_made(search: ConformanceSearch, step: DecidingStep, end: Explanation) -> list[RecordedStep]:

@@ -1,5 +1,7 @@
 """A rejection names the faulty line, the expected step and their causes, in the words of the log."""
 
+import json
+
 import pytest
 
 import dscheck
@@ -56,8 +58,8 @@ CASES = {
 }
 
 
-def verify(folder, spec, log, size=3, **options):
-    """Return the report and its rejection. In the log, `1 > Ack > 2` is a send and its delivery."""
+def lines_of(log):
+    """Return the lines of a log, in which `1 > Ack > 2` is a send and its delivery."""
     lines = []
     for line in log.split("; "):
         match line.split(" > "):
@@ -65,6 +67,12 @@ def verify(folder, spec, log, size=3, **options):
                 lines += [f"{sender} sends {message} to {receiver}", f"{receiver} got {message} from {sender}"]
             case _:
                 lines.append(line)
+    return lines
+
+
+def verify(folder, spec, log, size=3, **options):
+    """Return the report and its rejection."""
+    lines = lines_of(log)
     (folder / "run.log").write_text("".join(f"10:00:00.{at:03} {line}\n" for at, line in enumerate(lines)), "utf-8")
     rules = folder / "steps.dsc"
     rules.write_text(RULES, "utf-8")
@@ -100,3 +108,43 @@ def test_stuck_run_names_a_message_that_no_line_sends(tmp_path):
     log = "p1 > Request > p2; p2 > Ack > p1; p1 does enter; p1 does leave; p2 > Request > p1; p1 > Ack > p2"
     _, finding = verify(tmp_path, "lamport_mutex", log, 2, finished=True)
     assert "`Release`" in finding.reason
+
+
+def as_fields(line):
+    node, verb, name, *rest = line.split()
+    if verb == "does":
+        return f"node={node} action={name}"
+    return f"node={node} kind={'send' if verb == 'sends' else 'recv'} message={name} peer={rest[-1]}"
+
+
+@pytest.mark.parametrize(
+    ("case", "tie", "outcome"),
+    [
+        ("forgets a reply", (10, 11, 12), "rejected"),
+        ("replies from inside", (10, 11, 12), "rejected"),
+        ("replies twice", (8, 9, 10), "unknown"),
+        ("serves the newest", (7, 8, 9), "unknown"),
+    ],
+)
+def test_unordered_lines_put_a_rejection_in_doubt_unless_they_only_illustrate_it(case, tie, outcome, tmp_path):
+    spec, log, *_ = CASES[case]
+    hits = []
+    for at, line in enumerate(lines_of(log)):
+        time = f"2026-01-01T10:00:00.{tie[0] if at in tie else at:03}Z"
+        hits.insert(0, {"_source": {"@timestamp": time, "message": as_fields(line)}})
+    (tmp_path / "run.json").write_text(json.dumps({"hits": {"hits": hits}}, indent=1), "utf-8")
+    report = dscheck.verify(tmp_path / "run.json", SPECS / f"{spec}.dsc", constants={"N": 3})
+    assert [one.outcome for one in report.traces[0].findings if one.check == "conformance"] == [outcome]
+
+
+def test_stuck_run_requires_no_receiver_that_the_spec_leaves_open(tmp_path):
+    _, finding = verify(tmp_path, "chang_roberts", "1 > Elect > 2", 4, finished=True)
+    assert "node 2 never sends `Elect`\n" in finding.reason
+    _, finding = verify(
+        tmp_path,
+        MUTEX,
+        "p2 > Request > p1; p1 > Reply > p2; p2 does enter; p2 does leave; p1 > Request > p2",
+        2,
+        finished=True,
+    )
+    assert "`Reply` to p1" in finding.reason

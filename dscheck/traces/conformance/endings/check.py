@@ -22,6 +22,7 @@ from dscheck.traces.conformance.endings.unseen_waits import unlogged_waits, unse
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
 from dscheck.traces.conformance.steps import Process
+from dscheck.traces.events.event import Place
 from dscheck.traces.finding import PRESUMED_DOWN, STUCK, TraceFinding, TraceOutcome, assuming, unconfirmed, warned
 
 
@@ -41,9 +42,15 @@ class EndCheck:
     """Gives the searches of one validation their goal, and explains why they miss it."""
 
     def __init__(
-        self, grouped: GroupedSteps, initial: list[State], settling: Callable[[int], Settling], ending: Ending
+        self,
+        grouped: GroupedSteps,
+        initial: list[State],
+        settling: Callable[[int], Settling],
+        ending: Ending,
+        unordered: Collection[Place],
     ) -> None:
-        """Prepare the check. `settling` takes its limit of states."""
+        """Prepare the check. `settling` takes its limit of states, and `unordered` are the `tied_places`."""
+        self._unordered = unordered
         self._grouped = grouped
         self._initial = initial
         self._is_finished = ending.is_finished
@@ -125,7 +132,8 @@ class EndCheck:
     def rejection(self) -> TraceFinding:
         """Explain why none of the explanations that the latest search has found meets the goal."""
         end = closest_end(self._settling, self._ends)
-        finding = StuckRun(self._search, self._grouped, self._settling, end).rejection(seeks_culprit=self._is_finished)
+        run = StuckRun(self._search, self._grouped, self._settling, end)
+        finding = run.rejection(self._unordered, seeks_culprit=self._is_finished)
         return replace(finding, counts={"explained": len(self._grouped.steps), "explanations": len(self._ends)})
 
     def after_stop(self, undecided: TraceFinding) -> TraceFinding:

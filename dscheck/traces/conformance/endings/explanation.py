@@ -1,6 +1,6 @@
 """The rejection of a run that cannot have come to rest: why `final` is false, and who waits for what."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -23,7 +23,15 @@ from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.explanation import joined, reason_lines, rejected
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
-from dscheck.traces.conformance.send_causes import describe_step, recent_steps, role_of, sends_made, step_behind_missing
+from dscheck.traces.conformance.send_causes import (
+    describe_step,
+    describe_unsent,
+    has_choice_of_receiver,
+    recent_steps,
+    role_of,
+    sends_made,
+    step_behind_missing,
+)
 from dscheck.traces.conformance.steps import Process
 from dscheck.traces.event_descriptions import witness
 from dscheck.traces.events.event import Event, Place
@@ -89,10 +97,11 @@ class StuckRun:
         self._live = [actor for actor in self._moves.steps.actors if actor and actor not in down]
         self._concerned = self._concerned_processes()
 
-    def rejection(self, *, seeks_culprit: bool) -> TraceFinding:
+    def rejection(self, unordered: Collection[Place], *, seeks_culprit: bool) -> TraceFinding:
         """Return the finding. Its core has the last event of each node concerned.
 
         Args:
+            unordered: the lines that make a rejection unknown, and so are not cited merely to illustrate it.
             seeks_culprit: search for the one node whose own steps would end the run.
         """
         culprit = self._culprit() if seeks_culprit else None
@@ -125,7 +134,7 @@ class StuckRun:
             lines.append(crash_advice(map(self._node, crashed)))
         final = (self._settling.final.condition, scope_of(self._system, self._state))
         lines += correspondence(self._matcher.text, [final])
-        core += self._sends_made()
+        core += (send for send in self._sends_made() if send.place not in unordered)
         core = _first_at_each_place(core) or [witness(self._events[-1], "the last event")]
         data = {
             "nodes": list(map(self._node, self._concerned)),
@@ -163,9 +172,12 @@ class StuckRun:
 
     def _unsent(self) -> Iterator[_Open]:
         for sent in self._owed:
-            text = f"{self._name(sent.sender)} never sends `{sent.message[0]}` to {self._name(sent.receiver)}"
-            if step := step_behind_missing(self._search, self._end, sent):
-                details = describe_step(self._search, step).lines if sent is self._owed[0] else ()
+            text = f"{self._name(sent.sender)} never sends `{sent.message[0]}`"
+            step = step_behind_missing(self._search, self._end, sent)
+            if not (step and has_choice_of_receiver(self._search, step, sent)):
+                text += f" to {self._name(sent.receiver)}"
+            if step:
+                details = describe_unsent(self._search, step, sent).lines if sent is self._owed[0] else ()
                 yield _Open(text, witness(step.item.first.event, role_of(self._search, step)), details)
             else:
                 yield _Open(text)
