@@ -46,6 +46,7 @@ _NOTES: dict[Fact, tuple[AssumptionKind, str, frozenset[Subject]]] = {
     Fact.UNIT_GUESSED: (AssumptionKind.READING, "Timestamps are read as Unix time in {unit}.", frozenset()),
     Fact.DECLARED: (AssumptionKind.READING, "The checks see only the fields that are declared with `as`.", frozenset()),
     Fact.LOGGED_CRASHES: (AssumptionKind.READING, "A crash ends the roles and locks of its node.", frozenset()),
+    Fact.PRESUMED_CRASHES: (AssumptionKind.READING, "Some nodes crash where no line reports it.", frozenset()),
     Fact.BY_COUNTER: (
         AssumptionKind.CLOCKS,
         "The field `ts` is a time, not a logical clock. A mapping file can name another.",

@@ -1,5 +1,6 @@
 """Shows how a vector clock should follow from the previous one at its node and the one that it received."""
 
+from collections import Counter
 from collections.abc import Mapping
 
 from dscheck.traces.causality.columns import Columns
@@ -48,7 +49,16 @@ def clock_sum(columns: Columns, matching: Matching, row: int, cause: int = -1) -
     if merged is not None:
         lines.append(f"{shown(merged, event.node)} should result: the maximum of each entry, apart from its own")
     lines.append(f"{shown(logged)} is logged; the entries are those of {', '.join(nodes)}")
+    if merged is not None and _adds_clocks(event, terms[0][0], terms[1][0]):
+        lines.append("that is what adding the two clocks gives, in place of their maximum")
     return [f"  {line}" for line in lines]
+
+
+def _adds_clocks(event: Event, previous: _Clock, received: _Clock) -> bool:
+    """Return whether the clock of an event is the sum of two others after one tick, and that is not their merge."""
+    total = Counter(previous) + Counter(received) + Counter([event.node])
+    share_an_entry = bool(Counter(previous) & Counter(received))
+    return share_an_entry and Counter(event.vector or {}) == total
 
 
 def _send_of(columns: Columns, matching: Matching, row: int) -> Event | None:

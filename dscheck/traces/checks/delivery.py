@@ -26,6 +26,7 @@ from dscheck.traces.causality.delivery_order import (
 from dscheck.traces.causality.happens_before import (
     HappensBefore,
     NoOrder,
+    check_recorded_vectors,
     happens_before,
     matching_of,
     message_cycle,
@@ -193,7 +194,7 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
     too_early = _early_by_timestamps(trace, assumed=False)
     fault = (
         _early(trace)
-        or too_early
+        or (too_early if isinstance(too_early, Fault) else None)
         or _unsent(trace, _without_partner(trace, unsent, messages.anonymous_sends))
         or (_repeated(trace, matching) if once else None)
         or (multicast if single_consumer else None)
@@ -222,8 +223,10 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
     may_hide_second_consumer = single_consumer and (messages.without_sender or len(messages.anonymous_deliveries))
     if may_hide_second_consumer:
         omissions += unordered
+    if isinstance(too_early, Omission):
+        omissions.append(too_early)
     if not ordinary_skew(trace) and (early := _early_by_timestamps(trace, assumed=True)):
-        omissions.append(_unless_clocks_differ(early))
+        omissions.append(_unless_clocks_differ(early) if isinstance(early, Fault) else early)
     if in_order and matching.candidates:
         assumed = _orders(trace, once=once, assumed=True)
         if overtaking := assumed.causal if causal else assumed.fifo:
@@ -504,9 +507,19 @@ def _early(trace: Trace) -> Fault | None:
     return None if cyclic is None else cyclic.fault(trace, EARLY)
 
 
-def _early_by_timestamps(trace: Trace, *, assumed: bool) -> Fault | None:
+def _early_by_timestamps(trace: Trace, *, assumed: bool) -> Fault | Omission | None:
+    """Find a delivery that is dated before its send. That is an omission if it may be due to invalid vector clocks."""
     orders = timestamp_orders(trace, assumed=assumed)
-    return next(filter(None, (_early_by(trace, "the recorded times", times.before) for times in orders)), None)
+    if (own := next(orders, None)) and (fault := _early_by(trace, "the recorded times", own.before)):
+        return fault
+    if (inferred := next(orders, None)) is None:
+        return None
+    fault = _early_by(trace, "the recorded times of their causes and effects", inferred.before)
+    if fault and marks_of(trace.events, "vector").any() and check_recorded_vectors(trace).fault:
+        reason = "The vector clocks are invalid, and the order that they give contradicts the timestamps."
+        remedy = "Correct the vector clocks first; the `causality` check shows what is wrong."
+        return Omission("clocks", reason, remedy, Cause.ORDER, fault.core[0].place)
+    return fault
 
 
 def _early_by(trace: Trace, source: str, is_before: Callable[[Numbers, Numbers], Marks]) -> Fault | None:
