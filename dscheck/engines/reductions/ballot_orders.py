@@ -43,6 +43,8 @@ def _ballots(system: System, idle: IdleDeliveries) -> Iterator[_Operands]:
                 if operator not in {"==", "!="} or _are_integers(_Operands(left, right)):
                     yield _Operands(left, right)
                     continue
+        if _orders_sender_counter(literal):
+            continue
         parts = _ballot_parts(system, literal, NEGATED)
         if parts:
             yield _lexicographic(parts)
@@ -53,6 +55,17 @@ def _ballots(system: System, idle: IdleDeliveries) -> Iterator[_Operands]:
             yield _lexicographic(numbers[::-1])
         if any(part.is_undefined != parts[0].is_undefined for part in parts):  # As in `View(number, none)`.
             yield parts[0]
+
+
+def _orders_sender_counter(literal: Expression) -> bool:
+    """Recognise a test such as Raft's `length > matched[sender]`, which is a candidate already.
+
+    Such a counter is seldom reset in random runs, so a stricter variant would survive them and then cost a restart.
+    """
+    compared = _comparison(literal, {"<", "<=", ">", ">="}, FALSE)
+    if compared is None or not _are_integers(compared):
+        return False
+    return any(reads_in(side) and "sender" in free_names(side) for side in (compared.left, compared.right))
 
 
 def _split_ballot(system: System, idle: IdleDeliveries) -> Iterator[_Operands]:

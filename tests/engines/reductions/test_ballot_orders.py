@@ -1,10 +1,13 @@
 """Old votes are dead whatever the type of their ballot is."""
 
+from pathlib import Path
+
 import pytest
 
 from dscheck.engines.reductions.ballot_orders import ballot_orders
 from dscheck.engines.reductions.dead_messages import inboxes_of
 from dscheck.engines.reductions.idle_deliveries import IdleDeliveries
+from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.domains import Int
 from tests.support.fixtures.sweeps import seed_blocks
 from tests.support.generators.ballot_polls import BALLOTS, Ballot, poll
@@ -73,3 +76,9 @@ def test_generated_polls_have_their_unreduced_results(seeds):
     assert labels["violated"]
     assert labels["removes votes"]
     assert labels["proved alone, with a quorum"]
+
+
+def test_an_index_per_sender_is_no_ballot():
+    system = systems((Path(__file__).parents[3] / "specs" / "read_index.dsc").read_text("utf-8"))[0]
+    (inbox,) = (inbox for inbox in inboxes_of(system) if inbox.kind == "Appended")
+    assert read_by(system, tuple(ballot_orders(system, IdleDeliveries(system, inbox, None)))) == {"Node.term"}
