@@ -24,10 +24,10 @@ def library(name, version):
     return module
 
 
-def seeds_that_fail(scenario, phrase, max_runs, **options):
-    """Return those of five seeds that fail so within `max_runs`, which take about two CPU minutes."""
+def seeds_that_fail(scenario, phrase, max_runs, seeds=5, **options):
+    """Return those of the first `seeds` that fail so within `max_runs`, which take about two CPU minutes."""
     found = []
-    for seed in range(5):
+    for seed in range(seeds):
         try:
             dscheck.assert_explored(within(max_runs, scenario), seed=seed, **options)
         except dscheck.SimulationFailure as failure:
@@ -98,8 +98,9 @@ JOB_OPTIONS = {"until": 10, "delay": 0.1, "pause": 1}
 
 
 @pytest.mark.unsampled  # takes minutes
-def test_saq_runs_a_healthy_job_twice(saq):
-    assert len(seeds_that_fail(partial(jobs, saq), "invariant", 280, **JOB_OPTIONS)) >= 4
+@pytest.mark.parametrize(("seeds", "failing"), [(1, 1), (5, 4)])
+def test_saq_runs_a_healthy_job_twice(saq, seeds, failing):
+    assert len(seeds_that_fail(partial(jobs, saq), "invariant", 280, seeds, **JOB_OPTIONS)) >= failing
 
 
 def test_saq_passes_if_it_sweeps_only_stuck_jobs(saq, monkeypatch):
