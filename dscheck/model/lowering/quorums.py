@@ -111,7 +111,7 @@ class Quorum:
 
     def _depends_only_on_state(self, condition: Expression) -> bool:
         """Return whether a condition has a value without a choice of senders or signatures."""
-        known = {self.own.name, *(field.name for field in self.shared.values())}
+        known = {*free_names(self.own), *(field.name for field in self.shared.values())}
         return free_names(condition) <= known and not needs_signatures(condition, ())
 
     def _reads_votes(self) -> bool:
