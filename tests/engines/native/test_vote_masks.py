@@ -12,6 +12,8 @@ from dscheck.engines.reductions.dead_messages import inboxes_of
 from dscheck.engines.reductions.message_removal import eliminate
 from dscheck.engines.strategy import explore_system
 from dscheck.model.constraints import constrained
+from dscheck.model.expressions import Apply, Bound
+from dscheck.model.lowering.context import BOOL, conjunction
 from dscheck.semantics.replay import replay
 from tests.support.fixtures.sweeps import seed_blocks
 from tests.support.generators.broadcast_votes import broadcast_votes
@@ -83,6 +85,15 @@ def test_masks_keep_all_counts_on_one_and_two_workers(variant, reduce):
     system = without_dead_votes(VARIANTS[variant])
     assert is_masked(system)
     assert_same_graph(system, reduce)
+
+
+def test_votes_that_are_dead_only_from_some_senders_are_swept_by_sender():
+    system = without_dead_votes(SMALL)
+    (name,) = system.dead_vote_tests.values()
+    test = system.definitions[name]
+    ends = tuple(Bound(*parameter) for parameter in test.parameters[:2])
+    narrower = replace(test, body=conjunction(Apply("!=", ends, BOOL), test.body))
+    assert_same_graph(replace(system, definitions={**system.definitions, name: narrower}), "none")
 
 
 def test_a_set_without_cells_tests_each_send():

@@ -1,5 +1,6 @@
 """Bytecode for effects and rules. `runtime/c/program/bytecode.h` describes the format."""
 
+from dataclasses import replace
 from itertools import chain
 from typing import assert_never
 
@@ -7,10 +8,10 @@ from dscheck.engines.native.bytecode.cells import Cells
 from dscheck.engines.native.bytecode.expressions import DISTINCT, WAYS, Expressions, Names, number_of
 from dscheck.engines.native.bytecode.pool import NONE, Pool
 from dscheck.model.analysis.read_sets import read_by, writes_in, written_by
-from dscheck.model.analysis.traversal import conjuncts, effects_in
+from dscheck.model.analysis.traversal import conjuncts, effects_in, free_names
 from dscheck.model.domains import Bool, List
 from dscheck.model.effects import Assert, Choose, Count, Effect, Effects, ForEach, If, LetIn, Note, Require, Write
-from dscheck.model.expressions import Apply, Connective, Expression, Literal
+from dscheck.model.expressions import Apply, Bound, Connective, Expression, Invoke, Literal
 from dscheck.model.real_time import CHANGES, EPILOGUE, ZONE
 from dscheck.model.system import Rule, System
 from dscheck.search.stepper import Formulas
@@ -53,6 +54,8 @@ class Rules(Expressions):
                 blocks = self._block(then, names), self._block(otherwise, names)
                 return self._do("if_", self._expression(test, names), *blocks, 0 if branch is None else 1 + branch)
             case ForEach(name, over, body):
+                if sweep := self._sweep_by_message(effect):
+                    return self._effect(sweep, names)
                 return self._splitting("for_each", name, over, body, names, WAYS[type(over.domain)])
             case Choose(name, over, body, failure):
                 way = DISTINCT if isinstance(over.domain, List) else WAYS[type(over.domain)]
@@ -78,6 +81,23 @@ class Rules(Expressions):
                 return 0
             case _:
                 assert_never(effect)
+
+    def _sweep_by_message(self, senders: ForEach) -> Effect | None:
+        """Interchange the loops that remove a receiver's dead votes, so that one test serves all senders.
+
+        Return None for any other loop, and if the test depends on the sender. It never reads the votes themselves.
+        """
+        match senders.body:
+            case (ForEach(_, Literal(), (If(Invoke() as is_dead, (Write(store) as removal,), ()),)) as messages,):
+                if is_dead.definition != self._masked.get(store):
+                    return None
+                test = self._system.definitions[is_dead.definition]
+                sender, domain = test.parameters[0]
+                if is_dead.arguments[0] != Bound(senders.name, domain) or sender in free_names(test.body):
+                    return None
+                for_anybody = replace(is_dead, arguments=(Literal(0, domain), *is_dead.arguments[1:]))
+                return replace(messages, body=(If(for_anybody, (replace(senders, body=(removal,)),), ()),))
+        return None
 
     def _splitting(
         self, operation: str, name: str, over: Expression, body: Effects, names: Names, way: int, *after: int
