@@ -362,12 +362,13 @@ class NearMisses:
             facts = []
         lines = [f"  {fact}" for fact in facts if fact != f"{source} = {source}"]
         unmet = ((best.expression, best.scope),) if isinstance(best.expression.domain, Bool) else ()
-        but = ", but:" if lines else ""
-        miss = NearMiss(best.distance, (head + but, *lines), best.kind, unmet)
+        link = ", but:" if best.text else ", because:"
+        ending = link if lines else ""
+        miss = NearMiss(best.distance, (head + ending, *lines), best.kind, unmet)
         if unmet and (span := best.expression.span):
             line = self._system.source.line_of(span.calls[0] if span.calls else span)
             miss = miss._replace(
-                requirement=source, where_required=f"`{rule.name}` needs that (line {line} of the spec){but}"
+                requirement=source, where_required=f"`{rule.name}` needs that (line {line} of the spec){ending}"
             )
         yield miss
 

@@ -45,15 +45,16 @@ process Worker[6]:
 DEEP_CLAIMS = [
     "progress ends for w in Worker: w.done == 1 ~> w.done == 0",
     "eventually always ends for w in Worker: w.done < 10 or w.phase",
-    "progress ends: eventually always (exists w in Worker: w.done < 10)",
+    "progress ends: true implies eventually always (exists w in Worker: w.done < 10)",
 ]
 
+# `true implies` keeps the formula general, so that it rules out symmetry.
 MIXED = """protocol Mixed
 process Worker[4]:
     var done: 0..4 = 0
     fair action work when done < 4: done += 1
 invariant bounded: sum(w.done for w in Worker) > 14 implies sum(w.done for w in Worker) <= {most}
-progress ends: eventually always (forall w in Worker: w.done == 4)
+progress ends: true implies eventually always (forall w in Worker: w.done == 4)
 final: true
 """
 
@@ -254,7 +255,7 @@ def test_states_pruned_before_a_restart_leave_reachability_unknown(monkeypatch):
     """The graph does not fit, the compact store finishes, and the search with reductions runs out of time."""
     ends = [SearchEnd.TIMEOUT, SearchEnd.MAX_MEMORY]
     monkeypatch.setattr(SearchJob, "run", stopping_early(SearchJob.run, ends))
-    text = MIXED.format(most=16).replace("progress ends: eventually always", "eventually always ends:") + (
+    text = MIXED.format(most=16).replace("progress ends: true implies eventually always", "eventually always ends:") + (
         "reachable all_done: forall w in Worker: w.done == 4\n"
         "check pruned: constraint sum(w.done for w in Worker) < 15 expect violates all_done\n"
     )

@@ -123,7 +123,7 @@ def test_now_is_any_number_above_those_seen(tmp_path, reply, then, outcome):
 def test_surplus_send_names_the_branch_and_its_values(tmp_path):
     served = [f"{c} send Request Server, Server recv Request {c}, Server send Grant {c}" for c in ("c0", "c1")]
     text = " ".join(str(verify(tmp_path, ", ".join(served), "centralized_lock")).split())
-    for part in ("`on Request`", "`holder == none`", "Server.holder = Client[0]", "message=Grant peer=c1"):
+    for part in ("`on Request`", "`holder == none`", "Server.holder = c0", "message=Grant peer=c1"):
         assert part in text
 
 

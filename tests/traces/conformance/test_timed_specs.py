@@ -121,9 +121,9 @@ PAUSES = "faults:\n    pause up to 1 of P\n"
         (1, "", ["notice"], "rejected", ""),
         (1, PAUSES, ["notice"], "accepted", "P may pause any number of times"),
         (1, PAUSES, ["pause", "resume", "notice", "timeout t"], "accepted", "unrecorded: expiry t"),
-        (1, PAUSES, ["pause", "mark"], "rejected", ":3: P (mark)"),
-        (1, PAUSES, ["pause", "resume", "pause"], "rejected", ":4: P (pause)"),
-        (1, PAUSES, ["notice", "pause"], "rejected", ":2: P (notice)"),
+        (1, PAUSES, ["pause", "mark"], "rejected", "run.jsonl:3"),
+        (1, PAUSES, ["pause", "resume", "pause"], "rejected", "run.jsonl:4"),
+        (1, PAUSES, ["notice", "pause"], "rejected", "run.jsonl:2"),
     ],
 )
 def test_a_timeout_waits_only_as_it_does_with_time(ready, rest, actions, outcome, text, tmp_path):
