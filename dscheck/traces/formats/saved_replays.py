@@ -1,12 +1,13 @@
 """Saves in a converted trace which lines of the original logs Go has replayed. `go_replays` defines a replay."""
 
 from array import array
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from itertools import groupby
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.packed_events import packed
 from dscheck.traces.events.suites import Replays
 from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.sources import FILE_WATCHER
@@ -47,3 +48,23 @@ def with_restored_replays(trace: Trace, file: str) -> Trace:
     if watcher := FILE_WATCHER.get():
         watcher.adopt(trace)
     return trace
+
+
+def joined_replays(traces: Sequence[Trace]) -> tuple[tuple[str, Replays], ...]:
+    """Return the replays of all traces of one run, by original log.
+
+    Raises:
+        TraceError: different logs had one name, so the place of an event does not tell whether it was replayed.
+    """
+    joined = dict(entry for trace in traces for entry in trace.edges.replays)
+    if not joined:
+        return ()
+    for trace in traces:
+        own = dict(trace.edges.replays)
+        logs, _ = packed(trace.events).files()
+        for log in sorted(joined.keys() & set(logs)):
+            if log not in own or own[log].by_line != joined[log].by_line:
+                message = f"comes from a different {log} than another trace of the run, which has a cached Go test"
+                remedy = "give each log a name of its own before you convert it, or pass -count=1 to `go test`"
+                raise TraceError(Place(trace.name, 0), message, remedy)
+    return tuple(joined.items())

@@ -84,8 +84,8 @@ def joined(
         all_files: all files of the command. The node name that is derived from a file name depends on the others.
 
     Raises:
-        TraceError: two headers conflict, one omits a node of its continuation, or one names a spec whose fields were
-            dropped when another file was read.
+        TraceError: two headers conflict, one omits a node of its continuation, one names a spec whose fields were
+            dropped when another file was read, or different logs with cached Go tests had one name.
     """
     why = Assumption(AssumptionKind.IDENTITY, why)
     of_spans = [part for part in parts if part.trace.spans]

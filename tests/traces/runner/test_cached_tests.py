@@ -277,6 +277,20 @@ def test_converted_logs_of_one_name_keep_their_own_replays(tmp_path):
     assert [one.outcome for one in beside_newer_log.traces] == ["unknown", "unknown"]
 
 
+@pytest.mark.parametrize("is_converted", [True, False])
+@pytest.mark.parametrize(("name", "codes"), [("test.log", [2, 2]), ("other.log", [0, 3])])
+def test_merged_logs_with_replays_need_different_names(tmp_path, is_converted, name, codes):
+    first = str(tmp_path / "first.jsonl")
+    assert run(["convert", str(written(tmp_path, undated(FIELDS))), "-o", first]) == 0
+    later_replay = package(TIMELY, "b", cached=False) + undated("1.0 node=z action=tick, 2.0 node=z action=tick")
+    second = str(written(tmp_path, later_replay).rename(tmp_path / name))
+    if is_converted:
+        assert run(["convert", second, "-o", f"{second}.jsonl"]) == 0
+        second += ".jsonl"
+    for files in (first, second), (second, first):
+        assert [run(["verify", *files, "--merge", *lease]) for lease in ([], ["--lease", "1s"])] == codes
+
+
 def test_diagram_has_no_times_of_a_replay(tmp_path, capsys):
     assert run(["verify", str(written(tmp_path, undated(FIELDS))), "--format", "diagram"]) == 0
     diagram = capsys.readouterr().out
