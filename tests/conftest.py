@@ -16,6 +16,7 @@ from dscheck.host.cache_folder import cache_folder as find_cache_folder
 from dscheck.testing.pytest_support.settings import ASSUMPTION
 from tests.support.fixtures.browser import browser, tab  # noqa: F401 - fixtures
 from tests.support.fixtures.compilers import cache_folder, fake_compiler  # noqa: F401 - fixtures
+from tests.support.fixtures.network_namespaces import isolated_tlc  # noqa: F401 - a fixture
 from tests.support.fixtures.sampling import TimedSample
 
 # Deadlines are off and the examples are fixed, so that results depend neither on machine load nor on luck.

@@ -1,7 +1,6 @@
 """Runs the tests of `on_ray.py` in a network namespace that has only the loopback device."""
 
 import os
-import shutil
 import subprocess
 import sys
 from importlib.util import find_spec
@@ -10,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from dscheck.host.cache_folder import cache_folder
+from tests.support.fixtures.network_namespaces import ISOLATED, can_isolate
 
-ALONE = ["unshare", "-n", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
 QUIET = {"RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0", "RAY_USAGE_STATS_ENABLED": "0"}
 
 
@@ -21,9 +20,9 @@ QUIET = {"RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0", "RAY_USAGE_STATS_ENABLED": "0
 def test_on_ray(chosen, tmp_path):
     if find_spec("ray") is None:
         pytest.skip("Ray is not installed: pip install 'dscheck[ray]'")
-    if not shutil.which("unshare") or subprocess.run([*ALONE, "true"], capture_output=True, check=False).returncode:
+    if not can_isolate():
         pytest.skip("no network namespace can be made here, and Ray is not started outside one")
-    command = [*ALONE, sys.executable, "-m", "pytest", "-q", "-m", chosen, Path(__file__).with_name("on_ray.py")]
+    command = [*ISOLATED, sys.executable, "-m", "pytest", "-q", "-m", chosen, Path(__file__).with_name("on_ray.py")]
     # Ray writes an authentication token to the home folder.
     environment = os.environ | QUIET | {"HOME": str(tmp_path), "DSCHECK_CACHE": str(cache_folder())}
     ran = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=3000, check=False)
