@@ -6,6 +6,7 @@ import time
 from contextlib import nullcontext, suppress
 from datetime import UTC, datetime
 from functools import partial
+from importlib.metadata import version
 
 import pytest
 
@@ -18,6 +19,7 @@ pydantic = pytest.importorskip("pydantic")
 redis = pytest.importorskip("redis.asyncio")
 uvicorn = pytest.importorskip("uvicorn")
 pytestmark = pytest.mark.slow
+HAS_ANYIO_POOL = tuple(map(int, version("anyio").split(".")[:2])) >= (4, 17)
 RUNS = pytest.mark.parametrize("runs", [50, pytest.param(2_000, marks=pytest.mark.unsampled)])
 
 
@@ -154,7 +156,7 @@ def test_anyio_ends_spare_threads_and_translates_stop_iteration():
             return threading.current_thread()
 
         threads = set()
-        for pause, count in ((9, 2), (11, 2), (0, 3)):
+        for pause, count in ((9, 2), (11, 2), (0, 4 if HAS_ANYIO_POOL else 3)):
             threads.update(await asyncio.gather(anyio.to_thread.run_sync(job), anyio.to_thread.run_sync(job)))
             assert len(threads) == count
             await asyncio.sleep(pause)
@@ -164,17 +166,77 @@ def test_anyio_ends_spare_threads_and_translates_stop_iteration():
     dscheck.assert_explored(lambda world: world.node("a", main, finishes=True), bound=0, samples=2)
 
 
-def test_anyio_gives_a_job_its_thread_when_it_is_submitted():
-    """Real anyio may need fewer threads, if a job ends before the next is submitted."""
+def simulated_results(program, bound=0):
+    """Return what a coroutine function returns in the schedules within the bound."""
+    results = set()
 
     async def main(node):
-        first, second = [
-            await asyncio.gather(*(anyio.to_thread.run_sync(threading.get_ident) for _ in range(12))) for _ in range(2)
-        ]
-        assert len(set(first)) == 12
-        assert set(second) == set(first)
+        results.add(await program())
 
-    dscheck.assert_explored(lambda world: world.node("a", main, finishes=True), bound=0, samples=4)
+    dscheck.assert_explored(lambda world: world.node("a", main, finishes=True), bound=bound, samples=0)
+    return results
+
+
+async def threads_of_overlapping_jobs():
+    def job():
+        time.sleep(0.5)
+        return threading.get_ident()
+
+    first, second = [await asyncio.gather(*(anyio.to_thread.run_sync(job) for _ in range(12))) for _ in range(2)]
+    return len(set(first)), len({*first, *second})
+
+
+async def keeps_its_thread(pause):
+    first = await anyio.to_thread.run_sync(threading.current_thread)
+    await asyncio.sleep(pause)
+    return first is await anyio.to_thread.run_sync(threading.current_thread)
+
+
+async def timeout_waits_for_its_job():
+    start = time.monotonic()
+    with suppress(TimeoutError):
+        await asyncio.wait_for(anyio.to_thread.run_sync(time.sleep, 1), 0.1)
+    return time.monotonic() - start > 0.9
+
+
+async def abandoned_job_keeps_its_token():
+    limiter = anyio.CapacityLimiter(1)
+    with anyio.move_on_after(0.1):
+        await anyio.to_thread.run_sync(time.sleep, 1, abandon_on_cancel=True, limiter=limiter)
+    return limiter.borrowed_tokens
+
+
+@pytest.mark.parametrize(
+    "program",
+    [
+        threads_of_overlapping_jobs,
+        pytest.param(partial(keeps_its_thread, 0), id="short_pause"),
+        pytest.param(partial(keeps_its_thread, 11), id="long_pause"),
+        timeout_waits_for_its_job,
+        abandoned_job_keeps_its_token,
+    ],
+)
+def test_anyio_jobs_behave_as_on_a_real_loop(program):
+    assert simulated_results(program) == {asyncio.run(program())}
+
+
+def test_brief_anyio_jobs_share_a_thread_only_if_real_ones_can():
+    async def count_threads():
+        return len(set(await asyncio.gather(*(anyio.to_thread.run_sync(threading.get_ident) for _ in range(3)))))
+
+    counts = simulated_results(count_threads, bound=2)
+    assert counts == ({1, 2, 3} if HAS_ANYIO_POOL else {3})
+    assert asyncio.run(count_threads()) in counts
+
+
+def test_a_run_can_end_during_an_anyio_job():
+    def main(node):
+        return anyio.to_thread.run_sync(time.sleep, 10)
+
+    def scenario(world):
+        world.node("a", main, restart=True, server=True)
+
+    assert dscheck.assert_explored(scenario, until=1, crash=1, samples=10).schedules > 1
 
 
 def test_an_anyio_job_does_not_inherit_the_name_of_the_async_library():

@@ -33,6 +33,7 @@ DEFAULT_WORKERS = 32  # the most that asyncio's default executor has on any mach
 _MIN_DEFAULT_WORKERS = 5  # on a machine with one core
 REAL_LOCK_SECONDS = 2.0  # how long a lock may be held by a thread outside the simulation
 UNLIMITED = object()  # an executor that starts a thread whenever none is idle
+ANYIO_POOL = object()  # likewise, but as of anyio 4.17: a thread becomes idle and ends without the help of the loop
 _translated = asyncio.futures._convert_future_exc  # type: ignore[attr-defined]
 _MAX_IDLE_SECONDS = 10  # after which anyio ends a spare thread
 _POLL_SECONDS = 0.1
@@ -225,11 +226,12 @@ class Jobs:
         self.has_raised = False
         self._pools: dict[ThreadPoolExecutor | None, _Pool] = {None: _Pool(DEFAULT_WORKERS, "asyncio")}
         self._unlimited = _Pool(math.inf, "AnyIO worker thread")
+        self._anyio_pool = _Pool(math.inf, "AnyIO worker thread")
         self.workers: list[_Worker] = []
 
     def submit(self, executor: Any, future: asyncio.Future[Any], function: Any, args: tuple[Any, ...]) -> None:
-        """Start a job at a moment that the schedule chooses. `executor` may be None or `UNLIMITED`."""
-        pool = self._unlimited if executor is UNLIMITED else self._pool_of(executor)
+        """Start a job at a moment that the schedule chooses. `executor` may be None, `UNLIMITED` or `ANYIO_POOL`."""
+        pool = self._pool_of(executor)
         if pool.is_shut_down:
             raise RuntimeError("cannot schedule new futures after shutdown")
         if 0 < pool.max_backlog <= pool.unfinished - pool.size:
@@ -240,6 +242,10 @@ class Jobs:
         job = _Job(partial(operator.call, function, *args), future, is_pure, self._table.blocked_signals)
         if pool is self._unlimited and not is_pure and self._table.alive:
             job.worker = self._anyio_worker(job)
+        elif pool is self._anyio_pool and not is_pure:
+            self._retire_spare_workers(pool)
+            # If none is idle, the schedule chooses later, because a real job can end between two submissions.
+            job.worker = pool.idle.pop() if pool.idle else None
         if self._table.legacy_replay:
             job.is_cancellation_known = True
         else:
@@ -266,6 +272,10 @@ class Jobs:
             worker.end()
 
     def _pool_of(self, executor: Any) -> _Pool:
+        if executor is UNLIMITED:
+            return self._unlimited
+        if executor is ANYIO_POOL:
+            return self._anyio_pool
         if executor not in self._pools:
             if not _is_plain_thread_pool(executor):
                 escape("a subprocess or custom executor")
@@ -319,8 +329,11 @@ class Jobs:
         """Take the thread that became idle last. Unlike an executor, anyio does so when it submits the job."""
         pool = self._unlimited
         worker = pool.idle.pop() if pool.idle else self._new_worker(pool.thread_name_prefix, job)
-        pool.idle = [other for other in pool.idle if self._table.network.now - other.idle_since < _MAX_IDLE_SECONDS]
+        self._retire_spare_workers(pool)
         return worker
+
+    def _retire_spare_workers(self, pool: _Pool) -> None:
+        pool.idle = [worker for worker in pool.idle if self._table.network.now - worker.idle_since < _MAX_IDLE_SECONDS]
 
     def _pool_worker(self, pool: _Pool, job: _Job) -> _Worker:
         # The threads of a `ThreadPoolExecutor` queue up for work, but it promises no order, and starts another if the
@@ -330,7 +343,8 @@ class Jobs:
         index = verbs.index(self._choose(job, "the thread for", *verbs)) if count > 1 else 0
         if index < len(pool.idle):
             return pool.idle.pop(index)
-        return self._new_worker(f"{pool.thread_name_prefix}_{pool.running - 1 + index}", job)
+        suffix = "" if pool is self._anyio_pool else f"_{pool.running - 1 + index}"
+        return self._new_worker(pool.thread_name_prefix + suffix, job)
 
     def _execute(self, pool: _Pool, job: _Job) -> None:
         try:
@@ -340,7 +354,8 @@ class Jobs:
             result = job.function()
         except BaseException as error:  # noqa: BLE001 - it belongs to the task that awaits the job
             # `run_in_executor` translates some exceptions, whereas anyio does not.
-            self._report(pool, job, None, error if pool is self._unlimited else _translated(error))
+            is_anyio = pool is self._unlimited or pool is self._anyio_pool
+            self._report(pool, job, None, error if is_anyio else _translated(error))
             del job  # The traceback keeps this frame, and a cycle through the future would keep the job's variables.
         else:
             self._report(pool, job, result, None)
@@ -363,15 +378,15 @@ class Jobs:
 
     def _return(self, pool: _Pool, job: _Job, finish: Callable[[], None] = lambda: None) -> None:
         if job.worker is not None and pool is not self._unlimited:
-            pool.idle.append(job.worker)
+            self._mark_idle(pool, job.worker)
         elif job.worker is not None and self._table.alive:  # anyio learns of it on the loop, along with the result.
-            job.future.get_loop().call_soon_threadsafe(self._mark_idle, job.worker)
+            job.future.get_loop().call_soon_threadsafe(self._mark_idle, pool, job.worker)
         finish()
         self._start_next(pool)
 
-    def _mark_idle(self, worker: _Worker) -> None:
+    def _mark_idle(self, pool: _Pool, worker: _Worker) -> None:
         worker.idle_since = self._table.network.now
-        self._unlimited.idle.append(worker)
+        pool.idle.append(worker)
 
     def _start_next(self, pool: _Pool) -> None:
         """Pass the place of a finished job to the oldest waiting one, so that no later job overtakes it."""
