@@ -10,7 +10,7 @@ from dscheck import Outcome
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
 from dscheck.engines.strategy import explore_system
-from tests.support.fixtures.sweeps import seed_blocks, slow_blocks
+from tests.support.fixtures.sweeps import assert_exercised, seed_blocks, slow_blocks
 from tests.support.generators.protocols import random_enrolment_spec, random_voting_spec
 from tests.support.oracles import interpreter as oracle
 from tests.support.oracles.agreement import system_of
@@ -134,21 +134,28 @@ def test_liveness_properties_change_no_other_verdict(seeds):
         assert together is None or alone.items() <= together.items(), text
 
 
+def compare_restarted_timers(seed):
+    """Assert that exactly the properties that need a restarted timer to expire say so, and return their number."""
+    text = random_voting_spec(seed)
+    if "timer" not in text:
+        return 0
+    try:
+        fair, postponed = (oracle.verdicts(text, MAX_ORACLE_STATES, starts_postpone=flag) for flag in (False, True))
+    except oracle.Undecided:
+        return 0
+    listed = 0
+    for name in (name for name, holds in fair.items() if holds and name.startswith(("reaches", "leaves", "avoids"))):
+        (check,) = dscheck.check_text(f"{text}check one: only = {name}, deadlock = false expect holds\n").checks
+        is_listed = any("Chair.alarm expires" in assumption for assumption in check.assumptions)
+        assert is_listed == (not postponed[name]), f"{name}\n{text}"
+        listed += is_listed
+    return listed
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("seeds", slow_blocks(range(200), 20))
 def test_a_result_lists_the_restarted_timers_that_liveness_needs(seeds):
-    """Few seeds need the assumption. `test_restored_bugs.py` shows that some do."""
-    for text in filter(lambda text: "timer" in text, map(random_voting_spec, seeds)):
-        try:
-            fair, postponed = (oracle.verdicts(text, MAX_ORACLE_STATES, starts_postpone=flag) for flag in (False, True))
-        except oracle.Undecided:
-            continue
-        for name in (
-            name for name, holds in fair.items() if holds and name.startswith(("reaches", "leaves", "avoids"))
-        ):
-            (check,) = dscheck.check_text(f"{text}check one: only = {name}, deadlock = false expect holds\n").checks
-            is_listed = any("Chair.alarm expires" in assumption for assumption in check.assumptions)
-            assert is_listed == (not postponed[name]), f"{name}\n{text}"
+    assert_exercised(compare_restarted_timers, seeds, witness=7)
 
 
 @pytest.mark.slow

@@ -31,6 +31,12 @@ from tests.support.oracles.agreement import agrees_with_oracle
 ROOT = Path(__file__).resolve().parents[2]
 FRONT_END = ("dscheck.language.syntax", "dscheck.language.analysis.read_spec", "dscheck.base.source.")
 
+# The oracle explores at least these shipped specs completely.
+SMALL_SPECS = {
+    *("atomic_commit", "bank_account", "chang_roberts", "consensus", "lost_update"),
+    *("payment", "peterson", "primary_backup", "token_ring", "two_phase_commit"),
+}
+
 # The type checker rejects these expressions in a protocol, and these blocks are never lowered.
 NEVER_LOWERED = {
     syntax.Scaled,  # The parser never makes one. `test_decimal_factors.py` generates them.
@@ -83,7 +89,8 @@ def test_the_oracle_agrees_on_the_catalogue(path):
         pytest.skip("the spec has no processes")
     if any(isinstance(node, syntax.Clock) and node.kind == "physical" for node in walk(spec)):
         pytest.skip("physical clocks have their own oracle")
-    agrees_with_oracle(format_syntax(syntax.Spec(declarations)), 500)
+    is_complete = agrees_with_oracle(format_syntax(syntax.Spec(declarations)), 500)
+    assert is_complete or path.stem not in SMALL_SPECS
 
 
 def variants_of(node_type):

@@ -14,6 +14,7 @@ from dscheck.engines.strategy import explore_system
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec
 from tests.support.oracles.agreement import system_of
 
+SEEDS_WITHOUT_VERDICTS = {3, 11, 14, 16, 27, 30, 31, 33, 37}  # Their specs are too large, or have a run-time error.
 MAX_STATES = 400
 VARIANTS = [
     {"engine": "reference", "reduce": "none"},
@@ -186,10 +187,9 @@ def test_limits_change_no_verdict(name, variants):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(48))
+@pytest.mark.parametrize("seed", sorted(set(range(48)) - SEEDS_WITHOUT_VERDICTS))
 def test_generated_bounded_checks_agree(seed):
-    if not assert_bounded_checks_agree(generated(seed), VARIANTS + MORE_VARIANTS):
-        pytest.skip("the generated spec has no property to compare")
+    assert assert_bounded_checks_agree(generated(seed), VARIANTS + MORE_VARIANTS)
 
 
 @pytest.mark.slow

@@ -6,7 +6,7 @@ import pytest
 
 from dscheck.engines.reductions.description import describe_reductions
 from dscheck.engines.strategy import explore_system
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import assert_exercised, slow_blocks
 from tests.support.oracles.unreduced_search import agree, compared, systems
 
 SPECS = sorted((Path(__file__).resolve().parents[3] / "specs").glob("*.dsc"))
@@ -73,7 +73,7 @@ def test_generated_protocols_agree():
 @pytest.mark.parametrize("reduce", ["values", "values,dead", "values,symmetry", "dead,symmetry", "all"])
 @pytest.mark.parametrize("seeds", slow_blocks(range(5_000, 5_500), 20))
 def test_thousands_of_protocols_agree(reduce, seeds):
-    agree(reduce, seeds)
+    assert_exercised(lambda seed: agree(reduce, [seed]), seeds, witness=5_001)
 
 
 @pytest.mark.slow

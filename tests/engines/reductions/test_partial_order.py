@@ -13,7 +13,7 @@ from dscheck.engines.reductions.description import describe_reductions
 from dscheck.engines.strategy import explore_system
 from dscheck.semantics.replay import replay
 from tests.support.fixtures.partial_order_mutants import MISTAKES, make
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import assert_exercised, slow_blocks
 from tests.support.generators import protocols as generator
 from tests.support.generators.racing_protocols import racing_protocol
 from tests.support.oracles import voting
@@ -154,7 +154,7 @@ def test_generated_and_voting_protocols_agree(part, monkeypatch):
     for network in ("order fifo", "order unordered", "duplicate"):
         handlers = (voting.handlers_of(seed, quorums=network == "duplicate") for seed in range(50))
         texts += (voting.text_of(handler, network=network) for handler in handlers)
-    smaller((systems(text)[0] for text in texts[part::10]), "order")
+    assert_exercised(lambda text: smaller(systems(text)[:1], "order"), texts[part::10], witness=texts[200])
 
 
 @pytest.mark.slow
