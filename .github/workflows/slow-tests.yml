@@ -14,7 +14,7 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
-      - run: python -m pip install -e ".[dev,ray,backend-tests]"
+      - run: python -m pip install -e ".[dev,ray,backend-tests]" "stormpy>=2"
       - run: python -m pip install --no-deps raftos==0.2.6 msgpack
       - run: pytest -q -n auto -m slow
   tlc:
