@@ -20,7 +20,15 @@ sys.exit(pytest.main(sys.argv[2:]))
 # When a library's thread-local block happens to start 16 bytes into a page, the sanitizers of gcc 12 take the preceding
 # bytes for its size and address, and abort with "failed to allocate". The runtime has no thread-local variables.
 IGNORE_DYNAMIC_TLS = "intercept_tls_get_addr=0"
-ENGINE_TESTS = ("combinations", "interpreter", "liveness", "representatives", "timed_steps", "vote_masks")
+ENGINE_TESTS = (
+    "combinations",
+    "guided_tables",
+    "interpreter",
+    "liveness",
+    "representatives",
+    "timed_steps",
+    "vote_masks",
+)
 REDUCTION_TESTS = (
     "test_local_states.py",
     "test_liveness_reductions.py",
@@ -41,6 +49,7 @@ SELECTED = (
     " or ((test_lamport_ranks or test_permuted_times) and (threads or too_many or of_a_lock or like_the_definition))"
     " or (test_timed_steps and not many- and not memory)"
     " or (test_vote_masks and (plain or two_words))"
+    " or test_guided_tables"
     " or (test_local_states and not many)"
     " or (probabilistic and not many and not storm)"
     " or ((bulk_reading or native_linearizability) and not many)"
