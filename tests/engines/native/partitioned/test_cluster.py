@@ -12,17 +12,19 @@ from dscheck.host.cache_folder import cache_folder
 from tests.support.fixtures.network_namespaces import ISOLATED, can_isolate
 
 QUIET = {"RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0", "RAY_USAGE_STATS_ENABLED": "0"}
+SHARE_OF_SAMPLE = 0.1
 
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize("chosen", ["not slow", pytest.param("slow", marks=pytest.mark.slow)])
-@pytest.mark.unsampled  # takes minutes
-def test_on_ray(chosen, tmp_path):
+def test_on_ray(chosen, tmp_path, pytestconfig):
     if find_spec("ray") is None:
         pytest.skip("Ray is not installed: pip install 'dscheck[ray]'")
     if not can_isolate():
         pytest.skip("no network namespace can be made here, and Ray is not started outside one")
     command = [*ISOLATED, sys.executable, "-m", "pytest", "-q", "-m", chosen, Path(__file__).with_name("on_ray.py")]
+    if seconds := pytestconfig.getoption("--sample"):  # All slow cases would take many minutes.
+        command += [f"--sample={seconds * SHARE_OF_SAMPLE}", f"--salt={pytestconfig.getoption('--salt')}"]
     # Ray writes an authentication token to the home folder.
     environment = os.environ | QUIET | {"HOME": str(tmp_path), "DSCHECK_CACHE": str(cache_folder())}
     ran = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=3000, check=False)
