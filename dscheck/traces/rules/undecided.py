@@ -81,10 +81,12 @@ def undefined_terms(run: Evaluation, term: Term, bindings: Bindings) -> Iterator
 
 
 def _as_evaluated(log: Log, term: Term) -> Term:
-    """Replace a comparison of two fields of dates by their difference."""
+    """Replace a comparison of two fields of dates by their difference. A field that no event has may be a date."""
     match term:
-        case Operation("<", (Field() as one, Field() as other)) if log.are_dates(one, other):
-            return Operation("since date", (one, other))
+        case Operation("<", (Field() as one, Field() as other)):
+            logged = [field for field in (one, other) if (log.field_codes(field) != MISSING).any()]
+            if logged and log.are_dates(*logged):
+                return Operation("since date", (one, other))
     return term
 
 

@@ -248,3 +248,12 @@ def test_verdicts_by_cases_agree_with_all_interleavings(formula: tuple[str, str]
     outcomes = Counter(compare(seed, tmp_path, formula) for seed in range(200))
     print(outcomes)
     assert outcomes["rejected by cases"]
+
+
+def test_dates_are_not_blamed_for_a_comparison_with_an_absent_event(tmp_path: Path) -> None:
+    rule = "max(b.n for b in q if exists a in p: a.due <= b.due) == 1"
+    (tmp_path / "rules.dsc").write_text(f"optional event p\noptional event q\nrule r: {rule}\n", "utf-8")
+    report = dscheck.verify([{"node": "a", "action": "p", "due": f"{SECOND}Z"}], rules=tmp_path / "rules.dsc")
+    (finding,) = report.traces[0].findings
+    assert finding.outcome == "unknown"
+    assert "default = 0" in finding.reason
