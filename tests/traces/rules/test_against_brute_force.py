@@ -12,6 +12,7 @@ import pytest
 
 import dscheck
 from dscheck.traces.rules import trees
+from tests.support.fixtures.sweeps import slow_blocks
 
 MAX_ORDERS = 200
 SECOND = "2025-04-02T08:00:00"
@@ -213,7 +214,7 @@ def compare(seed: int, folder: Path, formula: tuple[str, str] | None = None) -> 
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(200), pytest.param(range(200, 3200), marks=pytest.mark.slow)], ids=len)
+@pytest.mark.parametrize("seeds", [range(200), *slow_blocks(range(200, 3200), 600)], ids=len)
 def test_verdicts_agree_with_all_interleavings(seeds: range, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     outcomes: Counter[str] = Counter()
     for seed in seeds:
