@@ -18,8 +18,8 @@ SMALL_IF_RECORDED = 5_000_000  # Probabilities need the graph without reductions
 MIN_PERMUTATIONS = 6  # With fewer, symmetry reduction costs more than it saves.
 MIN_BYZANTINE_PERMUTATIONS = 24  # Byzantine processes make every state costly, so even the first search uses so many.
 MANY_PERMUTATIONS = 40_320  # Those of eight processes.
-# Finding a canonical representative among so many processes makes a state so many times slower. The analyses then
-# get their time sooner, and the first Byzantine search is smaller.
+# Finding a canonical representative among so many processes makes a state so many times slower. The analysis of
+# `dead` then gets its time sooner, and the first Byzantine search is smaller.
 MANY_SYMMETRIC_PROCESSES = 7
 SLOWDOWN_BY_SYMMETRY = 10
 

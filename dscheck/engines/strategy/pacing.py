@@ -92,13 +92,18 @@ class AutoReductions:
     def between_levels(self, levels: Iterator[Level], poll: Callable[[], None], *, is_symmetric: bool) -> bool:
         """See `Pacer`. Run the pending analyses as the search pays for them, until one succeeds."""
         transitions_per_try = TRANSITIONS_PER_TRY
+        slowdown = 1
         if is_symmetric:
-            transitions_per_try = SYMMETRIC_TRANSITIONS_PER_TRY // slowdown_by_symmetry(self._request.system)
+            slowdown = slowdown_by_symmetry(self._request.system)
+            transitions_per_try = SYMMETRIC_TRANSITIONS_PER_TRY // slowdown
         credit = _Credit(levels, poll, transitions_per_try)
 
         def spend(tries: int, foreseen: int) -> None:
-            credit.spend(tries, foreseen)
-            if self._pending == ["order"] and self._only_seeks_shorter_run():  # That needs all interleavings.
+            is_order = self._pending == ["order"]
+            # `order` stores every local state without symmetry, so it gets no further credit for many processes.
+            price = slowdown if is_order else 1
+            credit.spend(price * tries, price * foreseen)
+            if is_order and self._only_seeks_shorter_run():  # That needs all interleavings.
                 raise _AnalysisAbandoned
 
         try:

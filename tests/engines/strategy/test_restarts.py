@@ -1,5 +1,6 @@
 """The plan of `--reduce auto`, and the fallback from the native engine."""
 
+import time
 from dataclasses import replace
 
 import pytest
@@ -8,6 +9,7 @@ from dscheck.base.limits import OutOfTime
 from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.engines.errors import CheckpointError
 from dscheck.engines.native import explore, supervisor
+from dscheck.engines.request import Level, Request
 from dscheck.engines.strategy import explore_system, pacing, reduced, restarts
 from dscheck.runtime.errors import CompilerProblem
 from tests.support.fixtures.native import COUNTERS, PEERS, machine, same, system_of
@@ -54,6 +56,17 @@ def test_the_plan_does_not_depend_on_the_number_of_threads(transitions_per_try, 
 def test_an_analysis_that_the_search_does_not_pay_for_is_dropped(eager, monkeypatch):
     monkeypatch.setattr(pacing, "TRANSITIONS_PER_TRY", 10**6)
     same(explore_system(RING), explore_system(RING, reduce="values"))
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("other", "is_analysed"), [("order", True), ("dead", False)])
+def test_many_symmetric_processes_hasten_only_the_analysis_of_dead(other, is_analysed):
+    system = system_of("protocol Many\nprocess Node[7]:\n    var x: bool = false\n    action go:\n        x = true\n")
+    auto = pacing.AutoReductions(Request(system, "native", Limits(), bool, None, NativeOptions(), time.monotonic()))
+    auto.rule_out(other)
+    too_few = pacing.SETUP_TRIES * pacing.SYMMETRIC_TRANSITIONS_PER_TRY // 2
+    auto.between_levels(iter([Level(pacing.MIN_PACED_LEVEL, too_few)]), lambda: None, is_symmetric=True)
+    assert bool(auto.decisions) is is_analysed
 
 
 @pytest.mark.second_tier
