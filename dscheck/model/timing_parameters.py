@@ -73,7 +73,7 @@ def with_parameters(
     for block, param in declared_parameters(checked):
         name = block.name.name
         if (value := parameters.get(f"{name}.{param.name.name}")) is not None:
-            new = replace(param, value=replace(value, span=param.value.span), replaced=param.value)
+            new = replace(param, value=replace(value, span=param.value.span), replaced=param.replaced or param.value)
             current = blocks[name]
             assert isinstance(current, syntax.Timing)
             blocks[name] = replace(current, lines=tuple(new if line is param else line for line in current.lines))

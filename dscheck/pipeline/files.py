@@ -1,7 +1,7 @@
 """Checks spec files: their inputs, checkpoints and workers, and the order of their blocks and checks."""
 
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from functools import partial
@@ -29,8 +29,14 @@ from dscheck.model.plans import Plan, plans_of, unused_override_warnings
 from dscheck.model.system import System
 from dscheck.pipeline.check import lower_plan, run_check
 from dscheck.results.graph import GraphTooLarge
-from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report, strictly
-from dscheck.verdicts.block_results import chosen_blocks, configure_blocks, evaluate_blocks
+from dscheck.results.verdict import CheckResult, FileResult, Report, strictly
+from dscheck.verdicts.block_results import (
+    ProofCache,
+    chosen_blocks,
+    configure_blocks,
+    evaluate_blocks,
+    unused_parameter_warnings,
+)
 from dscheck.verdicts.check_results import skipped_result, with_resume_command
 from dscheck.verdicts.expectations import end_text
 from dscheck.verdicts.vacuity.detection import ambiguous_settings
@@ -241,6 +247,7 @@ def _check_file(source: SourceFile, run: _FileRun) -> FileResult:
         remarks = () if blocks_only else unused_override_warnings(checked, overrides, chosen)
         # Lower all checks first, so that an invalid setting is reported before any search starts.
         ready = tuple(_lower_all(checked, chosen, run))
+        remarks += _unused_parameters(checked, ready)
     except SpecError as error:
         return FileResult(source.path, "", error.source, diagnostics=error.diagnostics)
     except KeyboardInterrupt as interrupt:  # The results of earlier files are still reported.
@@ -258,7 +265,7 @@ def _check_file(source: SourceFile, run: _FileRun) -> FileResult:
     # The only result of a report is printed in full. A caller that names one check has allowed for that.
     if len(ready) + len(blocks) == 1 and len(options.checks) != 1:
         run.options = replace(options, is_brief=False)
-    results = tuple(_check_all(checked, ready, {block.name: block for block in blocks}, run))
+    results = tuple(_check_all(checked, ready, ProofCache(checked, blocks, constants), run))
     if options.strict:
         results, blocks = tuple(map(strictly, results)), tuple(map(strictly, blocks))
     warnings = _at_most(MAX_WARNINGS, checked.warnings)
@@ -335,8 +342,17 @@ def _lower_all(checked: CheckedSpec, plans: Iterable[Plan], run: _FileRun) -> It
             yield _LoweredCheck(plan, system, time.monotonic() - start_time)
 
 
+def _unused_parameters(checked: CheckedSpec, ready: Iterable[_LoweredCheck]) -> tuple[Diagnostic, ...]:
+    """Validate the timing parameters that are set for single checks, and warn of those without an effect."""
+    warnings: list[Diagnostic] = []
+    for lowered in ready:
+        if isinstance(lowered.system, System):
+            warnings += unused_parameter_warnings(checked, lowered.plan, lowered.system)
+    return tuple(dict.fromkeys(warnings))
+
+
 def _check_all(
-    checked: CheckedSpec, ready: Iterable[_LoweredCheck], blocks: Mapping[str, BlockResult], run: _FileRun
+    checked: CheckedSpec, ready: Iterable[_LoweredCheck], blocks: ProofCache, run: _FileRun
 ) -> Iterator[CheckResult]:
     options = run.options
     for number, lowered in enumerate(ready, start=1):

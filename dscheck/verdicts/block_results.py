@@ -1,18 +1,19 @@
 """Evaluation of a spec's schedule and timing blocks, including those that prove a check's timing assumptions."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from time import perf_counter
 
-from dscheck.base.diagnostics import SpecError
+from dscheck.base.diagnostics import Diagnostic, Severity, SpecError
 from dscheck.base.options import CheckOptions
 from dscheck.base.progress import Observer, Progress
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.constants import Numbers, numeric
-from dscheck.model.plans import general_overrides
+from dscheck.model.plans import Plan, general_overrides
 from dscheck.model.settings import configure
+from dscheck.model.system import System
 from dscheck.results.verdict import BlockKind, BlockResult, Outcome
 
 Block = syntax.Schedule | syntax.Schedules | syntax.Timing
@@ -92,39 +93,74 @@ def evaluate_blocks(
         )
 
 
-def proofs_of(
-    checked: CheckedSpec,
-    names: Iterable[str],
-    values: Numbers,
-    evaluated: Mapping[str, BlockResult],
-    constants: Numbers,
-    options: CheckOptions,
-) -> dict[str, BlockResult]:
-    """Return the results of the blocks that prove one check's assumptions.
+def with_own_parameters(checked: CheckedSpec, plan: Plan) -> CheckedSpec:
+    """Return the spec with the timing parameters of one check in its blocks.
 
-    A block is evaluated again if the check changes a constant that it uses, because the result for the default
-    value proves nothing about another value.
-
-    Args:
-        checked: the spec.
-        names: the names of the blocks.
-        values: the values of the constants in this check.
-        evaluated: the existing block results.
-        constants: the values with which those results were computed.
-        options: the limits.
+    Raises:
+        SpecError: a block would have been invalid if it had declared these values.
     """
-    results = {}
-    for name in names:
-        block = checked.blocks[name]
-        named = {node.name for node in walk(block) if isinstance(node, syntax.Name)}
-        same = all(values[item] == constants[item] for item in named & values.keys())
-        known = evaluated.get(name)
-        if known is not None and same:
-            results[name] = known
-        elif known is None or not known.interrupted:
-            line = checked.source.line_of(block.span)
-            results[name] = replace(_evaluate(checked, block, values, options), line=line)
-    return results
+    if not plan.configuration.parameters:
+        return checked
+    from dscheck.model.timing_parameters import declared_parameters, with_parameters
+
+    current = {f"{block.name.name}.{param.name.name}": param.value for block, param in declared_parameters(checked)}
+    changed = {key: value for key, value in plan.configuration.parameters.items() if value != current[key]}
+    if not changed:
+        return checked
+    return with_parameters(checked, changed, numeric(plan.configuration.constants))
+
+
+def unused_parameter_warnings(checked: CheckedSpec, plan: Plan, system: System) -> Iterator[Diagnostic]:
+    """Warn about each block of which a check sets a `param`, although none of its assumptions cites the block."""
+    cited = {assumption.block for assumption in system.assumed}
+    check = plan.name.partition("[")[0]
+    for name, block in with_own_parameters(checked, plan).blocks.items():
+        if name not in cited and block is not checked.blocks[name]:
+            yield Diagnostic(
+                "",
+                f"--set for `{check}` has no effect on the block `{name}`: no assumption of that check cites it",
+                severity=Severity.WARNING,
+                help=f"to change the block itself, write `--set {name}.PARAM=…`",
+            )
+
+
+class ProofCache:
+    """The results of the timing blocks of one file, by the values of their parameters and constants.
+
+    The result for one value proves nothing about another, so each check gets the result for its own values.
+
+    Attributes:
+        reported: the blocks that the report lists, by name.
+    """
+
+    def __init__(self, checked: CheckedSpec, reported: Iterable[BlockResult], constants: Numbers) -> None:
+        """Start with the `reported` results, which are those of the blocks of `checked` under `constants`."""
+        self.reported = {result.name: result for result in reported}
+        self._checked = checked
+        self._results = {_inputs(checked.blocks[name], constants): result for name, result in self.reported.items()}
+
+    def proofs_of(self, plan: Plan, system: System, options: CheckOptions) -> dict[str, BlockResult]:
+        """Return the results of the blocks that prove one check's assumptions, by name."""
+        names = [assumption.block for assumption in system.assumed if assumption.block]
+        if not names:
+            return {}
+        checked = with_own_parameters(self._checked, plan)
+        constants = numeric(plan.configuration.constants)
+        proofs = {}
+        for name in names:
+            block = checked.blocks[name]
+            key = _inputs(block, constants)
+            if key not in self._results:
+                result = _evaluate(checked, block, constants, options)
+                self._results[key] = replace(result, line=checked.source.line_of(block.span))
+            proofs[name] = self._results[key]
+        return proofs
+
+
+def _inputs(block: Block, constants: Numbers) -> Hashable:
+    """Return all that the result of a block depends on: its lines, and the values of the constants in them."""
+    named = {node.name for node in walk(block) if isinstance(node, syntax.Name)}
+    return block, frozenset((name, constants[name]) for name in named & constants.keys())
 
 
 def _evaluate(checked: CheckedSpec, block: Block, constants: Numbers, options: CheckOptions) -> BlockResult:

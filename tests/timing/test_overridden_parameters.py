@@ -5,6 +5,7 @@ import pytest
 from dscheck.base.options import CheckOptions
 from dscheck.pipeline import check_text
 from dscheck.report.text.as_text import report_as_text
+from dscheck.timing import runner
 
 TRIP = """protocol Trip
 const LIMIT = 100
@@ -101,3 +102,42 @@ def test_the_proof_of_an_assumption_uses_the_override(work, expected):
     report, _ = run(LEASE, {"work": work})
     assert [check.met is True for check in report.checks] == expected
     assert [check.settings["enough.work"] for check in report.checks] == [work, work]
+
+
+@pytest.mark.parametrize(
+    ("settings", "expected"),
+    [
+        ({"standard.work": "15"}, [False, True]),
+        pytest.param({"longer.enough.work": "25"}, [True, False], marks=pytest.mark.second_tier),
+        pytest.param({"work": "25", "standard.work": "5"}, [True, False], marks=pytest.mark.second_tier),
+        pytest.param({"standard.work": "15", "longer.work": "15"}, [False, True], marks=pytest.mark.second_tier),
+    ],
+)
+def test_the_proof_of_an_assumption_uses_the_values_of_its_check(settings, expected):
+    report, text = run(LEASE, settings)
+    assert [check.met is True for check in report.checks] == expected
+    assert "no effect" not in text
+
+
+@pytest.mark.second_tier
+def test_checks_with_equal_values_share_one_proof(monkeypatch):
+    solved = []
+    solve = runner.check_timing
+    monkeypatch.setattr(runner, "check_timing", lambda *arguments: solved.append(1) or solve(*arguments))
+    report, _ = run(LEASE + "const IDLE = 0\ncheck many: IDLE in 1..3 expect holds\n", {"many.work": "7"}, "many")
+    assert [check.met for check in report.checks] == [True] * 3
+    assert len(solved) == 2  # Once as declared, and once for the sweep.
+
+
+def test_a_parameter_of_one_check_must_be_in_its_range():
+    report, text = run(LEASE.replace("work = 5", "work = 5 in [0, 9]"), {"standard.work": "10"})
+    assert report.exit_code() == 2
+    assert "10 is more than 9" in text
+
+
+@pytest.mark.second_tier
+def test_a_parameter_of_a_block_that_the_check_does_not_cite_gets_a_warning():
+    _, text = run(
+        LEASE + "timing other:\n    param rtt = 1\n    at sent\n    query twice = max 2 * rtt\n", {"standard.rtt": "2"}
+    )
+    assert "no effect on the block `other`" in text
