@@ -22,7 +22,7 @@ from dscheck.traces.reading.log_formats import LOG_FORMATS, entry_reader
 from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.reading.table_entries import entries_of, is_table_of_entries
 from dscheck.traces.rules.preamble_ids import Bracket, brackets_in, with_ids
-from dscheck.traces.rules.template_mining import masked, merged, merged_words
+from dscheck.traces.rules.template_mining import hidden_words, masked, merged
 
 # `id=7` or `error="timed out"`, with the spaces after it
 _PAIR = re.compile(r"""(?<!\S)[A-Za-z_][\w.-]*+=(?:"(?:[^"\\]|\\.)*+"|'[^']*+'|[^\s,]*+)(?:\s++|\Z)""")
@@ -103,7 +103,8 @@ def listing(paths: Iterable[str], form: str | None, options: ReadOptions) -> lis
         count = sum(by_template[member].total() for member in members)
         own = [kind for member in members for kind in by_template[member]]
         text = with_ids(template, {kind.brackets for kind in own})
-        found.append(Listed(_name(template), text, count, _fields(own), tuple(merged_words(template, members))))
+        words = hidden_words(template, (kind.message for kind in own))
+        found.append(Listed(_name(template), text, count, _fields(own), tuple(words)))
     for action, kinds in by_action.items():
         found.append(Listed(action, "", kinds.total(), tuple(key for key in _fields(kinds) if key != "action")))
     return list(_with_distinct_names(sorted(found, key=lambda listed: -listed.count)))

@@ -21,6 +21,7 @@ _MAX_RUN = 6  # More values in a row are a list, even if there are always as man
 _MIN_VALUES = 4  # A word that takes this many values is a hole, if enough fixed words remain.
 _MIN_FIXED_WORDS = 3
 _MAX_LISTED_VALUES = 8
+_MAX_LISTED_LENGTH = 40  # characters of a word, such as a path
 
 # The scripts that put no space between a word and a number: Thai, Lao, Burmese, Khmer, Japanese, Chinese and Korean
 _UNSPACED = r"\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3005\u3040-\u30ff\u3400-\u9fff\uac00-\ud7af\uff66-\uff9f"
@@ -80,6 +81,10 @@ _PLAIN_WORD = re.compile(r"\W*+[^\W\d_]++\W*+")  # `done` or `(done):`
 _PARTLY_MASKED = re.compile(r"(?<= )(?:\{_\}:\w++|[\w.+-]++:\{_\})(?!\S)")  # `{_}:all` or `curl:{_}`
 _LOGGER = re.compile(r"\w++(?:\.\w++){2,}")  # `org.example.Server`
 _FIXED_WORD = re.compile(r"[^\W\d_]{2,}")  # two or more letters
+# `left` in `101:left` or `left101`. The letters in `8f2c`, `30ms` and `x7kq2` are no words.
+_GLUED_WORD = re.compile(r"((?<![^\W_])[^\W\d_]{2,}+(?!\d)|(?![a-fA-F]++(?![^\W\d_]))[^\W\d_]{4,}+)")
+_ALPHANUMERIC_SPAN = re.compile(r"[^\W_](?:.*[^\W_])?")  # `10.0.0.1` in `:10.0.0.1/`
+_RANDOM_ID = re.compile(r"[\da-fA-F:-]{8,}|[^\W_]*\d[^\W\d_]+\d[^\W_]*")  # `3fa9-beef-77c1` or `x7kqzt2`
 _PARTICIPLE = re.compile(r"[a-z](?:ed|ing)\W*$")  # the end of `started` or `stopping.`
 
 Groups = dict[str, list[str]]  # the masked messages of each template
@@ -251,13 +256,30 @@ def _has_fixed_words(template: str, values: int) -> bool:
     return len(_FIXED_WORD.findall(template)) + (values > _MAX_LISTED_VALUES) >= _MIN_FIXED_WORDS
 
 
-def merged_words(template: str, members: list[str]) -> list[tuple[str, ...]]:
-    """Return the words that each hole of a merged template hides, if they are few."""
-    if len(members) == 1:
-        return []
+def hidden_words(template: str, messages: Iterable[str]) -> list[tuple[str, ...]]:
+    """Return the words that each hole of a template hides in its messages, if they are few.
+
+    A word that is glued to a value is given with a hole for that value, as in `{_}:left`.
+    """
     numbers = count()
     named = template_of("", re.sub(r"\{_\}", lambda _: f"{{v{next(numbers)}}}", template), 0)
-    matches = filter(None, map(named.exact.search, members))
-    by_hole = (set(words) for words in zip(*(match.groups() for match in matches), strict=True))
+    by_hole: list[set[str]] = [set() for _ in range(named.exact.groups)]
+    for match in filter(None, map(named.exact.search, messages)):
+        for words, text in zip(by_hole, match.groups(), strict=True):
+            if len(words) <= _MAX_LISTED_VALUES:
+                words.add(_WORD.sub(_without_values, text))
     few = (words for words in by_hole if 1 < len(words) <= _MAX_LISTED_VALUES)
     return [tuple(sorted(words)) for words in few if any(map(_FIXED_WORD.search, words))]
+
+
+def _without_values(word: re.Match[str]) -> str:
+    """Mask the values in a word, but not the words that are glued to them."""
+    if not _VALUE.search(word[0]):
+        return word[0]
+    if len(word[0]) > _MAX_LISTED_LENGTH or _RANDOM_ID.fullmatch(word[0]):
+        return DISCARD
+    parts = _GLUED_WORD.split(word[0])
+    if len(parts) == 1:
+        return DISCARD
+    parts[::2] = [_ALPHANUMERIC_SPAN.sub(DISCARD, part) for part in parts[::2]]
+    return "".join(parts)

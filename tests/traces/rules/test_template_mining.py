@@ -7,7 +7,7 @@ import pytest
 from dscheck.base.source import SourceFile
 from dscheck.language.rules.lowering import read_rules
 from dscheck.report.text.columns import printable
-from dscheck.traces.rules.template_mining import masked, merged, merged_words
+from dscheck.traces.rules.template_mining import hidden_words, masked, merged
 from tests.support.fixtures.sweeps import slow_blocks
 
 NAMES = ["ann", "bo", "cy", "di", "eve", "flo", "gus", "hal", "ida"]
@@ -78,8 +78,27 @@ def test_templates(messages: list[str], templates: list[str] | None) -> None:
 def test_few_values_of_a_merged_word_are_listed() -> None:
     outcomes = ("error", "lost", "ok", "timeout")
     messages = [f"job 7 of {name} ends with {outcome}" for name in NAMES for outcome in outcomes]
-    (group,) = merged(map(masked, messages)).items()
-    assert merged_words(*group) == [outcomes]
+    (template,) = merged(map(masked, messages))
+    assert hidden_words(template, messages) == [outcomes]
+
+
+@pytest.mark.parametrize(
+    ("values", "words"),
+    [
+        ("101:entered 101:left 102:left", "{_}:entered {_}:left"),
+        ("n1_up n2_down", "{_}_down {_}_up"),
+        ("enter-1 leave-1", "enter-{_} leave-{_}"),
+        ("enter1 leave2", "enter{_} leave{_}"),
+        ("1:added 1:removed", "{_}:added {_}:removed"),
+        ("/lock/7/take /lock/8/free", "/lock/{_}/free /lock/{_}/take"),
+        ("node1 node2", ""),
+        ("30ms 2s", ""),
+        ("3fa9-beef-77c1 deadbeef x7kqzt2 abcd12", ""),
+    ],
+)
+def test_words_that_are_glued_to_values_are_listed(values: str, words: str) -> None:
+    messages = [f"ticket {value} now" for value in values.split()]
+    assert hidden_words("ticket {_} now", messages) == ([tuple(words.split())] if words else [])
 
 
 def generated_messages(chance: random.Random) -> list[str]:
