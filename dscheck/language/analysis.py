@@ -255,7 +255,7 @@ def warn_unused(ctx: Context) -> None:
                 f"the variable `{key[1]}` is never read",
                 variable.name.span,
                 "it only enlarges the state space",
-                advice="read it in a body or a property, or remove it",
+                advice="read it in a body or a property; remove it unless a test adapter or a log reports its value",
             )
     for (owner, name), declared in known.called.items():
         if (owner, name) not in usage.called and name not in known.compound_constants:

@@ -19,6 +19,7 @@ from dscheck.model.timing_parameters import declared_parameters
 from dscheck.report.text.as_text import report_as_text, result_as_text
 from dscheck.report.text.assumptions import caveats_in_file, caveats_of_passes
 from dscheck.report.text.status import TextOptions
+from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import EXIT_INTERRUPTED, CheckResult, FileResult, Outcome, Report
 from dscheck.testing.assumption_log import log_assumptions
@@ -30,6 +31,7 @@ from dscheck.traces.formats.header_fields import resolve_spec_path
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.input_files import trace_files
 from dscheck.traces.options import UNSET, IsolationLevel
+from dscheck.traces.outgrown import as_argument, with_advice_spelled
 from dscheck.traces.trace_inputs import OneRun, TraceLike, trace_sources
 from dscheck.traces.verdict import TraceReport
 
@@ -457,7 +459,8 @@ def _assert_accepted(trace: TraceLike, built_in_check: str | None, /, **options:
         raise KeyboardInterrupt
     if not report.ok:
         wrong = report.outcome if report.outcome is not TraceOutcome.UNKNOWN else "not accepted"
-        raise AssertionError(f"the trace is {wrong}\n\n{report}")
+        text = traces_as_text(with_advice_spelled(report, as_argument))
+        raise AssertionError(f"the trace is {wrong}\n\n{text.rstrip()}")
     _log_caveats(report)
     return report
 

@@ -19,6 +19,7 @@ from dscheck.testing.asyncio_simulation.runner import Diverged, Run, Runner, Sch
 from dscheck.testing.asyncio_simulation.timeline import message_labels, timeline
 from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
 from dscheck.traces.options import VerifyOptions
+from dscheck.traces.outgrown import PROMISED, as_argument, with_advice_spelled
 from dscheck.traces.recorder import save_trace
 
 _REPLAY_VARIABLE = "DSCHECK_REPLAY"
@@ -78,7 +79,7 @@ def report_failure(runner: Runner, run: Run, origin: str) -> str:
     if run.error is not None and not isinstance(run.error, ConditionFailed):
         headline = f"{headline}: {run.error}".removesuffix(": ")
     headline += "".join(f"\n  {note}" for note in getattr(run.error, "__notes__", ()))
-    parts = [f"{headline}\n{origin}", describe_schedule(run, runner.limits)]
+    parts = [describe_schedule(run, runner.limits)]
     if run.early_connection is not None:
         client, server = run.early_connection
         parts.append(
@@ -99,7 +100,16 @@ def report_failure(runner: Runner, run: Run, origin: str) -> str:
     except OSError as error:
         files = f"the run could not be saved: {error}"
     parts += [*_explanations(rejections), _course_of(runner, run, rejections), files]
-    return "\n\n".join(filter(None, parts))
+    return "\n\n".join(filter(None, (f"{headline}{_refused_step(rejections)}\n{origin}", *parts)))
+
+
+def _refused_step(rejections: Sequence[TraceFinding]) -> str:
+    """Return the end of the headline for a step that exceeds a limit which a property states."""
+    for finding in rejections:
+        if PROMISED in finding.data:
+            first_line = finding.reason.partition("\n")[0]
+            return ": " + first_line.removeprefix(f"{finding.events[0].place}: ")
+    return ""
 
 
 def _course_of(runner: Runner, run: Run, rejections: Sequence[TraceFinding]) -> str:
@@ -187,6 +197,7 @@ def _rejections(runner: Runner, run: Run, trace_file: Path) -> list[TraceFinding
     if given.spec is not None and report.outcome is not TraceOutcome.REJECTED:
         # With a spec, `verify` reads no role or lock in `vars`.
         report = runner.checks.verify_without_spec(runner.checks.trace(run.records))
+    report = with_advice_spelled(report, as_argument)
     return [one for result in report.traces for one in result.findings if one.outcome is TraceOutcome.REJECTED]
 
 

@@ -25,6 +25,7 @@ from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.traces.outgrown import OUTGROWN, PROMISED
 from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.verdict import TraceReport, TraceResult
 
@@ -291,9 +292,7 @@ class TraceChecks:
         unknown = None
         for finding in result.findings:
             if finding.outcome is TraceOutcome.REJECTED:
-                from dscheck.traces.runner.model_bounds import OUTGROWN  # It imports the parser.
-
-                is_outgrown = OUTGROWN in finding.data
+                is_outgrown = OUTGROWN in finding.data and PROMISED not in finding.data
                 return Verdict(failure=OUTGROWN_SPEC if is_outgrown else f"the trace is rejected by {finding.check}")
             if finding.outcome is TraceOutcome.ACCEPTED:
                 self.accepted.add(finding.check)

@@ -21,6 +21,7 @@ from dscheck.testing.pytest_support.settings import record_assumptions
 from dscheck.testing.pytest_support.trace_detection import has_nothing_to_check
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.input_files import trace_files
+from dscheck.traces.outgrown import as_sidecar_table, with_advice_spelled
 from dscheck.traces.runner import verification as trace_verification
 
 if TYPE_CHECKING:
@@ -83,7 +84,8 @@ class TraceItem(CheckItem):
             pytest.skip(f"no check applies to {display_path(self.path)}, which has no header and no sidecar")
         if mismatch:
             command = self.expected.command(is_one_run=not report.apart)
-            raise NotMet(f"not met: {mismatch}\n\n{traces_as_text(report).rstrip()}\n\n  next  {command}")
+            text = traces_as_text(with_advice_spelled(report, as_sidecar_table))
+            raise NotMet(f"not met: {mismatch}\n\n{text.rstrip()}\n\n  next  {command}")
         events = sum(trace.events for trace in report.traces)
         self.user_properties.append(("events", events))
         record_assumptions(self, (warning.text for trace in report.traces for warning in warnings_of_trace(trace)))

@@ -1,7 +1,8 @@
 """Tells whether a trace is refused only because it outgrows a constant that keeps the spec finite.
 
 Such a constant, like `TERMS` in `0..TERMS`, looks the same as a real limit, like a capacity. So the verdict stands, and
-the finding says with which value the trace would be accepted.
+the finding says with which value the trace would be accepted. If a property reads the constant, it is more likely the
+very limit that the spec promises, and the finding says that too.
 """
 
 import re
@@ -12,11 +13,12 @@ from dataclasses import replace
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.limits import LimitReached
 from dscheck.language import syntax
-from dscheck.language.checked import CheckedSpec
+from dscheck.language.checked import CheckedSpec, ConstantMeaning, walk_with_callees
 from dscheck.language.syntax.traversal import walk
+from dscheck.model.system import System
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.outgrown import OUTGROWN, PROMISED, as_options
 
-OUTGROWN = "outgrown"  # in the data of a finding: the larger constants with which the trace is accepted
 Validate = Callable[[Mapping[str, int]], TraceFinding]
 _MAX_DOUBLINGS = 8
 
@@ -27,11 +29,12 @@ def without_ranges(checked: CheckedSpec) -> CheckedSpec:
 
 
 def with_outgrown_bounds(
-    finding: TraceFinding, checked: CheckedSpec, settings: Mapping[str, str], validate: Validate
+    finding: TraceFinding, checked: CheckedSpec, system: System, settings: Mapping[str, str], validate: Validate
 ) -> TraceFinding:
     """Add to a finding that refuses an event what happens with larger bounds, if that event then matches.
 
     Args:
+        system: has the selected properties.
         settings: the values with which it was found.
         validate: repeats the validation with other values of some constants.
     """
@@ -46,7 +49,7 @@ def with_outgrown_bounds(
             fewer = {other: value for other, value in raised.items() if other != name}
             if fewer and _progress(other_result := validate(fewer)) >= _progress(result):
                 raised, result = fewer, other_result
-        return _explained(finding, result, raised, checked)
+        return _explained(finding, result, raised, checked, system)
     return finding
 
 
@@ -68,20 +71,40 @@ def _progress(finding: TraceFinding) -> tuple[bool, int]:
 
 
 def _explained(
-    finding: TraceFinding, result: TraceFinding, raised: dict[str, int], checked: CheckedSpec
+    finding: TraceFinding, result: TraceFinding, raised: dict[str, int], checked: CheckedSpec, system: System
 ) -> TraceFinding:
     values = ", ".join(f"{name} = {value}" for name, value in raised.items())
     if result.outcome is not TraceOutcome.ACCEPTED:
         return replace(
             finding, reason=f"{finding.reason}\nWith {values} this event matches, but then:\n{result.reason}"
         )
-    options = " ".join(f"--set {name}={value}" for name, value in raised.items())
+    data = {**finding.data, OUTGROWN: raised}
+    selected = dict.fromkeys(one.name for one in system.properties if one.name in checked.properties)
+    readers = [name for name in selected if not _constants_of(checked.properties[name], checked).isdisjoint(raised)]
+    condition = ". If that only bounds the model"
+    if readers:
+        data[PROMISED] = readers
+        names = ", ".join(f"`{name}`" for name in readers)
+        condition = f", but that also changes the meaning of {names}. If it is no real limit"
     has_range = any(checked.constants[name].range is not None for name in raised)
     advice = (
-        f"The trace is accepted with {values}. If that only bounds the model, the run has outgrown it: "
-        f"raise {' and '.join(raised)} with {options}{', and its declared range if necessary' * has_range}."
+        f"The trace is accepted with {values}{condition}, the run has outgrown it: "
+        f"raise {' and '.join(raised)} with {as_options(raised)}{', and its declared range if necessary' * has_range}."
     )
-    return replace(finding, reason=f"{finding.reason}\n{advice}", data={**finding.data, OUTGROWN: raised})
+    return replace(finding, reason=f"{finding.reason}\n{advice}", data=data)
+
+
+def _constants_of(declaration: syntax.Property, checked: CheckedSpec) -> set[str]:
+    """Return the constants that a property reads, also through functions and derived constants."""
+    found: set[str] = set()
+    roots: list[object] = [declaration]
+    for root in roots:  # The list grows during iteration.
+        for node, tables in walk_with_callees(root, checked.tables):
+            meaning = tables.name.get(id(node))
+            if isinstance(meaning, ConstantMeaning) and meaning.name not in found:
+                found.add(meaning.name)
+                roots.append(checked.constants[meaning.name].value)
+    return found
 
 
 def _bounds_of(checked: CheckedSpec) -> list[str]:

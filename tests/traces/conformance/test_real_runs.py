@@ -220,4 +220,47 @@ def test_a_run_that_outgrows_a_bound_does_not_hide_a_bug_in_a_later_run(spec, ha
 
     with pytest.raises(dscheck.SimulationFailure) as failure:
         dscheck.assert_explored(candidates(actions), spec(CANDIDATES), pause=1, samples=0)
-    assert ("--set TERMS=4" in str(failure.value)) == (not has_bug)
+    assert ('settings={"TERMS": 4}' in str(failure.value)) == (not has_bug)
+
+
+SLOTS = """protocol Slots
+const LIMIT = 1
+const BEYOND = LIMIT + 1
+process Pool:
+    var used: 0..LIMIT = 0
+    action enter when used < LIMIT:
+        used += 1
+def fits(number) = number <= LIMIT
+invariant direct: Pool.used <= LIMIT
+invariant derived: Pool.used < BEYOND
+invariant called: fits(Pool.used)
+invariant other: Pool.used >= 0
+check all: expect holds
+check unrelated: only = other expect holds
+"""
+
+
+@pytest.mark.parametrize(("check", "readers"), [("all", ["direct", "derived", "called"]), ("unrelated", None)])
+def test_the_selected_properties_that_read_an_outgrown_bound_are_named(spec, check, readers):
+    records = [{"node": "Pool", "action": "enter"}] * 2
+    (finding,) = dscheck.verify(records, spec=spec(SLOTS), check=check).traces[0].answered
+    assert (finding.data["outgrown"], finding.data.get("promised_by")) == ({"LIMIT": 2}, readers)
+
+
+def test_an_assertion_advises_settings_that_it_accepts(spec):
+    records = [{"node": "Pool", "action": "enter"}] * 2
+    with pytest.raises(AssertionError, match=r'settings={"LIMIT":\s+2}'):
+        dscheck.assert_conforms(records, spec(SLOTS), check="unrelated")
+    dscheck.assert_conforms(records, spec(SLOTS), check="unrelated", settings={"LIMIT": 2})
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("check", "headline"), [("all", "used < LIMIT"), ("unrelated", "larger bound")])
+def test_a_promised_limit_is_headed_by_the_refused_step(spec, check, headline):
+    async def main(node):
+        node.action("enter")
+        node.action("enter")
+
+    with pytest.raises(dscheck.SimulationFailure) as failure:
+        dscheck.assert_explored(lambda world: world.node("Pool", main), spec(SLOTS), check=check, bound=0, samples=0)
+    assert headline in str(failure.value).partition("\n")[0]
