@@ -10,6 +10,7 @@ from dscheck.model.plans import plans_of
 from dscheck.pipeline import check_text
 from dscheck.verdicts.unfinished.obstacles import obstacle_notes
 from dscheck.verdicts.unfinished.rewrites import rewrites_of
+from dscheck.verdicts.unfinished.sender_sets import replaceable_sets
 
 ELECTION = """protocol Election
 const BUG = false
@@ -133,6 +134,32 @@ def declaring(text):
 EARLY_RETURN = ":\n        if t != term:\n            return\n        leads = true"
 BOTH = " when not leads:\n        if t == term or t == 2:\n            leads = true"
 HELPER = {"votes += {q}": "add(q)", "    on Vote": "    def add(p):\n        votes += {p}\n    on Vote"}
+TWO_VALUES = edited(
+    COLLECTING,
+    {
+        "Vote(t: 1..2)": "Vote(t: 1..2, v: bool)",
+        "send Vote(t)": "send Vote(t, t == 1)",
+        "on Vote(t)": "on Vote(t, v)",
+    },
+)
+PER_VALUE = edited(
+    TWO_VALUES,
+    {
+        "set[Voter] = {}": "map[bool, set[Voter]] = {true: {}, false: {}}",
+        ", votes = {}": ", votes = {b: {} for b in bool}",
+        "votes +=": "votes[v] +=",
+        "len(votes)": "len(votes[v])",
+    },
+)
+BOTH_VALUES = "action win when len(votes[true] + votes[false]) > 1: pass"
+NO_GUARD = {" when t == term and not leads:": ":"}
+COUNT = "votes += {q}\n        if len(votes) >= QUORUM:\n            leads = true"
+
+
+def with_member(text):
+    return {"    on Vote": f"    {text}\n    on Vote"}
+
+
 SPELLINGS = {
     "counter": (GUARDED, {WHEN: ":\n        term += 1"}, "line 11 would", True),
     "bounded counter": (GUARDED, {WHEN: " when term < 2:\n        term = term + 1"}, "line 11 would", True),
@@ -155,7 +182,40 @@ SPELLINGS = {
     "bound on deliveries": (GUARDED, declaring("bound few: delivered(Vote) <= 6"), "`kept`", False),
     "union": (COLLECTING, {"votes += {q}": "votes = votes + {q}"}, "on QUORUM", True),
     "helper": (COLLECTING, HELPER, "on QUORUM", True),
-    "never emptied": (COLLECTING, {"t == term and ": "", EMPTIED: "term += 1"}, "on QUORUM", True),
+    "terms mixed": (COLLECTING, {"t == term and ": "", EMPTIED: "term += 1"}, "on QUORUM", False),
+    "never emptied": (COLLECTING, {EMPTIED: "term += 1"}, "on QUORUM", False),
+    "emptied in one branch": (COLLECTING, {EMPTIED: "term += 1\n        if leads: votes = {}"}, "on QUORUM", False),
+    "emptied by a helper": (
+        COLLECTING,
+        {EMPTIED: "term += 1\n        wipe()"} | with_member("def wipe(): votes = {}"),
+        "on QUORUM",
+        True,
+    ),
+    "second change of term": (COLLECTING, with_member("action skip: term = 2"), "on QUORUM", False),
+    "second change that empties": (COLLECTING, with_member("action skip: votes = {}, term = 2"), "on QUORUM", True),
+    "crash resets only the term": (COLLECTING, {"var votes": "durable var votes"}, "on QUORUM", False),
+    "older terms count": (COLLECTING, {"when t == term": "when t <= term"}, "on QUORUM", False),
+    "optional test of the term": (COLLECTING, {"t == term and not": "t == term or not"}, "on QUORUM", False),
+    "term in require": (COLLECTING, NO_GUARD | {COUNT: f"require term == t\n        {COUNT}"}, "on QUORUM", True),
+    "term in if": (COLLECTING, NO_GUARD | {COUNT: f"if t != term: return\n        {COUNT}"}, "on QUORUM", True),
+    "term tested too late": (COLLECTING, NO_GUARD | {">= QUORUM": ">= QUORUM and t == term"}, "on QUORUM", False),
+    "term in a function": (
+        COLLECTING,
+        {"when t == term": "when is_due(t)"} | with_member("def is_due(n) = n == term"),
+        "on QUORUM",
+        True,
+    ),
+    "set with other senders": (COLLECTING, with_member("action guess(p in Voter): votes += {p}"), "on QUORUM", False),
+    "values mixed": (TWO_VALUES, {}, "on QUORUM", False),
+    "only granted votes": (TWO_VALUES, {"when t == term": "when v and t == term"}, "on QUORUM", True),
+    "set per value": (PER_VALUE, {}, "on QUORUM", True),
+    "set of another value": (PER_VALUE, {"len(votes[v])": "len(votes[true])"}, "on QUORUM", False),
+    "sets added up": (
+        PER_VALUE,
+        with_member(BOTH_VALUES),
+        "on QUORUM",
+        False,
+    ),
     "emptied without a round": (COLLECTING, {"t == term and ": ""}, "on QUORUM", False),
     "set of ordinary votes": (COLLECTING, {" kept": ""}, "on QUORUM", False),
     "set that is not counted": (COLLECTING, {"len(votes) >= QUORUM": "q in votes"}, "on QUORUM", False),
@@ -171,6 +231,13 @@ SPELLINGS = {
 @pytest.mark.parametrize(("text", "edits", "advice", "is_given"), SPELLINGS.values(), ids=SPELLINGS)
 def test_a_rewrite_is_suggested_only_where_it_fits(text, edits, advice, is_given):
     assert any(advice in note for note in notes_on(edited(text, edits))) == is_given
+
+
+@pytest.mark.parametrize(("text", "is_given"), [(PER_VALUE, True), (TWO_VALUES, False)], ids=["per value", "mixed"])
+def test_a_quorum_handler_is_not_offered_where_it_would_repair_the_set(text, is_given):
+    checked = read_spec(SourceFile("spec.dsc", text))
+    candidate = checked.processes["Candidate"]
+    assert any(replaceable_sets(checked, candidate, *candidate.handlers)) == is_given
 
 
 @pytest.mark.second_tier

@@ -2,7 +2,10 @@
 
 advice              selects the notes and the next step
 rewrites            cheaper spellings, which may change the meaning
+sender_sets         the sets of senders that a quorum handler can replace
 obstacles           what prevents a reduction, and which other kind of check may finish
 smaller_instance    the command that checks fewer processes
+thresholds          the numbers that are compared with a count of processes
 initial_states      the limit on initial states, and the choices that multiply them
+syntax_queries      small questions about expressions
 """

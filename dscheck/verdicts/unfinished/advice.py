@@ -62,7 +62,7 @@ def _advice(
     if smaller is None:
         return [*notes, for_bugs], next_step(options, end)
     if options.native.checkpoint is not None:
-        return [*notes, f"{for_bugs} without a checkpoint; {smaller.note}: {smaller.step}"], ""
+        return [*notes, f"{for_bugs} without a checkpoint; {smaller.note}. Next: {smaller.step}"], ""
     return [*notes, f"{for_bugs}; {smaller.note}"], smaller.step
 
 

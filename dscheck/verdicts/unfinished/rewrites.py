@@ -7,7 +7,7 @@ from dscheck.base.diagnostics import SpecError
 from dscheck.base.limits import for_at_most
 from dscheck.base.record import record
 from dscheck.language import syntax, types
-from dscheck.language.checked import CheckedSpec, Expansion, OwnVariableMeaning, ProcessInfo, Tables, walk_with_callees
+from dscheck.language.checked import CheckedSpec, walk_with_callees
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.syntax.traversal import is_temporal, walk
 from dscheck.model.lower import lower
@@ -15,6 +15,8 @@ from dscheck.model.plans import Plan
 from dscheck.model.quorum_handlers import allows_kept, quorum_handlers
 from dscheck.model.settings import Configuration
 from dscheck.model.system import System
+from dscheck.verdicts.unfinished.sender_sets import replaceable_sets
+from dscheck.verdicts.unfinished.syntax_queries import negation, variable_of, variables_in
 
 
 @record
@@ -48,12 +50,6 @@ def rewrites_of(checked: CheckedSpec, plan: Plan, system: System, seconds: float
 
 def _rewrite(checked: CheckedSpec, nodes: Iterable[syntax.Node], text: str) -> Rewrite:
     return Rewrite(tuple(sorted({checked.source.line_of(node.span) for node in nodes})), text)
-
-
-def _variables_in(root: object, tables: Tables) -> set[str]:
-    """Return the variables of the enclosing process that a node mentions, also through calls."""
-    meanings = (own_tables.name.get(id(node)) for node, own_tables in walk_with_callees(root, tables))
-    return {meaning.name for meaning in meanings if isinstance(meaning, OwnVariableMeaning)}
 
 
 # `P implies eventually Q`
@@ -96,23 +92,14 @@ def _guard_with_test(checked: CheckedSpec, handler: syntax.Handler) -> str:
     """Return the `when` that includes an `if` on which the whole body depends, or else an empty string."""
     match handler.body:
         case (syntax.If(((test, (syntax.Return(),)),), None), *_):
-            guard = _negation(test)
+            guard = negation(test)
         case (syntax.If(((test, _),), None),):
             guard = test
         case _:
             return ""
-    if not _variables_in(test, checked.tables):  # A vote gets old only by a change of its receiver.
+    if not variables_in(test, checked.tables):  # A vote gets old only by a change of its receiver.
         return ""
     return format_expression(guard if handler.when is None else syntax.Binary("and", handler.when, guard))
-
-
-def _negation(test: syntax.Expression) -> syntax.Expression:
-    match test:
-        case syntax.Unary("not", operand):
-            return operand
-        case syntax.Comparison(operands, ("!=",)):
-            return syntax.Comparison(operands, ("==",))
-    return syntax.Unary("not", test)
 
 
 # Sets of senders
@@ -124,7 +111,7 @@ def _quorums_for_sets(checked: CheckedSpec, settings: Configuration) -> Iterator
         for info in checked.processes.values()
         for handler in info.handlers
         if handler.threshold is None and settings.is_persistent(checked.messages[handler.message.name])
-        for variable in _replaceable_sets(checked, info, handler)
+        for variable in replaceable_sets(checked, info, handler)
     ]
     if not found:
         return
@@ -137,82 +124,6 @@ def _quorums_for_sets(checked: CheckedSpec, settings: Configuration) -> Iterator
         "and can run again unless its guard prevents that"
     )
     yield _rewrite(checked, (handler for handler, _ in found), text)
-
-
-def _replaceable_sets(checked: CheckedSpec, info: ProcessInfo, handler: syntax.Handler) -> Iterator[str]:
-    """Yield the variables in which a handler collects its senders to count them.
-
-    A quorum handler never forgets a vote. So a set that is emptied again needs a round in the message.
-    """
-    if handler.sender is None:
-        return
-    assignments = [node for node in walk(info.declaration) if isinstance(node, syntax.Assign)]
-    own = {id(node) for node, _ in walk_with_callees(handler, checked.tables)}
-    other_sends = (node for node in walk(info.declaration) if isinstance(node, syntax.Send) and id(node) not in own)
-    reported = _variables_in(tuple(send.arguments for send in other_sends), checked.tables)
-    for name in _collecting(handler.body, handler.sender.name, checked.tables):
-        if name not in info.variables or info.variables[name].kind == "ghost" or not _is_counted(checked, info, name):
-            continue
-        if name in reported:  # Another step sends the set, perhaps before it is a quorum.
-            continue
-        is_emptied = any(_assigned(one.target) == name and not _added(one) for one in assignments)
-        if not is_emptied or _tests_round(checked, handler, name):
-            yield name
-
-
-def _collecting(body: object, sender: str, tables: Tables) -> Iterator[str]:
-    """Yield the variables to which a body, or a helper that it calls, adds the process with the name `sender`."""
-    for node in walk(body):
-        if isinstance(node, syntax.Assign) and syntax.Name(sender) in walk(_added(node)):
-            yield _assigned(node.target)
-        elif isinstance(node, syntax.CallHelper) and isinstance(callee := tables.call.get(id(node)), Expansion):
-            for parameter, argument in zip(callee.declaration.parameters, node.arguments, strict=True):
-                if argument == syntax.Name(sender):
-                    yield from _collecting(callee.declaration.body, parameter.name.name, callee.tables)
-
-
-def _added(assignment: syntax.Assign) -> tuple[syntax.Expression, ...]:
-    """Return the `q` of `s += {q}`, `s = s + {q}` or `s[q] = true`."""
-    match assignment:
-        case syntax.Assign(_, "+=", syntax.SetOf(items)):
-            return items
-        case syntax.Assign(target, "=", syntax.Binary("+", before, syntax.SetOf(items))) if before == target:
-            return items
-        case syntax.Assign(target, "=", syntax.Binary("+", syntax.SetOf(items), before)) if before == target:
-            return items
-        case syntax.Assign(syntax.Index(_, key), "=", syntax.Name("true")):
-            return (key,)
-    return ()
-
-
-def _assigned(target: syntax.Expression) -> str:
-    """Return the variable of a target such as `votes[v]`."""
-    return next(node.name for node in walk(target) if isinstance(node, syntax.Name))
-
-
-def _is_counted(checked: CheckedSpec, info: ProcessInfo, variable: str) -> bool:
-    """Return whether the process tests how full a set is. A set of subscribers, for example, is no tally."""
-    tests = syntax.Call | syntax.Count | syntax.Comparison | syntax.Quantifier
-    return any(
-        isinstance(node, tests) and variable in _variables_in(node, tables)
-        for node, tables in walk_with_callees(info.declaration, checked.tables)
-    )
-
-
-def _tests_round(checked: CheckedSpec, handler: syntax.Handler, tally: str) -> bool:
-    """Return whether a handler compares a field with a variable of its process, as in `t == term`."""
-    fields = {field.name for field in handler.parameters}
-    for test in walk(handler):
-        if not isinstance(test, syntax.Comparison | syntax.Call):
-            continue
-        variables = _variables_in(test, checked.tables)
-        if not variables or tally in variables:
-            continue
-        used = (node for node in walk(test) if isinstance(node, syntax.Name) and node.name in fields)
-        kinds = (checked.tables.type_of.get(id(field)) for field in used)
-        if any(isinstance(kind, types.Int | types.Record | types.Optional) for kind in kinds):
-            return True
-    return False
 
 
 # Ordinary votes
@@ -251,13 +162,13 @@ def _counts_repetitions(checked: CheckedSpec, handler: syntax.Handler) -> bool:
     advanced: set[str] = set()
     for node, tables in walk_with_callees(handler.body, checked.tables):
         if isinstance(node, syntax.Assign):
-            assigned.add(_assigned(node.target))
+            assigned.add(variable_of(node.target))
             is_update = node.operator != "=" or (
                 isinstance(node.value, syntax.Binary) and node.target in walk(node.value)
             )
             if is_update and isinstance(tables.type_of.get(id(node.value)), types.Int | types.List):
-                advanced.add(_assigned(node.target))
-    if not advanced or _variables_in(handler.when, checked.tables) & (assigned - advanced):
+                advanced.add(variable_of(node.target))
+    if not advanced or variables_in(handler.when, checked.tables) & (assigned - advanced):
         return False
     equations = (node for node in walk(handler) if isinstance(node, syntax.Comparison) and "==" in node.operators)
-    return not _variables_in(tuple(equations), checked.tables) & assigned
+    return not variables_in(tuple(equations), checked.tables) & assigned

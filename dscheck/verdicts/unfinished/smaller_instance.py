@@ -1,24 +1,23 @@
 """Finds the settings under which a check has three processes in each set, or four if some are Byzantine.
 
-Only constants that depend on no other are lowered, so `N = 2 * F + 1` stays true. Fault budgets and thresholds
-shrink with their sets: two crashes would be a majority of three nodes, and a quorum of two would no longer be a bug.
+Only constants that depend on no other are lowered, so `N = 2 * F + 1` stays true. Any other change is a guess that may
+add a bug or remove one. So thresholds such as `QUORUM = 3` are named for the user to adapt, and a fault budget stays
+unless a threshold depends on it, as in `N - F`, or it no longer fits.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from dataclasses import replace
-from itertools import permutations
 from math import ceil
 
 from dscheck.base.options import CheckOptions
 from dscheck.base.record import record
 from dscheck.language import syntax, types
-from dscheck.language.checked import CheckedSpec, Tables, walk_with_callees
-from dscheck.language.syntax.traversal import walk
+from dscheck.language.checked import CheckedSpec
 from dscheck.model.constants import evaluate_constant
 from dscheck.model.overrides import Override
 from dscheck.model.plans import Plan, constants_used
-from dscheck.model.quorum_handlers import quorum_handlers
 from dscheck.model.settings import Configuration, configure
+from dscheck.verdicts.unfinished.thresholds import Threshold, thresholds_of
 
 _SIZE = 3
 _BYZANTINE_SIZE = 4
@@ -45,25 +44,60 @@ def smaller_instance(checked: CheckedSpec, plan: Plan, options: CheckOptions) ->
     instance.shrink(instance.free_constants(large.values()), instance.sizes, wanted)
     if instance.changes:
         after = instance.sizes(instance.configuration)
-        instance.shrink_budgets(before, after)
-        instance.shrink_thresholds(before, after)
-        step = _command(plan, options, instance.changes, checked.source.path)
     else:
         after = {name: wanted[name] for name, size in large.items() if not instance.free_constants([size])}
-        edits = (f"`{name}[{after[name]}]` in line {checked.source.line_of(large[name].span)}" for name in after)
-        step = f"write {' and '.join(edits)}, and check again"
-    shrunk = [name for name, size in after.items() if size < before[name]]
+    shrunk = {name: size for name, size in after.items() if size < before[name]}
     if not shrunk:
         return None
-    sets = " and ".join(f"{name}[{after[name]}]" for name in shrunk)
-    note = f"a smaller instance, {sets}, shows most bugs quickly, but a pass does not prove this size"
-    thresholds = (threshold for process, threshold in _thresholds(checked) if process in shrunk)
-    if instance.changes:  # The command has adapted the constants.
-        thresholds = (threshold for threshold in thresholds if isinstance(threshold, syntax.Number))
-    fixed = (threshold for threshold in thresholds if threshold not in (syntax.Number(0), syntax.Number(1)))
-    if lines := sorted({checked.source.line_of(threshold.span) for threshold in fixed}):
-        note += f"; first adapt the threshold in {' and '.join(f'line {line}' for line in lines)}"
+    thresholds = list(thresholds_of(checked, plan, shrunk))
+    settled = set(instance.free_constants(instance.written_sizes.values()))
+    if instance.changes:
+        settled |= instance.shrink_budgets(shrunk, {one.constant for one in thresholds if one.is_in_process})
+        step = _command(plan, options, instance.changes, checked.source.path)
+    else:
+        edits = (f"`{name}[{after[name]}]` in line {checked.source.line_of(large[name].span)}" for name in after)
+        step = f"write {' and '.join(edits)}, and check again"
+    sets = " and ".join(f"{name}[{size}]" for name, size in shrunk.items())
+    note = (
+        f"a smaller instance, {sets}, shows most bugs quickly, but both a pass and a violation there may be due to "
+        "the new values"
+    )
+    unsettled = [threshold for threshold in thresholds if threshold.constant not in settled]
+    note += _note_on_budgets(plan.configuration, instance.configuration, before, shrunk)
+    note += _note_on_thresholds(unsettled, plan.configuration, instance.configuration)
     return SmallerInstance(note, step)
+
+
+def _note_on_budgets(
+    old: Configuration, new: Configuration, before: Mapping[str, int], after: Mapping[str, int]
+) -> str:
+    """Name the budgets that are kept, although they are now a larger part of their sets than one process is."""
+    old_budgets = _faulty_processes(old)
+    kept = [
+        f"`{key} = {budget}`"
+        for key, budget in _faulty_processes(new).items()
+        if _set_of(key) in after and budget == old_budgets.get(key) and 1 < budget < before[_set_of(key)]
+    ]
+    return f". It keeps {_listed(kept)}, which may be too many" if kept else ""
+
+
+def _note_on_thresholds(thresholds: Sequence[Threshold], old: Configuration, new: Configuration) -> str:
+    """Name the thresholds that have not followed the size."""
+    places: dict[str | int, str] = {}
+    for threshold in thresholds:
+        name = threshold.constant
+        if not name:
+            places[threshold.line] = f"the number in line {threshold.line}"
+        elif new.constants[name] != 0 and new.constants[name] == old.constants[name]:
+            places.setdefault(name, f"`{name} = {new.constants[name]}` (used in line {threshold.line})")
+    if not places:
+        return ""
+    return f". First adapt what is compared with a count, if it depends on the size: {_listed(list(places.values()))}"
+
+
+def _listed(items: Sequence[str]) -> str:
+    *first, last = items
+    return f"{', '.join(first)} and {last}" if first else last
 
 
 def _command(plan: Plan, options: CheckOptions, changes: Mapping[str, int], path: str) -> str:
@@ -126,42 +160,46 @@ class _Instance:
                     self.configuration = trial
                     break
 
-    def shrink_budgets(self, before: Mapping[str, int], after: Mapping[str, int]) -> None:
-        """Lower the numbers of faulty processes for the new sizes."""
-        wanted = {}
+    def shrink_budgets(self, sizes: Mapping[str, int], in_thresholds: Container[str]) -> set[str]:
+        """Lower the budgets on which a threshold depends, and those that exceed the new `sizes`.
+
+        Returns:
+            The constants that are both in a budget and in a threshold.
+        """
+        old_sizes = self.sizes(self._plan.configuration)
+        settled = set()
         for key, budget in _faulty_processes(self._plan.configuration).items():
-            name = key.rpartition(".")[2]
-            if after.get(name) != before.get(name):
-                wanted[key] = _scaled(budget, before[name], after[name])
+            if _set_of(key) not in sizes:
+                continue
+            old_size, new_size = old_sizes[_set_of(key)], sizes[_set_of(key)]
+            constants = self._constants_of_budget(key)
+            if tied := [name for name in constants if name in in_thresholds]:
+                settled.update(tied)
+                self._shrink_budget(key, tied, _scaled(budget, old_size, new_size))
+            elif new_size < _faulty_processes(self.configuration).get(key, 0) and budget < old_size:
+                self._shrink_budget(key, (*constants, *self._settings_of_budget(key), key), new_size - 1)
+        return settled
+
+    def _shrink_budget(self, key: str, settings: Iterable[str], wanted: int) -> None:
+        """Lower one budget by these settings, without a change to the sizes."""
 
         def measure(configuration: Configuration) -> dict[str, int]:
-            budgets = _faulty_processes(configuration)
-            return {key: budgets.get(key, 0) for key in wanted} | self.sizes(configuration)
+            return {key: _faulty_processes(configuration).get(key, 0), **self.sizes(configuration)}
 
-        overrides = [override for override in self._plan.overrides if override.key[0] == "faults"]
+        self.shrink(settings, measure, {key: wanted, **self.sizes(self.configuration)})
+
+    def _settings_of_budget(self, key: str) -> dict[str, syntax.Node]:
+        """Return the settings of the check that replace the declared budget, such as `faults.crash`."""
+        return {one.name: one.value for one in self._plan.overrides if one.name in {key, key.rpartition(".")[0]}}
+
+    def _constants_of_budget(self, key: str) -> list[str]:
+        """Return the free constants on which a budget depends."""
+        if settings := self._settings_of_budget(key):
+            return self.free_constants(settings.values())
+        _, kind, process = key.split(".")
         declared = self._checked.faults.options if self._checked.faults else ()
-        constants = self.free_constants((*declared, *(override.value for override in overrides)))
-        self.shrink((*constants, *(override.name for override in overrides), *wanted), measure, {**wanted, **after})
-
-    def shrink_thresholds(self, before: Mapping[str, int], after: Mapping[str, int]) -> None:
-        """Lower the constants in thresholds that do not follow from the sizes, such as `QUORUM = 3`."""
-        settled = {*self.free_constants(self.written_sizes.values()), *_switches(self._checked)}
-        for process, threshold in _thresholds(self._checked):
-            if before.get(process) == after.get(process):
-                continue
-            old_size, new_size = before[process], after[process]
-            for name in self.free_constants([threshold]):
-                old = evaluate_constant(syntax.Name(name), self.configuration.constants)
-                if name in settled or name in self.changes or not 1 < old <= old_size:
-                    continue
-                if threshold == syntax.Name(name):  # A quorum is scaled by those who may be absent.
-                    new = max(1, new_size - _scaled(old_size - old, old_size, new_size))
-                else:
-                    new = _scaled(old, old_size, new_size)
-                trial = self._configured({**self.changes, name: new})
-                if new < old and trial and _faulty_processes(trial) == _faulty_processes(self.configuration):
-                    self.changes[name] = new
-                    self.configuration = trial
+        of_kind = (option for option in declared if option.name.name == kind)
+        return self.free_constants(one for one in of_kind if one.process is None or one.process.name == process)
 
     def _configured(self, changes: Mapping[str, int]) -> Configuration | None:
         """Return the configuration with these values, or None if they are invalid."""
@@ -187,34 +225,6 @@ def _scaled(processes: int, old_size: int, new_size: int) -> int:
     return ceil(processes * (new_size - 1) / (old_size - 1))
 
 
-def _switches(checked: CheckedSpec) -> Iterator[str]:
-    """Yield the names that select a variant of the protocol, as in `BUG == 2`."""
-    for node in walk(checked.spec):
-        match node:
-            case syntax.Comparison((syntax.Name(name), syntax.Number())):
-                yield name
-
-
-def _thresholds(checked: CheckedSpec) -> Iterator[tuple[str, syntax.Expression]]:
-    """Yield each number of processes that a quorum handler or a comparison waits for, after the counted set."""
-    for (senders, _), handler in quorum_handlers(checked):
-        assert handler.threshold is not None
-        yield senders, handler.threshold
-    declarations = tuple(info.declaration for info in checked.processes.values())
-    for node, tables in walk_with_callees(declarations, checked.tables):
-        if isinstance(node, syntax.Comparison):
-            for count, threshold in permutations(node.operands, 2):
-                if process := _counted_set(count, tables):
-                    yield process, threshold
-
-
-def _counted_set(expression: syntax.Expression, tables: Tables) -> str:
-    """Return the process set whose members are counted, as in `len(votes) + 1`, or else an empty string."""
-    match expression:
-        case syntax.Binary("+", count, syntax.Number()):
-            return _counted_set(count, tables)
-        case syntax.Call(syntax.Identifier("len"), (counted,)) | syntax.Count((syntax.Binder(_, counted),)):
-            match tables.type_of.get(id(counted)):
-                case types.Set(types.Id(process)) | types.Map(types.Id(process)):
-                    return process
-    return ""
+def _set_of(key: str) -> str:
+    """Return the `Node` of `faults.crash.Node`."""
+    return key.rpartition(".")[2]
