@@ -41,7 +41,9 @@ class SpecFile(pytest.File):
             yield SpecFault.from_parent(self, name="fault", error=error)
             return
         for name, line in checks:
-            yield SpecCheck.from_parent(self, name=name, line=line)
+            # pytest 9.2 splits `[N=3]` off an ID that it reads from its cache or is given, but not off a name.
+            # Without `nodeid`, `--lf` and `--sw` would not recognise a member of a sweep.
+            yield SpecCheck.from_parent(self, name=name, nodeid=f"{self.nodeid}::{name}", line=line)
 
 
 class SpecCheck(CheckItem):

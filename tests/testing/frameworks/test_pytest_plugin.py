@@ -346,3 +346,18 @@ def test_only_a_failing_check_is_compared_with_a_partner(pytester, run, monkeypa
     path = pytester.makefile(".dsc", spec + "check met: expect violates fine\ncheck failing: expect holds\n")
     run(path).assert_outcomes(passed=1, failed=1)
     assert compared == ["failing"]
+
+
+@pytest.mark.parametrize(("option", "passed"), [("--lf", 0), ("--sw", 0), ("--ff", 1)])
+def test_a_rerun_begins_with_the_failed_member_of_a_sweep(specs, pytester, monkeypatch, option, passed):
+    monkeypatch.setattr("dscheck.pipeline.check_names", lambda path: (("sweep[N=2]", 40), ("sweep[N=3]", 40)))
+    ran = []
+
+    def runtest(item):
+        ran.append(item.nodeid)
+        assert item.name == "sweep[N=2]"
+
+    monkeypatch.setattr("dscheck.testing.pytest_support.spec_items.SpecCheck.runtest", runtest)
+    pytester.runpytest_inprocess("-p", PLUGIN, option).assert_outcomes(passed=1, failed=1)
+    pytester.runpytest_inprocess("-p", PLUGIN, option).assert_outcomes(passed=passed, failed=1)
+    assert ran[2] == "specs/mutex.dsc::sweep[N=3]"
