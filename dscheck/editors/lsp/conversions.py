@@ -3,7 +3,7 @@
 Each function takes a `codec`, which converts columns to and from the client's position encoding (usually UTF-16).
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from lsprotocol import types
 from pygls.workspace import PositionCodec
@@ -85,3 +85,13 @@ def to_lsp_symbols(source: SourceFile, symbols: Sequence[Symbol], codec: Positio
         )
         for symbol in symbols
     ]
+
+
+def flattened(
+    symbols: Sequence[types.DocumentSymbol], uri: str, container: str | None = None
+) -> Iterator[types.SymbolInformation]:
+    """Convert nested symbols to the flat form, which a client gets unless it has declared support for nesting."""
+    for symbol in symbols:
+        location = types.Location(uri, symbol.range)
+        yield types.SymbolInformation(location=location, name=symbol.name, kind=symbol.kind, container_name=container)
+        yield from flattened(symbol.children or (), uri, symbol.name)

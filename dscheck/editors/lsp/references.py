@@ -101,7 +101,7 @@ def completions(document: Document, offset: int) -> dict[str, str]:
     if option := re.match(r"\s*(?:network: *)?(cut(?= up to \S)|capacity(?= \w))", line):
         policies = dict.fromkeys(NETWORK_OPTIONS[option[1]].words, "keyword")
         return policies | among(iter(outline), "constant", "process")
-    member = re.split(r"\n(?:\w| +(?:on|def|action|fair|strong)\b)", before)[-1]
+    member = re.split(r"\n(?=\w| +(?:on|def|action|fair|strong)\b)", before)[-1]
     nearby = re.findall(_NAME, re.sub(r"#.*|\w+\Z", "", member))  # parameters and bound names are among them
     declared = among(symbol for symbol in _flatten(*own) if symbol.kind != "action") | among(
         _flatten(*outline), "literal"

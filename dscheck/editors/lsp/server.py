@@ -4,6 +4,7 @@ Provides diagnostics, hover, completion, definitions, references, rename, outlin
 Requires the extra `dscheck[lsp]`.
 """
 
+import re
 from io import StringIO
 
 from lsprotocol import types
@@ -13,7 +14,7 @@ from pygls.workspace import PositionCodec, TextDocument
 
 from dscheck.base.diagnostics import Diagnostic, SpecError, UserError
 from dscheck.base.source import SourceFile, Span
-from dscheck.editors.lsp.conversions import offset_of, range_of, to_lsp_diagnostic, to_lsp_symbols
+from dscheck.editors.lsp.conversions import flattened, offset_of, range_of, to_lsp_diagnostic, to_lsp_symbols
 from dscheck.editors.lsp.document import Document, ParsedDocument, analyse_document
 from dscheck.editors.lsp.hover import hover_text
 from dscheck.editors.lsp.names import ResolvedName, name_at
@@ -44,6 +45,17 @@ class SpecServer(LanguageServer):
     def codec(self, uri: str) -> PositionCodec:
         """Return the converter for the client's position encoding."""
         return self.workspace.get_text_document(uri).position_codec
+
+    def line_ending(self, uri: str) -> str:
+        """Return the first line ending of a document. The analysis has only LF, but an edit must keep the user's."""
+        first = re.search(r"\r\n?|\n", self.workspace.get_text_document(uri).source)
+        return first[0] if first else "\n"
+
+    def accepts_nested_symbols(self) -> bool:
+        """Return whether the client has declared `hierarchicalDocumentSymbolSupport`."""
+        documents = self.client_capabilities.text_document
+        symbols = documents.document_symbol if documents else None
+        return bool(symbols and symbols.hierarchical_document_symbol_support)
 
     def read(self, uri: str) -> Document:
         """Return the analysis of a document, updating it if the text has changed."""
@@ -149,12 +161,13 @@ def make_server() -> SpecServer:
         return [types.CompletionItem(word, detail=what) for word, what in words.items()]
 
     @server.feature(types.TEXT_DOCUMENT_DOCUMENT_SYMBOL)
-    def outline(params: types.DocumentSymbolParams) -> list[types.DocumentSymbol]:
+    def outline(params: types.DocumentSymbolParams) -> list[types.DocumentSymbol] | list[types.SymbolInformation]:
         uri = params.text_document.uri
         parsed = server.read(uri).parsed
         if parsed is None:
             return []
-        return to_lsp_symbols(parsed.source, parsed.outline, server.codec(uri))
+        symbols = to_lsp_symbols(parsed.source, parsed.outline, server.codec(uri))
+        return symbols if server.accepts_nested_symbols() else list(flattened(symbols, uri))
 
     @server.feature(types.TEXT_DOCUMENT_FORMATTING)
     def formatted(params: types.DocumentFormattingParams) -> list[types.TextEdit]:
@@ -165,7 +178,7 @@ def make_server() -> SpecServer:
         except SpecError:  # the errors have already been published
             return []
         whole = range_of(source, Span(0, len(source.text)), server.codec(uri))
-        return [types.TextEdit(whole, text)] if text != source.text else []
+        return [types.TextEdit(whole, text.replace("\n", server.line_ending(uri)))] if text != source.text else []
 
     @server.feature(
         types.TEXT_DOCUMENT_CODE_ACTION, types.CodeActionOptions(code_action_kinds=[types.CodeActionKind.QuickFix])
@@ -177,7 +190,7 @@ def make_server() -> SpecServer:
         start = offset_of(document.source, params.range.start, codec)
         end = offset_of(document.source, params.range.end, codec)
         return [
-            _fix(document.source, diagnostic, uri, codec)
+            _fix(document.source, diagnostic, uri, codec, server.line_ending(uri))
             for diagnostic in document.problems
             if diagnostic.fix is not None
             and diagnostic.span is not None
@@ -188,9 +201,9 @@ def make_server() -> SpecServer:
     return server
 
 
-def _fix(source: SourceFile, problem: Diagnostic, uri: str, codec: PositionCodec) -> types.CodeAction:
+def _fix(source: SourceFile, problem: Diagnostic, uri: str, codec: PositionCodec, line_ending: str) -> types.CodeAction:
     assert problem.fix is not None
-    edit = types.TextEdit(range_of(source, problem.fix.span, codec), problem.fix.replacement)
+    edit = types.TextEdit(range_of(source, problem.fix.span, codec), problem.fix.replacement.replace("\n", line_ending))
     return types.CodeAction(
         title=problem.fix.title,
         kind=types.CodeActionKind.QuickFix,

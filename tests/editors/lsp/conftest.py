@@ -82,10 +82,20 @@ class Client:
 
 @pytest.fixture(scope="module")
 def client():
-    """A client with an initialised server, shared by the tests of one module."""
+    """A client with an initialised server, shared by the tests of one module. It declares no capability."""
+    yield from initialised({})
+
+
+@pytest.fixture
+def nesting_client():
+    """A client that accepts nested symbols."""
+    yield from initialised({"textDocument": {"documentSymbol": {"hierarchicalDocumentSymbolSupport": True}}})
+
+
+def initialised(declared):
     pytest.importorskip("pygls", reason="the language server needs the extra dscheck[lsp]")
     session = Client()
-    capabilities = session.request("initialize", {"processId": os.getpid(), "rootUri": None, "capabilities": {}})
+    capabilities = session.request("initialize", {"processId": os.getpid(), "rootUri": None, "capabilities": declared})
     session.capabilities = capabilities["capabilities"]
     session.notify("initialized", {})
     yield session

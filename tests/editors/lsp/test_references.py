@@ -8,7 +8,7 @@ from dscheck.base.diagnostics import UserError
 from dscheck.base.source import SourceFile
 from dscheck.editors.lsp.document import analyse_document
 from dscheck.editors.lsp.names import name_at
-from dscheck.editors.lsp.references import rename_spans
+from dscheck.editors.lsp.references import completions, rename_spans
 from tests.support.fixtures.sweeps import one_in
 
 SPECS = sorted((Path(__file__).resolve().parents[3] / "specs").glob("*.dsc"))
@@ -112,3 +112,11 @@ scenario small:
     document = analyse_document(SourceFile("x.dsc", text))
     with pytest.raises(UserError, match="the scenario in line"):
         rename_spans(document, name_at(document.parsed, text.index("amount")), "coins")
+
+
+@pytest.mark.parametrize("head", ["invariant calm:", "reachable calm:", "final:", "def calm(x) ="])
+def test_completion_offers_a_bound_name_and_no_cut_keyword(head):
+    text = f"protocol P\n{head} forall peer in Node: pe"
+    offered = completions(analyse_document(SourceFile("x.dsc", text)), len(text))
+    assert "peer" in offered
+    assert head.split()[0].rstrip(":")[1:] not in offered

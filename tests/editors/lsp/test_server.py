@@ -112,7 +112,7 @@ def test_only_cr_and_lf_end_a_line(client, separator, newline):
     client.problems(document["uri"])
     options = {"tabSize": 4, "insertSpaces": True}
     (edit,) = client.request("textDocument/formatting", {"textDocument": document, "options": options})
-    assert edit["newText"] == text.replace("3", "4")
+    assert edit["newText"] == text.replace("3", "4").replace("\n", newline)
 
 
 def test_a_quick_fix_repairs_the_spec(client):
@@ -179,9 +179,18 @@ def test_names_resolve_on_an_incomplete_line(client):
     assert client.at("hover", half, "que^ue += ")["contents"]["value"].count("4 values") == 1
 
 
-def test_the_outline(client):
+def test_the_outline_is_flat_by_default(client):
     client.open(SPEC)
     outline = client.request("textDocument/documentSymbol", {"textDocument": {"uri": "file:///spec.dsc"}})
+    assert all("children" not in symbol and symbol["location"]["uri"] == "file:///spec.dsc" for symbol in outline)
+    members = [symbol["name"] for symbol in outline if symbol.get("containerName") == "Client"]
+    assert members == ["mode", "ask", "on Grant", "enter"]
+
+
+@pytest.mark.second_tier
+def test_the_nested_outline(nesting_client):
+    nesting_client.open(SPEC)
+    outline = nesting_client.request("textDocument/documentSymbol", {"textDocument": {"uri": "file:///spec.dsc"}})
     names = {symbol["name"]: symbol for symbol in outline}
     assert list(names) == [
         "Lock", "N", "Ask", "Grant", "Server", "Client", "alone", "mutex", "waits", "two",
