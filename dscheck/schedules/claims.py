@@ -108,7 +108,8 @@ def _expect(context: ClaimContext, line: Claim, condition: syntax.Expression) ->
     subject = queried_value(condition)
     value = evaluator_of(condition if subject is None else subject, (), context.vocabulary)(context.interpretation, ())
     if subject is not None:
-        return result_of(context.source, line, True, value=value_text(value), value_json=value_json(value))
+        note = _facts(context, (), (), subject) if value is False else ""  # such as the relation that holds instead
+        return result_of(context.source, line, True, note, value=value_text(value), value_json=value_json(value))
     return result_of(context.source, line, value, "" if value else _facts(context, (), (), condition))
 
 

@@ -160,7 +160,9 @@ def relation(interpretation: Interpretation, x: int, y: int) -> Literal["->", "<
 
 
 def value_text(value: ClockValue) -> str:
-    """Format a clock value, such as `3` or `[2, 1, 0]`."""
+    """Format a clock value or the value of a formula, such as `3`, `[2, 1, 0]` or `false`."""
+    if isinstance(value, bool):
+        return str(value).lower()
     return str(value) if isinstance(value, int) else f"[{', '.join(value_text(part) for part in value)}]"
 
 

@@ -174,7 +174,9 @@ def _in_every(case: _Case, puzzle: Puzzle, line: Claim, here: ClaimResult) -> Cl
 
 
 def _written(value: object) -> syntax.Expression:
-    """Convert the JSON form of a clock value to a literal."""
+    """Convert the JSON form of a clock value or a Boolean to a literal."""
+    if isinstance(value, bool):
+        return syntax.Name("true" if value else "false")
     if isinstance(value, list):
         return syntax.ListOf(tuple(_written(part) for part in value))
     assert isinstance(value, int)

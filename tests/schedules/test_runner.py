@@ -1,10 +1,12 @@
 """The outcome, value, note and diagram of each line of a schedule."""
 
+import re
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
+from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import Limits
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
@@ -192,3 +194,36 @@ def test_the_worksheets_of_the_corpus_are_met_without_warnings(name):
 def test_a_vector_in_parentheses_equals_one_in_brackets(claim, entries):
     round_, square = (last_claim("expect " + claim.replace("@", text)) for text in (f"({entries})", f"[{entries}]"))
     assert replace(round_, text="") == replace(square, text="")
+
+
+@pytest.mark.parametrize(
+    ("formula", "value", "note"),
+    [("e -> d", False, "e || d"), ("f -> a", False, "a -> f"), ("a -> f", True, ""), ("L(c) == 3", True, "")],
+)
+def test_a_formula_is_answered(formula, value, note):
+    claim = last_claim(f"expect ({formula}) == ?")
+    assert (claim.kind, claim.met, claim.value, claim.note) == ("ask", True, str(value).lower(), note)
+    assert claim.value_json is value
+
+
+@pytest.mark.parametrize(("wrong", "value"), [("V(e) || V(d)", True), ("V(a) || V(f)", False), ("V(a) -> V(f)", True)])
+def test_the_help_for_related_timestamps_gives_formulas_that_answer(wrong, value):
+    with pytest.raises(SpecError) as error:
+        last_claim(f"expect {wrong}")
+    formulas = re.findall(r": `(.*?)`", error.value.diagnostics[0].help)
+    assert [last_claim(f"expect ({formula}) == ?").value_json for formula in formulas] == [value, value]
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("formula", "note"), [("a -> c", "in every explanation"), ("d -> b", "in another")])
+def test_a_formula_is_answered_for_all_explanations(formula, note):
+    lines = ["P1: a, b", "P2: d, c", "clock vector as V", "given V(c) == [1, 2]", "solve messages"]
+    claim = run_schedule("\n".join((*lines, f"expect ({formula}) == ?"))).claims[-1]
+    assert claim.met
+    assert note in claim.note
+
+
+def test_a_query_without_parentheses_is_shown_with_them():
+    with pytest.raises(SpecError) as error:
+        last_claim("expect a -> f == ?")
+    assert "(a -> b) == ?" in error.value.diagnostics[0].help

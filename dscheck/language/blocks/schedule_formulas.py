@@ -24,6 +24,7 @@ _DESCRIPTIONS: Mapping[Kind, str] = {
     "matrix": "a matrix",
     "event": "an event",
 }
+_QUERIES = "`expect L(a) == ?` or `expect (a -> b) == ?`"
 
 
 @record
@@ -56,14 +57,13 @@ def check_expectation(scope: FormulaScope, condition: syntax.Expression) -> None
         case syntax.Comparison((syntax.Placeholder(), subject), ("==",)) | syntax.Comparison(
             (subject, syntax.Placeholder()), ("==",)
         ):
-            kind = kind_of(scope, subject)
-            if kind in {"truth", "event"}:
+            if kind_of(scope, subject) == "event":
                 scope.findings.error(
                     "DS0711",
-                    f"`?` needs a clock value, but `{format_expression(subject)}` is {_DESCRIPTIONS[kind]}",
+                    f"`?` needs a clock value or a formula, but `{format_expression(subject)}` is an event",
                     subject.span,
-                    _DESCRIPTIONS[kind],
-                    advice="query a clock value, as in `expect L(a) == ?`",
+                    "an event",
+                    advice=f"query a value, as in {_QUERIES}",
                 )
         case _:
             check_claim(scope, condition)
@@ -117,9 +117,8 @@ def kind_of(scope: FormulaScope, node: syntax.Expression) -> Kind | None:
             return None if None in kinds else "number"
         case syntax.Comparison():
             return _comparison(scope, node)
-        case syntax.EventOrder(_, left, right):
-            _check_kind(scope, left, "event")
-            _check_kind(scope, right, "event")
+        case syntax.EventOrder():
+            _check_event_order(scope, node)
             return "truth"
         case syntax.EventQuantifier(_, names, body):
             _check_kind(with_bound(scope, names), body, "truth")
@@ -134,7 +133,7 @@ def kind_of(scope: FormulaScope, node: syntax.Expression) -> Kind | None:
                 "`?` is allowed only in `expect … == ?`",
                 node.span,
                 "not allowed here",
-                advice="query one value per line: `expect L(a) == ?`",
+                advice=f"query one value per line, as in {_QUERIES}",
             )
             return None
         case _:
@@ -148,6 +147,38 @@ def _check_kind(scope: FormulaScope, node: syntax.Expression, wanted: Kind) -> K
     if actual is not None and actual != wanted:
         _wrong_kind(scope, node, actual, f"{_DESCRIPTIONS[wanted]} is needed here")
     return wanted if actual == wanted else None
+
+
+def _check_event_order(scope: FormulaScope, node: syntax.EventOrder) -> None:
+    """Check that `->` or `||` relates events. If it has timestamps instead, show both ways to compare."""
+    operands = node.left, node.right
+    kinds = [kind_of(scope, operand) for operand in operands]
+    events = [_event_of(operand) for operand in operands]
+    for operand, kind in zip(operands, kinds, strict=True):
+        if kind in {None, "event"}:
+            continue
+        assert kind is not None
+        advice = []
+        if all(events):
+            advice.append(f"relate the events: `{events[0]} {node.operator} {events[1]}`")
+        if kinds[0] == kinds[1] and kind in {"vector", "matrix"}:
+            a, b = map(format_expression, operands)
+            formula = f"{a} < {b}" if node.operator == "->" else f"not ({a} <= {b} or {b} <= {a})"
+            advice.append(f"compare the timestamps: `{formula}`")
+        query = "; `expect (…) == ?` prints the answer" if advice and scope.single_schedule else ""
+        message = f"`{format_expression(operand)}` is {_DESCRIPTIONS[kind]}; an event is needed here"
+        scope.findings.error("DS0709", message, operand.span, _DESCRIPTIONS[kind], advice=", or ".join(advice) + query)
+        if advice:  # It covers both operands.
+            return
+
+
+def _event_of(node: syntax.Expression) -> str:
+    """Return `a` for `a` and for `V(a)`, and otherwise an empty string."""
+    match node:
+        case syntax.Name(name) | syntax.Call(_, (syntax.Name(name),)) if name not in {"true", "false"}:
+            return name
+        case _:
+            return ""
 
 
 def _wrong_kind(scope: FormulaScope, node: syntax.Expression, actual: Kind, why: str) -> None:

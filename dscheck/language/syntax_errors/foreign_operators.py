@@ -162,6 +162,8 @@ def _event_operator_on_booleans(text: str, at: int, *, in_schedule: bool) -> Dia
         advice = (
             f"compare events in pairs: `a {operator} b and b {operator} c`; to negate, write `not (a {operator} b)`"
         )
+        if re.match(r"==\s*\?", text[at:]):
+            advice = f"to ask about a formula, put it in parentheses: `expect (a {operator} b) == ?`"
         return Diagnostic("DS0128", f"`{operator}` compares two events", span, "an operand is a Boolean", help=advice)
     suggestion = EVENT_OPERATORS[operator]
     label = f"`{operator}` compares events; `{suggestion}` combines Booleans"

@@ -92,8 +92,7 @@ def _value_text(claim: ClaimResult) -> str:
         value += f" ≈ {fraction[1]}{_decimal(int(fraction[2]), int(fraction[3]))}"
     name = claim.name
     if claim.kind == "ask":
-        sides = [side.strip() for side in claim.text.removeprefix("expect").split("==")]
-        name = next((side for side in sides if side != "?"), "") if len(sides) == 2 else ""
+        name = re.sub(r"\?\s*==|==\s*\?", "", claim.text.removeprefix("expect")).strip()
     is_verdict = value in {"possible", "impossible"} or re.search("[<>=]", value)  # `x = 1 <= y` would mislead.
     return f"{printable(name)}{':' if is_verdict else ' ='} {value}" if name else value
 
