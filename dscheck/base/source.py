@@ -10,6 +10,7 @@ from pathlib import Path
 
 from dscheck.base.record import record
 
+_COMMENT = re.compile(r'("[^"]*")|#.*')  # A string is matched first, since it may contain `#`.
 _REFERENCE = re.compile(r'^(?:refines|linearizable)\b[^"#\n]*"([^"\n]*)"', re.MULTILINE)
 
 
@@ -133,8 +134,17 @@ class SourceFile:
         return self.text[span.start : span.end]
 
     def words(self, span: Span) -> str:
-        """Return the text of `span` with each run of whitespace collapsed to one space."""
-        return " ".join(self.slice(span).split())
+        """Return the text of `span` on one line, with each run of whitespace collapsed to one space."""
+        return " ".join(on_one_line(self.slice(span)).split())
+
+
+def on_one_line(text: str) -> str:
+    """Join the lines of a piece of a spec with spaces, without the comments between them."""
+    if "\n" not in text:
+        return text
+    *continued, last = text.split("\n")
+    lines = (*(_COMMENT.sub(r"\1", line) for line in continued), last)
+    return " ".join(filter(None, map(str.strip, lines)))
 
 
 def examples_folder() -> Path:

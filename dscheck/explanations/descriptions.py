@@ -10,6 +10,7 @@ from dataclasses import replace
 from math import gcd
 
 from dscheck.base.record import record
+from dscheck.base.source import on_one_line
 from dscheck.model import domains
 from dscheck.model.domains import Domain, Value
 from dscheck.model.effects import EVENT
@@ -39,7 +40,7 @@ HIDDEN_ROLES = {
 
 def failure_text(failed: Failed) -> str:
     """Return the message of a runtime error, with the offending value filled in."""
-    return failed.failure.message.replace("{value}", failed.value)
+    return on_one_line(failed.failure.message).replace("{value}", failed.value)
 
 
 def timer_of(system: System, key: Value) -> str:

@@ -12,7 +12,7 @@ from functools import cache
 
 from dscheck.base.explanation_errors import explanatory
 from dscheck.base.record import record
-from dscheck.base.source import Span
+from dscheck.base.source import Span, on_one_line
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Bool, Domain, Id, Message, Value, element_of
 from dscheck.model.expressions import (
@@ -230,7 +230,7 @@ class _Explanation:
     def _call(self, inlined: Expression, span: Span, scope: EvaluationScope) -> Reason:
         """Explain the value of an inlined function under the text of its call."""
         body = replace(inlined, span=replace(span, calls=span.calls[1:]))
-        text = self.system.source.slice(span.calls[0])
+        text = on_one_line(self.system.source.slice(span.calls[0]))
         value = self._show(self._value(inlined, scope), inlined.domain)
         if text.isidentifier():  # A compound constant, whose definition says no more than its value.
             return Reason(text, value)
@@ -469,7 +469,7 @@ class _Explanation:
         return "no value" if value is None and not _has_none(domain) else self.system.value_text(value, domain)
 
     def _text(self, expression: Expression) -> str:
-        return "" if expression.span is None else self.system.source.slice(expression.span)
+        return "" if expression.span is None else on_one_line(self.system.source.slice(expression.span))
 
 
 def _named(text: str, value: str, because: Iterable[Reason]) -> Reason:

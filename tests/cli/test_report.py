@@ -46,11 +46,11 @@ def test_single_run_format_reports_omitted_runs(saved, capsys):
     assert run(["report", str(saved), "--format", "mermaid"]) == 0
     output = capsys.readouterr()
     assert "for 1 other run, use" in output.err
-    assert "in_order" in output.out
+    assert "mutex is violated" in output.out
     assert run(["report", str(saved), "--format", "mermaid", "--run", "2"]) == 0
     output = capsys.readouterr()
     assert output.err == ""
-    assert "mutex is violated" in output.out
+    assert "in_order" in output.out
 
 
 def test_ascii(saved, capsys):
@@ -58,7 +58,7 @@ def test_ascii(saved, capsys):
     body = capsys.readouterr().out
     assert "*" in body
     assert [line for line in body.splitlines() if not line.isascii()] == [
-        f"{SPEC} · tied · in_order", f"{SPEC} · tied · mutex",
+        f"{SPEC} · tied · mutex", f"{SPEC} · tied · in_order",
     ]  # fmt: skip
 
 

@@ -173,3 +173,33 @@ def test_an_abridged_explanation_keeps_its_roots_and_the_end_of_a_chain_of_obsta
     assert lines[1:3] == ["x  = 1", "link 11 (line 12)"]
     assert lines[7:] == ["leave is not fair", "… (-v shows all)"]
     assert "link 0" in counterexample_as_text(replace(run, unmatched=True), detail="short")
+
+
+RESTING = """protocol Resting
+process Node[{size}]:
+    var ready: bool = true
+    action rest:
+        ready = false
+        assert {assertion}
+invariant some: exists c in Node: c.ready and  # the "leader"
+    count(v in Node if v.ready) > {limit}
+"""
+
+
+def first_run(tmp_path, **parts):
+    (tmp_path / "resting.dsc").write_text(RESTING.format(**{"size": 2, "limit": 1, "assertion": "true", **parts}))
+    return dscheck.check(tmp_path / "resting.dsc").checks[0].counterexamples[0]
+
+
+def test_a_continued_formula_is_joined_without_its_comments(tmp_path):
+    assert first_run(tmp_path).why[0].text == "exists c in Node: c.ready and count(v in Node if v.ready) > 1"
+    failed = first_run(tmp_path, limit=0, assertion="ready or  # never\n            false")
+    assert failed.steps[-1].failure.endswith("ready or false")
+    assert "a and b  is false" in render(why=(Reason("a and  # saved\n    b", "false"),))
+
+
+@pytest.mark.parametrize("size", [3, 4])
+def test_an_abridged_explanation_keeps_the_deciding_count(tmp_path, size):
+    text = " ".join(counterexample_as_text(first_run(tmp_path, size=size, limit="3 / 2"), detail="short").split())
+    assert "(-v shows all)" in text
+    assert "count(v in Node if v.ready) = 1" in text

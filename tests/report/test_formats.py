@@ -278,6 +278,21 @@ def test_a_run_is_a_code_flow_step_by_step(samples):
     assert result["locations"][0]["physicalLocation"]["region"] == {"startLine": 31}
 
 
+def test_a_step_points_at_its_action_and_a_fault_at_the_property(tmp_path):
+    (tmp_path / "down.dsc").write_text("""protocol Down
+process P:
+    durable var done: bool = false
+    action finish:
+        done = true
+faults: crash up to 1 of P
+invariant alive: P.done implies up(P)
+final: true
+""")
+    (result,) = json.loads(render_report(dscheck.check(tmp_path / "down.dsc"), "sarif"))["runs"][0]["results"]
+    steps = result["codeFlows"][0]["threadFlows"][0]["locations"]
+    assert [step["location"]["physicalLocation"]["region"]["startLine"] for step in steps] == [4, 7]
+
+
 # --- github ------------------------------------------------------------------------------------
 
 
@@ -377,3 +392,18 @@ def test_golden_dot(golden):
 def test_no_graph_is_reported(samples):
     with pytest.raises(NoSuchResult, match="no state graph"):
         render_report(samples["broken"], "dot")
+
+
+@pytest.mark.parametrize("expected", ["small", "tiny"])
+def test_the_expected_violation_is_drawn_first(tmp_path, expected):
+    (tmp_path / "two.dsc").write_text(f"""protocol Two
+process P:
+    var x: 0..2 = 0
+    action up when x < 2:
+        x += 1
+invariant small: P.x < 2
+invariant tiny: P.x < 1
+final: true
+check both: expect violates {expected}
+""")
+    assert f"%% {expected} is violated" in render_report(dscheck.check(tmp_path / "two.dsc"), "mermaid")

@@ -11,7 +11,7 @@ from dscheck.report.errors import NoSuchResult
 from dscheck.report.text.assumptions import warnings_of_trace
 from dscheck.report.text.columns import printable
 from dscheck.report.text.decimal_times import with_approximation, with_decimals
-from dscheck.report.text.run_ending import violation_text
+from dscheck.report.text.run_ending import deciding_first, violation_text
 from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.report.text.spacetime_layout import drawing_order
 from dscheck.report.text.trace_explanations import explanation_lines, with_short_places
@@ -107,8 +107,7 @@ def _of_files(report: Report) -> Iterator[Figure]:
             if isinstance(result, BlockResult):
                 yield from _of_block(file, result)
             else:
-                for run in result.counterexamples:
-                    yield run_figure(file, result, run)
+                yield from (run_figure(file, result, run) for run in deciding_first(result, result.counterexamples))
     for file in report.files:  # Witnesses come last, so that including them does not renumber the other figures.
         for check in file.checks:
             yield from (run_figure(file, check, run) for run in (*check.closest, *check.witnesses))

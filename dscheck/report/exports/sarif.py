@@ -7,6 +7,7 @@ import json
 import os
 import re
 import sys
+from dataclasses import replace
 from typing import Any
 from urllib.parse import quote
 
@@ -125,11 +126,12 @@ def _physical_location(finding: Finding) -> dict[str, Any]:
 
 
 def _flow(finding: Finding, run: Counterexample) -> list[dict[str, Any]]:
-    """Return one thread flow location per step, describing its changes. All of them point at the property."""
+    """Return one thread flow location per step, with its changes. A fault has no line, so it gets the property's."""
     locations = []
     for number, step in enumerate(run.steps, start=1):
         changes = ", ".join(f"{change.variable} = {change.after}" for change in step.changes)
         description = "; ".join(part for part in (step.label, changes, step.failure) if part)
-        location = {"physicalLocation": _physical_location(finding), "message": _message(f"{number}. {description}")}
+        place = replace(finding, line=step.line, column=0) if step.line else finding
+        location = {"physicalLocation": _physical_location(place), "message": _message(f"{number}. {description}")}
         locations.append({"location": location, "executionOrder": number})
     return locations

@@ -9,7 +9,7 @@ from dscheck.host.terminal import shell_command
 from dscheck.report.text.assumptions import caveats_of_passes, notes_on_files
 from dscheck.report.text.columns import WIDTH, display_width, flow, printable, sentence_lines
 from dscheck.report.text.met_results import met_lines, setting_words, usual_settings
-from dscheck.report.text.run_ending import deciding_run, with_length
+from dscheck.report.text.run_ending import deciding_first, deciding_run, with_length
 from dscheck.report.text.status import KEY, LEFT, STATUS, Line, TextOptions, duration, headline, keyed, remarks, status
 from dscheck.report.text.style import Style, plain
 from dscheck.results.counterexample import Counterexample
@@ -157,8 +157,7 @@ def _printed_runs(check: CheckResult, options: TextOptions) -> list[Counterexamp
     unexpected = {prop.name for prop in check.properties if prop.outcome is Outcome.VIOLATED}
     runs = [run for run in check.witnesses if options.shows_met or run.property in unexpected]
     runs += (*check.closest, *check.counterexamples) if check.met is not True or options.shows_met else ()
-    deciding = deciding_run(check)
-    return sorted(runs, key=lambda run: run is not deciding)
+    return deciding_first(check, runs)
 
 
 def _runs(

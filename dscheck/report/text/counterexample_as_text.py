@@ -517,14 +517,16 @@ def _why(reasons: tuple[Reason, ...], style: Style, *, abridged: bool) -> Iterat
 def _most_telling(reasons: tuple[Reason, ...]) -> tuple[Reason, ...]:
     """Keep `_MAX_REASONS` nodes of an explanation. The children of an omitted node take its place.
 
-    The roots come first. Next are the sentences that begin or end a chain of obstacles, then the values and
-    bindings, and last the inner nodes from the top.
+    The roots come first. Next are the sentences that begin or end a chain of obstacles, and the counts with their
+    bindings. Then come the other values and bindings, and last the inner nodes from the top.
     """
 
     def ranks(nodes: Iterable[Reason], parent: tuple[int, ...]) -> Iterator[tuple[int, tuple[int, ...]]]:
         for index, node in enumerate(nodes):
             if not parent:
                 rank = 0
+            elif _is_aggregate(node) or (node.text.startswith("for ") and _has_aggregate(node)):
+                rank = 1
             elif not node.because or node.text.startswith("for ") or (len(parent) == 1 and not node.value):
                 rank = 2 if node.value else 1
             else:
@@ -540,6 +542,17 @@ def _most_telling(reasons: tuple[Reason, ...]) -> tuple[Reason, ...]:
     ranked = [place for _, place in sorted(ranks(reasons, ()))]
     kept = ranked if len(ranked) == _MAX_REASONS + 1 else ranked[:_MAX_REASONS]  # The omission would take a line too.
     return tuple(pruned(reasons, ()))
+
+
+def _is_aggregate(reason: Reason) -> bool:
+    """Whether this is a count, a sum or the like. Its elements, such as `v = Node[2]`, say nothing without it."""
+    if reason.value in {"", "true", "false"} or reason.text.isidentifier():
+        return False
+    return bool(reason.variables) or any(part.variables and part.text.isidentifier() for part in reason.because)
+
+
+def _has_aggregate(reason: Reason) -> bool:
+    return _is_aggregate(reason) or any(map(_has_aggregate, reason.because))
 
 
 def _reason_rows(reason: Reason, depth: int) -> Iterator[tuple[str, str]]:

@@ -2,6 +2,7 @@
 
 import re
 
+from dscheck.base.source import on_one_line
 from dscheck.results.counterexample import Contrast, Reason
 
 _LOCATED = re.compile(r":(?P<line>\d+) (?P<text>.*)", re.DOTALL)  # A reason that begins with its source line.
@@ -15,7 +16,7 @@ def line_last(text: str) -> str:
 
 def reason_parts(reason: Reason) -> tuple[str, str]:
     """Return the text of a reason and the words after it. A binding has none: `false for p = Node[0]`."""
-    text = line_last(reason.text)
+    text = line_last(on_one_line(reason.text))
     if text.startswith("for ") and reason.value in {"true", "false"}:
         return f"{reason.value} {text}", ""
     return text, reason.predicate

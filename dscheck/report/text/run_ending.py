@@ -1,7 +1,7 @@
 """Phrases that describe the length of a counterexample and the cycle or stuttering that ends a lasso."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from itertools import groupby
 
 from dscheck.base.wording import counted
@@ -66,3 +66,9 @@ def fairness_groups(reasons: Sequence[Reason]) -> list[tuple[str, list[str]]]:
     return [
         (value, [reason.text for reason in same]) for value, same in groupby(reasons, key=lambda reason: reason.value)
     ]
+
+
+def deciding_first(check: CheckResult, runs: Iterable[Counterexample]) -> list[Counterexample]:
+    """Move the run that decides a check before some of its other runs."""
+    deciding = deciding_run(check)
+    return sorted(runs, key=lambda run: run is not deciding)
