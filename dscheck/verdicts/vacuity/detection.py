@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.property_kinds import KINDS, Claim
+from dscheck.base.source import on_one_line
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.configuration import IMPLICIT
@@ -67,7 +68,7 @@ def cautions(
             continue
         if item is not None and _switched_off(system, item, dict(item.antecedents).get(text, TRUE)):
             continue
-        what = f"`{text}`" if text == "quiet" else f"its left side `{text}`"
+        what = f"`{text}`" if text == "quiet" else f"its left side `{on_one_line(text)}`"
         warnings.append(Caution("vacuity", f"{name}: {what} is never true", line))
     if system.starts_midway:  # The scenario has usually completed some phases of the protocol.
         warnings = [replace(warning, kind="remark", text=f"after the scenario, {warning.text}") for warning in warnings]
