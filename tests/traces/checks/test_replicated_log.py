@@ -59,6 +59,35 @@ def test_verdict_and_first_wrong_index(replicas: str, outcome: str, index: int |
     assert (finding.outcome, finding.data.get("index")) == (outcome, index)
 
 
+@pytest.mark.parametrize("option", ["finished", "complete", None])
+@pytest.mark.parametrize(
+    ("replicas", "missed"),
+    [
+        ("1a 2b 3c | 3c", "indices 1, 2,"),
+        ("1a 2b 3c 5d 6e | 6e", "indices 1 to 3, 5,"),
+        ("1a 2b 3c | 2b ! 3c", "index 1,"),
+        ("1a 2b 3c | ! 3c", None),
+        ("1a 2b 3c | 3c ! 1a 2b 3c", None),
+        ("2b 3c | 2b 3c", None),
+    ],
+)
+def test_late_start_in_a_whole_log_is_a_warning(tmp_path, replicas, missed, option) -> None:
+    records = [{"format": "dscheck-trace/1", "replicated_log": True}, *records_of(replicas)]
+    (tmp_path / "run.jsonl").write_text("".join(f"{json.dumps(one)}\n" for one in records), "utf-8")
+    report = dscheck.verify(tmp_path / "run.jsonl", **({option: True} if option else {}))
+    (finding,) = (one for one in report.traces[0].findings if one.check == CHECK)
+    assert finding.outcome == "accepted"
+    named = [one.reason.startswith("n1 ") and missed in one.reason for one in finding.warnings]
+    assert named == ([True] if missed and option else [])
+
+
+def test_late_start_is_no_warning_if_events_may_be_missing() -> None:
+    header = {"format": "dscheck-trace/1", "replicated_log": True, "gaps": True}
+    (trace,) = read_records([header, *records_of("1a 2b | 2b")], "run", ReadOptions())
+    finding = replicated_log.check(trace, VerifyOptions(finished=True))
+    assert (finding.outcome, finding.warnings) == ("accepted", ())
+
+
 @pytest.mark.parametrize(
     ("replicas", "outcome"), [("1a 2b 3c | 1a 3c", "accepted"), ("1a 3c | 1a 3x", "rejected"), ("a b | b", "unknown")]
 )
