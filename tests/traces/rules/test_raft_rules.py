@@ -14,8 +14,9 @@ RULES = (ROOT / "specs" / "rules" / "raft_rules.dsc").read_text("utf-8")
 LOGS = ROOT / "traces" / "raft"
 HEALTHY = (LOGS / "healthy.log").read_text("utf-8")
 WITHOUT_TERM = RULES.replace("wins term {term}", "wins")
-WIN = "0 stands in term 2; 1 votes for 0 in term 2; 0 wins term 2"
-WIN_WITH_OLD_ENTRY = "0 stands in term 2; 1 votes for 0 in term 2, last entry 1 of term 1; 0 wins term 2"
+COUNTED_WIN = "0 counts the vote of 1 in term 2; 0 wins term 2"
+WIN = f"0 stands in term 2; 1 votes for 0 in term 2; {COUNTED_WIN}"
+WIN_WITH_OLD_ENTRY = f"0 stands in term 2; 1 votes for 0 in term 2, last entry 1 of term 1; {COUNTED_WIN}"
 SPARE_VOTE = "2 votes for 2 in term 2; 2 votes for 0 in term 2"
 VOTE_WITH_LENGTH = "1 votes for 2 in term 1, last entry 1 of term 0"
 COMMIT = "0 commits up to 1 in term 2"
@@ -110,8 +111,8 @@ def test_planted_bug_is_rejected(tmp_path, bug, rule):
         ("1 stands in term 2; 1 votes for 0 in term 2; 1 stands in term 1", {"own_vote"}),
         ("6 stands in term 9", set()),
         ("6 votes for 0 in term 1", {"cluster_size"}),
-        ("0 wins term 1", {"elected"}),
-        ("0 stands in term 1; 0 votes for 0 in term 1; 0 wins term 1", {"elected"}),
+        ("0 wins term 1", {"elected", "counted_majority"}),
+        ("0 stands in term 1; 0 votes for 0 in term 1; 0 wins term 1", {"elected", "counted_majority"}),
         ("0 stores up to 1 in term 1; 0 commits up to 1 in term 1", {"stored_first"}),
         ("2 stores up to 1 in term 2; 1 commits up to 1 in term 2; 0 commits up to 1 in term 1", {"stored_first"}),
         (f"{WIN_WITH_OLD_ENTRY}; 1 stores up to 1 in term 2; {COMMIT}; 1 stores up to 2 in term 2", {"own_term"}),
@@ -125,6 +126,44 @@ def test_planted_bug_is_rejected(tmp_path, bug, rule):
 )
 def test_short_run_after_healthy_tests(tmp_path, lines, expected):
     assert failures(tmp_path, with_last_test(lines)) == expected
+
+
+def with_only(rule: str) -> str:
+    return re.sub(rf"^rule (?!{rule}:).*\n(?: .*\n)*", "", RULES, flags=re.MULTILINE)
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_healthy"),
+    [
+        (COUNTED_WIN, True),
+        ("0 wins term 2; 2 stands in term 3; 0 counts the vote of 1 in term 2", True),
+        ("0 wins term 2; 0 stores up to 1 in term 2; 0 counts the vote of 1 in term 2", False),
+        ("0 counts the vote of 0 in term 2; 0 wins term 2", False),
+        ("0 counts the vote of 1 in term 1; 0 wins term 2", False),
+        ("2 counts the vote of 1 in term 2; 0 wins term 2", False),
+        (f"3 starts; 0 counts the vote of 1 in term 2; {COUNTED_WIN}", False),
+    ],
+)
+def test_winner_must_count_a_majority_before_its_next_event(tmp_path, lines, is_healthy):
+    log = with_last_test(f"0 stands in term 2; {lines}")
+    assert failures(tmp_path, log, with_only("counted_majority")) == (set() if is_healthy else {"counted_majority"})
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_healthy"),
+    [
+        ("1 @1; 1 @4", False),
+        ("1 @2; 1 @4", True),  # Nobody prints index 3.
+        ("1 @4", True),
+        ("1 @1; 1 starts; 1 @4", True),
+        ("1 @1; 1 installs a snapshot; 1 @4", True),
+        ("1 @1; 2 starts; 2 installs a snapshot; 1 @4", False),
+        ("1 installs a snapshot; 1 @1; 1 @4; 1 starts; 1 installs a snapshot", False),
+    ],
+)
+def test_index_is_skipped_only_at_a_start_or_a_snapshot(tmp_path, lines, is_healthy):
+    log = only_test(f"0 stands in term 1; 0 @1; 0 @2; 0 @4; {lines}".replace("@", "applies x at index "))
+    assert failures(tmp_path, log, with_only("no_skip")) == (set() if is_healthy else {"no_skip"})
 
 
 @pytest.mark.second_tier
@@ -203,7 +242,11 @@ def test_stated_size_fails_only_for_larger_runs(tmp_path, log, expected):
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "expected"),
-    [(WIN, set()), (f"1 votes for 2 in term 2; {WIN}", {"one_vote"}), (f"{WIN}; 2 wins term 2", {"elected"})],
+    [
+        (WIN, set()),
+        (f"1 votes for 2 in term 2; {WIN}", {"one_vote"}),
+        (f"{WIN}; 2 wins term 2", {"elected", "counted_majority"}),
+    ],
 )
 def test_rules_that_the_guide_keeps_check_a_lab_with_only_elections(tmp_path, lines, expected):
     guide = (ROOT / "docs" / "raft.md").read_text("utf-8")
@@ -211,7 +254,7 @@ def test_rules_that_the_guide_keeps_check_a_lab_with_only_elections(tmp_path, li
     for kind, names in re.findall(r"^- the (event|rule)s (.*)", guide, re.MULTILINE):
         for name in re.findall(r"`(\w+)`", names):
             rules = re.sub(rf"^(?:optional )?{kind} {name}\b.*\n(?: .*\n)*", "", rules, flags=re.MULTILINE)
-    assert failures(tmp_path, only_test(f"{lines}; 0 counts the vote of 1 in term 2"), rules) == expected
+    assert failures(tmp_path, only_test(lines), rules) == expected
 
 
 @pytest.mark.parametrize("call", ["log.Printf(", "logging.info(f"])
@@ -234,5 +277,5 @@ def test_rejection_shows_only_the_events_that_decide_it(tmp_path, lines, expecte
     (tmp_path / "test.log").write_text(with_last_test(lines), "utf-8")
     (tmp_path / "rules.dsc").write_text(RULES, "utf-8")
     report = dscheck.verify(tmp_path / "test.log", rules=tmp_path / "rules.dsc", delimiter="=== RUN", order="total")
-    (finding,) = (one for one in report.traces[-1].findings if one.outcome == "rejected")
-    assert {witness.text.split()[1] for witness in finding.core} == expected
+    findings = [one for one in report.traces[-1].findings if one.outcome == "rejected"]
+    assert {witness.text.split()[1] for one in findings for witness in one.core} == expected
