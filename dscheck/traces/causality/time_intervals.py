@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dscheck.base.record import record
 from dscheck.traces.causality.columns import columns_of, int64_array, once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore
+from dscheck.traces.causality.whole_seconds import coarse_events, is_coarse_reading, second_of
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import TimeBase, Trace
@@ -72,7 +73,10 @@ def truncations(trace: Trace) -> Numbers:
     """Return for each row the resolution to which its timestamp is truncated, or 0 if it is exact."""
     columns, bases = columns_of(trace), truncated_clocks(trace)
     by_node = [bases[node].resolution if node in bases else 0 for node in columns.nodes]
-    return np.minimum(int64_array(by_node), _MAX_ERROR)[columns.node]
+    steps: Numbers = np.minimum(int64_array(by_node), _MAX_ERROR)[columns.node]
+    if is_coarse_reading(trace):
+        steps[columns.row[coarse_events(trace)]] = second_of(trace)
+    return steps
 
 
 def recorded_intervals(trace: Trace, chosen: Marks) -> Intervals:

@@ -5,12 +5,12 @@ from typing import NamedTuple
 
 from dscheck.traces.account import Cause, Subject
 from dscheck.traces.causality.known_order import is_declared_total
+from dscheck.traces.causality.whole_seconds import without_fraction
 from dscheck.traces.checks import CONFORMANCE, clock_bounds, could_precede, mutual_exclusion, single_leader, subjects_of
-from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.events.packed_events import at_nodes, packed
+from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.reading.go_cache import REPLAYED, GoCache, noticed_cache
@@ -87,16 +87,10 @@ def logged_times_suffice(trace: Trace, cache: GoCache) -> bool:
 def _overrated_lines(trace: Trace, cache: GoCache, chosen: Marks) -> set[tuple[str, int]]:
     """Return the file and line of replayed events in whole seconds, as of Go's `log`, at nodes with finer times too.
 
-    A node has one resolution, so these times would be taken as exact.
+    Even a single such line is in doubt here, since a fresh run would give it the precise time of its record.
     """
-    events = packed(trace.events)
-    second = NANOSECONDS["s"] // NANOSECONDS[trace.header.unit]
-    is_whole = events.marks("time") & (events.numbers("time") % second == 0)
-    coarse_nodes = {node for node, base in trace.time_bases.items() if base.resolution >= second}
-    doubted = chosen & is_whole & (cache.of_events(trace) > 0) & ~at_nodes(events, coarse_nodes)
-    files, codes = events.files()
-    places = zip(codes[doubted].tolist(), events.lines()[doubted].tolist(), strict=True)
-    return {(files[code], line) for code, line in places} - cache.zero_fractions
+    doubted = chosen & without_fraction(trace) & (cache.of_events(trace) > 0)
+    return {(place.file, place.line) for place in packed(trace.events).places_at(np.flatnonzero(doubted))}
 
 
 def _withheld(finding: TraceFinding) -> TraceFinding:

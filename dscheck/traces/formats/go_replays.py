@@ -7,7 +7,7 @@ its lines, but no durations, and no order against other lines. Only the times th
 
 import re
 from array import array
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.suites import Replays
@@ -29,8 +29,6 @@ _RECORD_TIME = re.compile(r'(?<="Time":) ?"[^"]*+"')
 _DOCKER = '{"log":'
 _DOCKER_TIME = re.compile(r'(?<="time":) ?"[^"]*+"')
 _TIME_IN_DOCKER = re.compile(r'(?<=\\"Time\\":) ?\\"[^\\]*+\\"')
-# A time of day or a Unix time, and its fraction if that is zero.
-_LOGGED_TIME = re.compile(r"(?::\d\d:\d\d|\b\d{10})(?P<zeros>[.,]?0{3,}+(?!\d))?")
 
 
 def find_replays(blocks: Iterable[LineBlock]) -> Replays:
@@ -135,13 +133,6 @@ def without_replay_times(block: LineBlock, replays: Replays) -> LineBlock:
         replay = replays.at(number)
         lines.append(_undated(line, replays.prefixes.get(replay)) if replay else line)
     return LineBlock("\n".join((*lines, "")).encode(), block.first_line, block.line_count)
-
-
-def lines_with_zero_fraction(block: LineBlock) -> Iterator[int]:
-    """Yield the lines whose first time is precise although it falls on a whole second."""
-    for number, line in block.lines():
-        if "000" in line and (time := _LOGGED_TIME.search(line)) and time["zeros"]:
-            yield number
 
 
 def _undated(line: str, prefix: str | None) -> str:

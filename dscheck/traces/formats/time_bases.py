@@ -118,6 +118,9 @@ def timing_of(
     if (sizes != size).any():
         events.numbers("time")[timed] = times * sizes // size
     bases = {name: _combined(name, spellings[name], size) for name in names if spellings.get(name)}
+    if every:
+        fractions = (parser.fractions.result(),)
+        bases = {name: replace(base, fractions=fractions) for name, base in bases.items()}
     if any(base.scale.startswith(LOCAL) for base in bases.values()):
         bases = _with_zones_of_nodes(bases, names, codes[timed], times_of(events)[timed] * size)
     notes = (*parser.notes(), *_assumptions(bases, (int(times.min()), int(times.max()))))
@@ -206,7 +209,8 @@ def _combined(node: str, bases: Sequence[TimeBase], size: int = 1) -> TimeBase:
     scale = scales[0] if len(scales) == 1 else f"{' and '.join(map(scale_name, scales))}{MIXED_AT}{node}"
     resolution = max(base.resolution for base in bases)
     period = max(base.period for base in bases)
-    return TimeBase(max(1, resolution // size), scale, period, all(base.may_omit_zeros for base in bases))
+    fractions = tuple(one for base in bases for one in base.fractions)
+    return TimeBase(max(1, resolution // size), scale, period, all(base.may_omit_zeros for base in bases), fractions)
 
 
 def scale_name(scale: str) -> str:

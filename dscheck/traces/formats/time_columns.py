@@ -19,8 +19,8 @@ _MAX_LENGTH = 64  # characters of a date
 
 def parsed_times(
     values: Sequence[Any], clocks: Numbers, parse: Callable[[int], int | None], *, in_seconds: bool = False
-) -> Numbers:
-    """Return the time of each value, or `ABSENT`.
+) -> tuple[Numbers, Numbers]:
+    """Return the time of each value, or `ABSENT`, and the index of the value like it that was parsed.
 
     Consecutive dates mostly differ only in their seconds. In each such run, only the first date of each clock is
     parsed, by calling `parse` with its index. The others are computed from the difference in seconds.
@@ -40,7 +40,7 @@ def parsed_times(
         if values[at] is not None and (time := parse(at)) is not None and abs(time) < -ABSENT:
             times[at] = time
     first = firsts[group]
-    return np.where(times[first] == ABSENT, ABSENT, times[first] + (seconds - seconds[first]))
+    return np.where(times[first] == ABSENT, ABSENT, times[first] + (seconds - seconds[first])), first
 
 
 def _fractional_unix_times(values: Sequence[Any]) -> tuple[Numbers, Numbers] | None:

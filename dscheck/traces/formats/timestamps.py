@@ -9,6 +9,7 @@ the omission, as in "local time without a year".
 - In `03/04/2025`, the order of day and month is ambiguous. Unless an earlier date such as `25/03/2025` has shown it,
   only the timestamps of the file's first day are read.
 - Many loggers omit trailing zeros, so the finest timestamp of a node sets the resolution of all its timestamps.
+  `causality.whole_seconds` finds the events for which that is in doubt.
 - Digits below a nanosecond are rounded away.
 """
 
@@ -23,6 +24,7 @@ from dscheck.traces.account import about_times
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
+from dscheck.traces.formats.fractions import FractionRecorder
 from dscheck.traces.formats.time_formats import in_known_layout, time_pattern
 from dscheck.traces.formats.time_layouts import FORMS, KLOG_FORM, MONTH_NAMES
 from dscheck.traces.formats.time_zones import may_abbreviate, zone_named
@@ -347,12 +349,15 @@ class TimestampParser:
         spellings: for each node and each scale and period that it uses, the finest resolution. It is the finest because
             many loggers omit trailing zeros. Integers are not included.
         offsets: the UTC offsets of the dates, such as `Z` and `+02:00`; an empty string for a date without one.
+        fractions: records the timestamps that `read` and `optional` have parsed, except integers.
     """
 
     def __init__(self, point: str | None = None, defaults: TimeDefaults = NO_DEFAULTS) -> None:
         self.defaults = defaults
         self.spellings: dict[tuple[str | None, str, int], int] = {}
         self.offsets: set[str] = set()
+        self.fractions = FractionRecorder()
+        self._resolution = 0  # of the latest timestamp that is no integer
         self._first_wrap = ""  # the first date that was moved to a later day or year
         self._point = point
         self._style: str | None = None  # "integers", "seconds" or "dates", once a timestamp has shown it
@@ -392,6 +397,7 @@ class TimestampParser:
         spelling = (minute, rest, len(fraction), str(node))
         ticks = int(second + fraction)
         if known := self._minutes.get(spelling):
+            self._resolution = known[1]
             return known[0] + ticks * known[1]
         parsed = self._date(date.string.strip())
         if len(self._minutes) >= _MAX_MINUTES:
@@ -403,6 +409,7 @@ class TimestampParser:
     def _counted(self, parsed: Timestamp, node: object) -> int:
         """Add the spelling of a timestamp to those of its node, and return its time."""
         spelling = (node if node is None else str(node), parsed.scale, parsed.period)
+        self._resolution = parsed.resolution
         if parsed.resolution < self.spellings.get(spelling, DAY):
             self.spellings[spelling] = parsed.resolution
         return parsed.time
@@ -414,18 +421,25 @@ class TimestampParser:
             TraceError: it is invalid or ambiguous.
         """
         try:
-            return self.whole(value, node)
+            return self._recorded(self.whole(value, node), value, place)
         except TimestampError as error:
             what, remedy = error.args
             raise TraceError(place, f"`{name}` holds {shortened(str(value))}, {what}", remedy) from None
 
-    def optional(self, value: Any, place: Place, node: object) -> int | None:
+    def _recorded(self, time: int, value: Any, place: Place, key: str = "") -> int:
+        """Add the value that was just parsed to `fractions`, and return its time."""
+        if self._style != "integers" and self._resolution:
+            self.fractions.add(key, str(value), self._resolution, place.file, place.line)
+        return time
+
+    def optional(self, value: Any, place: Place, node: object, key: str = "") -> int | None:
         """Parse a field that need not hold a timestamp. If it does not, return None, and say so in a note.
 
-        A date whose day cannot be read can still be compared with others of the same day.
+        A date whose day cannot be read can still be compared with others of the same day. `key` is where the line
+        has the value.
         """
         try:
-            return self.whole(value, node)
+            return self._recorded(self.whole(value, node), value, place, key)
         except TimestampError as error:
             text = str(value).strip()
             local = _DAY_AND_TIME.fullmatch(text) or _TIME_AND_DAY.fullmatch(text)
@@ -436,7 +450,8 @@ class TimestampParser:
                 if found and (elapsed := self._since_open_day(local["day"])) is not None:
                     self._must_be("dates", is_unix_time=False)
                     scale = f"{found.scale.removesuffix(NO_DATE)} on {self._open_day}"
-                    return self._counted(found._replace(time=found.time + elapsed, scale=scale, period=0), node)
+                    time = self._counted(found._replace(time=found.time + elapsed, scale=scale, period=0), node)
+                    return self._recorded(time, value, place, key)
             what, remedy = error.args
             self._first_unread = self._first_unread or (
                 f"The time at {place} is not used, nor any like it: it is {shortened(str(value))}, {what}. To use it, "

@@ -33,13 +33,11 @@ class GoCache:
     Attributes:
         omits_times: this is the second reading.
         files: the paths of those that may have a replay, by name. A path may be a `NamedText`.
-        zero_fractions: the file and line of each time such as `10:00:03.000` that the second reading has seen.
     """
 
     def __init__(self, form: str | None, options: ReadOptions) -> None:
         self.omits_times = False
         self.files: dict[str, str] = {}
-        self.zero_fractions: set[tuple[str, int]] = set()
         self._form = form
         self._options = options
         self._replays: dict[str, Replays] = {}
@@ -65,11 +63,9 @@ class GoCache:
         """Return some lines of a file as the current reading needs them."""
         if not self.omits_times or path not in self.files or self.replays(path).keeps_times:
             return block
-        from dscheck.traces.formats.go_replays import lines_with_zero_fraction, without_replay_times
+        from dscheck.traces.formats.go_replays import without_replay_times
 
-        block = without_replay_times(block, self.replays(path))
-        self.zero_fractions.update((path, line) for line in lines_with_zero_fraction(block))
-        return block
+        return without_replay_times(block, self.replays(path))
 
     def adopt(self, trace: Trace) -> None:
         """Add the replays of a converted trace or one in memory, whose logs cannot be read again."""

@@ -39,6 +39,7 @@ class EventTable:
         self._name = array("i")
         self._writer = array("i")
         self._unparsed: list[Any] = []  # the raw timestamps of the rows since the last `flush`
+        self._time_keys: list[str] = []  # where those rows have them
         self._time = array("q")  # the parsed timestamps of the earlier rows
         self._order = array("q")  # the rows with a parsed timestamp, in the order of the log
         self._is_in_order = True
@@ -48,7 +49,9 @@ class EventTable:
         self._repeats: list[int] = []
         self._scales: dict[str | None, set[str]] = defaultdict(set)
 
-    def add(self, line: int, name: str | None, writer: Writer, time: Any, fields: Mapping[str, Any]) -> None:
+    def add(
+        self, line: int, name: str | None, writer: Writer, time: Any, time_key: str, fields: Mapping[str, Any]
+    ) -> None:
         """Append an event with the fields that the rules read."""
         for key, value in fields.items():
             rows, values = self._fields[key]
@@ -58,6 +61,7 @@ class EventTable:
         self._name.append(self._names[name])
         self._writer.append(self.writers[writer])
         self._unparsed.append(time)
+        self._time_keys.append(time_key)
 
     def amend(self, record: dict[str, Any] | None, native: dict[str, Any], *, is_repeat: bool) -> None:
         """Add details to the event that was appended last.
@@ -81,6 +85,7 @@ class EventTable:
         names: Iterable[str | None],
         writers: Iterable[Writer],
         times: Iterable[Any],
+        time_key: str,
         fields: Mapping[str, Sequence[Any]],
         records: Iterable[dict[str, Any]] = (),
     ) -> None:
@@ -90,21 +95,26 @@ class EventTable:
             rows, values = self._fields[key]
             rows.extend(range(len(self._line), len(self._line) + len(lines)))
             values += column
-        self._extend(lines, map(self._names.__getitem__, names), map(self.writers.__getitem__, writers), times)
+        self._extend(
+            lines, map(self._names.__getitem__, names), map(self.writers.__getitem__, writers), times, time_key
+        )
         self._is_in_order = False
 
-    def add_times(self, lines: Sequence[int], times: Sequence[Any], *, is_in_order: bool) -> None:
+    def add_times(self, lines: Sequence[int], times: Sequence[Any], time_key: str, *, is_in_order: bool) -> None:
         """Append the timestamps of lines that are not events. Those that are written alike share a clock."""
         spellings = "\0".join(map(str, times)).translate(_NO_DIGITS).split("\0")[: len(times)]
         clocks = {spelling: self.writers[(("", spelling),)] for spelling in dict.fromkeys(spellings)}
-        self._extend(lines, [_NO_EVENT] * len(lines), map(clocks.__getitem__, spellings), times)
+        self._extend(lines, [_NO_EVENT] * len(lines), map(clocks.__getitem__, spellings), times, time_key)
         self._is_in_order &= is_in_order
 
-    def _extend(self, lines: Sequence[int], names: Iterable[int], writers: Iterable[int], times: Iterable[Any]) -> None:
+    def _extend(
+        self, lines: Sequence[int], names: Iterable[int], writers: Iterable[int], times: Iterable[Any], time_key: str
+    ) -> None:
         self._line.fromlist(list(lines))
         self._name.fromlist(list(names))
         self._writer.fromlist(list(writers))
         self._unparsed += times
+        self._time_keys += [time_key] * len(lines)
 
     def flush(self, listed: Sequence[int] = ()) -> None:
         """Parse the new timestamps. They must be in order, since a date may omit its day or its year.
@@ -123,15 +133,19 @@ class EventTable:
         writers = np.array(self._writer[start:], np.int64)[order]
 
         def parse(at: int) -> int | None:
-            return self.times.optional(values[at], Place(self._file, lines.item(order[at])), writers.item(at))
+            row = order.item(at)
+            place = Place(self._file, lines.item(row))
+            return self.times.optional(values[at], place, writers.item(at), self._time_keys[row])
 
         times = np.empty(len(lines), np.int64)
         # In a layout such as `%Y:%m:%d`, the day would be mistaken for seconds, so each date is parsed.
         clocks = np.arange(len(lines)) if self.times.defaults.layout else writers
-        times[order] = parsed_times(values, clocks, parse, in_seconds=self.times.defaults.unit in (None, "s"))
+        times[order], models = parsed_times(values, clocks, parse, in_seconds=self.times.defaults.unit in (None, "s"))
+        self.times.fractions.add_alike(lines[order], lines[order[models]])
         self._time.frombytes(times.tobytes())
         self._order.frombytes((order.astype(np.int64) + start).tobytes())
         self._unparsed.clear()
+        self._time_keys.clear()
         self._is_in_order = True
 
     def used_writers(self, *, only_events: bool) -> list[int]:

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from dscheck.traces.account import Assumption, AssumptionKind
+from dscheck.traces.causality.whole_seconds import times_along_lines
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, TimeBase, Trace
 from dscheck.traces.events.packed_events import ABSENT, marks_of, packed
@@ -37,6 +38,7 @@ def in_order_of_lines(trace: Trace, logs: Mapping[tuple[str, str], str]) -> Trac
         members = np.flatnonzero(node == code)
         times = events.numbers("time")[members]
         times = times[np.maximum.accumulate(np.where(times == ABSENT, 0, np.arange(len(times))))]
+        times = times_along_lines(trace, members, times)
         latest: dict[int, int] = {}  # A node keeps the order of its lines, even if its clock steps back.
         for at, (writer, time) in enumerate(zip(own_node[members].tolist(), times.tolist(), strict=True)):
             times[at] = latest[writer] = max(time, latest.get(writer, time))

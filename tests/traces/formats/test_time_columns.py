@@ -24,5 +24,5 @@ def test_unix_times_agree_with_the_parser(values):
     expected = [alone.optional(value, place, "n1") for value in values]
     parser = TimestampParser(".")
     clocks = np.zeros(len(values), np.int64)
-    times = parsed_times(values, clocks, lambda at: parser.optional(values[at], place, "n1"), in_seconds=True)
+    times, _ = parsed_times(values, clocks, lambda at: parser.optional(values[at], place, "n1"), in_seconds=True)
     assert (times.tolist(), parser.spellings) == (expected, alone.spellings)
