@@ -142,6 +142,31 @@ class Deadline:
 NO_DEADLINE = Deadline(None)
 
 
+_starting: dict[object, tuple[int, float]] = {}  # For each thread that has yet to run, its creator and the time.
+
+
+def start_thread(run: Callable[[], object]) -> None:
+    """Start a daemon thread without waiting for it, as `Thread.start` does for milliseconds under load.
+
+    Before Python 3.12, a new thread has the ID of its creator until it runs, and would receive the exception by which
+    `guarded` interrupts the creator. That interrupt therefore waits.
+    """
+
+    def announce_and_run() -> None:
+        del _starting[token]
+        run()
+
+    token = object()
+    _starting[token] = threading.get_ident(), time.monotonic()
+    _thread.start_new_thread(announce_and_run, ())
+
+
+def _is_starting_another(thread: int) -> bool:
+    """Return whether a thread has created one that has yet to run. After Ctrl-C or a fork, it may never run."""
+    recently = time.monotonic() - _RETRY_SECONDS
+    return any(creator == thread and created > recently for creator, created in _starting.copy().values())
+
+
 @contextmanager
 def guarded(limits: Limits, clock: Callable[[], float] = time.monotonic, *, has_grace: bool = True) -> Iterator[None]:
     """Interrupt this thread when the block exceeds `limits.timeout`, measured by `clock`, or `limits.max_memory`.
@@ -168,7 +193,7 @@ def guarded(limits: Limits, clock: Callable[[], float] = time.monotonic, *, has_
             over.wait(_RETRY_SECONDS if is_sent else _MIN_POLL_SECONDS)
 
     try:
-        _thread.start_new_thread(watch, ())  # `Thread.start` waits for the thread, which takes milliseconds under load.
+        start_thread(watch)
         yield
     finally:
         active = False  # First, because a pending interrupt can skip the next lines.
@@ -210,7 +235,7 @@ def _interrupt(thread: int, reason: type[OutOfTime | OutOfMemory]) -> bool:
     import ctypes  # Rarely needed, and slow to import.
 
     send = ctypes.pythonapi.PyThreadState_SetAsyncExc
-    if is_in_fragile_call(sys._current_frames().get(thread)):
+    if is_in_fragile_call(sys._current_frames().get(thread)) or _is_starting_another(thread):
         return False
     send(ctypes.c_ulong(thread), ctypes.py_object(reason))
     return True

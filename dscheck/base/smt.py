@@ -5,13 +5,12 @@ never uses it. z3 also replaces the SIGINT handler while it solves, unless the s
 Every solver sets that parameter, and `check` keeps long queries responsive instead.
 """
 
-import _thread
 import threading
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, TypeVar
 
-from dscheck.base.limits import Deadline
+from dscheck.base.limits import Deadline, start_thread
 
 _POLL_SECONDS = 0.02
 _NO_TIMEOUT = 2**32 - 1
@@ -135,7 +134,7 @@ def _interruptible(
             finished.set()
 
     try:
-        _thread.start_new_thread(run, ())
+        start_thread(run)
         while not finished.wait(_POLL_SECONDS):
             if not all(deadline.left for deadline in deadlines):
                 cancel()

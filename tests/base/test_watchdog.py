@@ -1,6 +1,7 @@
 """Limits and Ctrl-C take effect before the search starts and inside a single state."""
 
 import signal
+import sys
 import threading
 import time
 
@@ -186,3 +187,27 @@ def test_limit_waits_until_the_solver_has_counted_a_reference(counting, monkeypa
     with pytest.raises(limits.OutOfTime), limits.guarded(Limits(timeout=1), clock=is_inside.is_set):
         work()
     assert counted
+
+
+def test_a_limit_waits_while_its_thread_starts_another(monkeypatch):
+    """The new thread still has the ID of its creator, so it would receive the exception."""
+    unstarted = []
+    monkeypatch.setattr(limits._thread, "start_new_thread", lambda run, _: unstarted.append(run))
+    monkeypatch.setattr(limits, "_RETRY_SECONDS", 1e6)
+    monkeypatch.setattr(limits, "_starting", {})
+    limits.start_thread(lambda: None)
+    assert not limits._interrupt(threading.get_ident(), limits.OutOfTime)
+    unstarted[0]()
+    assert not limits._is_starting_another(threading.get_ident())
+
+
+@pytest.mark.second_tier
+def test_a_limit_never_surfaces_in_a_solver_thread(monkeypatch):
+    ignored = []
+    monkeypatch.setattr(sys, "unraisablehook", ignored.append)
+    for _ in range(12):
+        with limits.for_at_most(0.01):
+            while True:
+                smt._interruptible(lambda: sum(range(200)), lambda: None, ())
+                sum(range(2000))
+    assert ignored == []

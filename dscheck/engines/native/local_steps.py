@@ -1,6 +1,5 @@
 """Local steps in the C interpreter: the binding of `runtime/c/program/local_steps.c`."""
 
-import _thread
 import ctypes
 import threading
 import time
@@ -9,7 +8,7 @@ from contextlib import suppress
 from functools import cache
 from itertools import islice
 
-from dscheck.base.limits import memory_limit
+from dscheck.base.limits import memory_limit, start_thread
 from dscheck.engines.effort import report_effort
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.local_steps import Batch, Input, Local, LocalStep, LocalStepper, Outcome
@@ -36,7 +35,7 @@ class _Interruptible:
     def run(self, call: Callable[[ctypes.c_int], bool]) -> bool:
         if self._is_slice_over:
             self._is_slice_over.value = False
-            _thread.start_new_thread(self._end_slice, ())  # `Thread.start` takes milliseconds under load.
+            start_thread(self._end_slice)
         return call(self._is_slice_over) or (bool(self._is_slice_over) and self._in_thread(call))
 
     def _end_slice(self) -> None:
@@ -55,7 +54,7 @@ class _Interruptible:
                 done.set()
 
         try:
-            _thread.start_new_thread(work, ())
+            start_thread(work)
             while not done.wait(_SLICE):
                 report_effort()
         finally:
