@@ -15,7 +15,7 @@ from typing import NamedTuple
 from dscheck.base.record import mutable
 from dscheck.base.wording import listed
 from dscheck.model.analysis.read_sets import writes_in
-from dscheck.model.analysis.vote_requests import incremented_by, requests_for
+from dscheck.model.analysis.vote_requests import VoteRequests, incremented_by
 from dscheck.model.domains import Value
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Write
 from dscheck.model.expressions import Expression
@@ -48,8 +48,12 @@ class Reuse(NamedTuple):
 def old_vote_reasons(system: System, run: Run) -> tuple[Reason, ...]:
     """Describe the last quorum of a counterexample that needs old votes, if there is one."""
     reuses: list[Reuse] = []
-    for quorum in system.quorums:
-        reuses += reuses_in(system, run, quorum, requests_for(system, quorum), with_retransmissions=True)
+    quorums = quorums_in(system, run)
+    if not quorums:
+        return ()
+    analysis = VoteRequests(system)
+    for quorum in quorums:
+        reuses += reuses_in(system, run, quorum, analysis.requests_for(quorum), with_retransmissions=True)
     if not reuses:
         return ()
     last = max(reuses, key=lambda reuse: reuse.step)
@@ -58,6 +62,13 @@ def old_vote_reasons(system: System, run: Run) -> tuple[Reason, ...]:
         f"from before step {last.asked + 1} asked again; votes are not consumed"
     )
     return (Reason(text, ""),)
+
+
+def quorums_in(system: System, run: Run) -> list[QuorumGuard]:
+    """Return the heads of the quorum handlers that a run executes."""
+    heads = (system.rules[step.rule].quorum for step in run.steps)
+    executed = {head.span for head in heads if head}
+    return [quorum for quorum in system.quorums if quorum.span in executed]
 
 
 def reuses_in(

@@ -7,13 +7,14 @@ from itertools import count
 import pytest
 
 import dscheck
-from dscheck.base.options import CheckOptions
+from dscheck.base.options import CheckOptions, Limits
 from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.analysis import read_spec
 from dscheck.model.plans import plans_of
 from dscheck.pipeline import check_text
 from dscheck.pipeline.check import lower_plan
+from dscheck.verdicts.running_check import RunningCheck
 from dscheck.verdicts.vacuity import reused_votes
 from tests.support.fixtures.manual import ROOT
 from tests.support.oracles.tlc import plan_of
@@ -252,3 +253,37 @@ def test_shipped_spec_gets_no_remark(path):
     for plan in plans_of(checked, {}):
         if not plan.every and not isinstance(plan.expectation, syntax.ExpectViolates):
             assert reused_votes.reused_votes(lower_plan(checked, plan)) == (), plan.name
+
+
+def phases(number):
+    """Return a spec with a quorum handler for each of many phases."""
+    messages = "".join(f"message Ask{n}, Ok{n}\n" for n in range(number))
+    answers = "".join(f"    on Ask{n}:\n        send Ok{n} to Boss\n" for n in range(number))
+    handlers = "".join(
+        f"    on 2 Ok{n} when phase == {n}:\n        phase = {(n + 1) % number}\n"
+        f"        send Ask{(n + 1) % number} to Node\n"
+        for n in range(number)
+    )
+    boss = f"process Boss:\n    var phase: 0..{number} = 0\n    on start:\n        send Ask0 to Node\n{handlers}"
+    return f"protocol Phases\n{messages}process Node[2]:\n{answers}{boss}"
+
+
+def test_compiling_many_handlers_counts_as_work(monkeypatch):
+    compiled = []
+    compile_rule = reused_votes.Steps._compiled
+    monkeypatch.setattr(reused_votes.Steps, "_compiled", lambda *given: compiled.append(1) or compile_rule(*given))
+    system = lower_plan(*plan_of(phases(60)))
+    reused_votes.reused_votes(system)
+    assert 0 < len(compiled) < len(system.rules) / 2
+
+
+def test_the_time_limit_ends_the_search_for_a_remark_and_keeps_the_verdict(monkeypatch):
+    def endless(*_):
+        while True:
+            time.sleep(0.01)
+
+    monkeypatch.setattr(reused_votes, "reused_votes", endless)
+    monkeypatch.setattr(RunningCheck, "remaining_limits", lambda _: Limits(timeout=2))
+    text = phases(1).replace("phase = 0\n        send Ask0 to Node", "phase = 1") + "final: true\n"
+    [check] = check_text(text, CheckOptions()).checks
+    assert check.met

@@ -4,58 +4,85 @@ A *request* is a message whose handler sends the vote, or enables the action or 
 another process set relays as a request. Both analyses are syntactic, and no verdict depends on them.
 """
 
-from dscheck.model.analysis.read_sets import read_by, writes_in, written_by
+from dscheck.base.record import record
+from dscheck.model.analysis.read_sets import read_by, writes_in
 from dscheck.model.analysis.traversal import conjuncts, effects_in, free_names
 from dscheck.model.effects import Effect, LetIn, Write
 from dscheck.model.expressions import Apply, Literal, Narrow, Read
 from dscheck.model.system import QuorumGuard, Rule, System
 
 
-def requests_for(system: System, quorum: QuorumGuard) -> frozenset[str]:
-    """Return the kinds of message that are requests for the votes of a handler."""
-    sends = [(rule, _kinds_sent(rule)) for rule in system.rules if not rule.is_fault]
-    declared = {variable.name for variable in system.variables if variable.role in {"variable", "timer"}}
-    enabling: set[str] = set()
-    for rule, kinds in sends:
-        if rule.kind in {"action", "timeout"} and quorum.vote in kinds:
-            conditions = (rule.guard, *(parameter.over for parameter in rule.parameters))
-            enabling |= declared & read_by(system, conditions)
-    handlers = [(rule, kinds) for rule, kinds in sends if rule.kind in {"arrival", "quorum"}]
-    requests = {rule.about for rule, kinds in handlers if quorum.vote in kinds or enabling & written_by(rule.body)}
-    relays = [(rule.about, kinds) for rule, kinds in handlers if rule.process != quorum.receiver]
-    while relayed := {handled for handled, kinds in relays if kinds & requests} - requests:
-        requests |= relayed
-    return frozenset(requests)
+@record
+class _RuleSummary:
+    """The kinds of message that a rule may send, and the variables that it may write, increment and reset."""
+
+    rule: Rule
+    sent: frozenset[str]
+    written: frozenset[str]
+    incremented: frozenset[str]
+    reset: frozenset[str]
 
 
-def may_ask_again(system: System, quorum: QuorumGuard) -> bool:
-    """Return whether some step may ask for the votes of a handler without increasing a round number."""
-    if quorum.runs_once:
+def _summary_of(rule: Rule) -> _RuleSummary:
+    writes = writes_in(rule.body)
+    return _RuleSummary(
+        rule,
+        sent=frozenset(_kinds_sent(rule)),
+        written=frozenset(write.variable for write in writes),
+        incremented=frozenset(filter(None, map(incremented_by, rule.body))),
+        reset=frozenset(write.variable for write in writes if _may_reset(write)),
+    )
+
+
+class VoteRequests:
+    """Both analyses for the handlers of one system, whose rules are traversed only once."""
+
+    def __init__(self, system: System) -> None:
+        self._system = system
+        self._summaries = [_summary_of(rule) for rule in system.rules if not rule.is_fault]
+        self._declared = {variable.name for variable in system.variables if variable.role in {"variable", "timer"}}
+
+    def requests_for(self, quorum: QuorumGuard) -> frozenset[str]:
+        """Return the kinds of message that are requests for the votes of a handler."""
+        enabling: set[str] = set()
+        for one in self._summaries:
+            if one.rule.kind in {"action", "timeout"} and quorum.vote in one.sent:
+                conditions = (one.rule.guard, *(parameter.over for parameter in one.rule.parameters))
+                enabling |= self._declared & read_by(self._system, conditions)
+        handlers = [one for one in self._summaries if one.rule.kind in {"arrival", "quorum"}]
+        requests = {one.rule.about for one in handlers if quorum.vote in one.sent or enabling & one.written}
+        receiver = quorum.receiver
+        relays = [one for one in handlers if one.rule.process != receiver]
+        while relayed := {one.rule.about for one in relays if one.sent & requests} - requests:
+            requests |= relayed
+        return frozenset(requests)
+
+    def may_ask_again(self, quorum: QuorumGuard) -> bool:
+        """Return whether some step may ask for the votes of a handler without increasing a round number."""
+        if quorum.runs_once:
+            return False
+        requests = self.requests_for(quorum)
+        guard_variables = read_by(self._system, quorum.when)
+        receiver = quorum.receiver
+        own = [one for one in self._summaries if one.rule.process == receiver]
+        round_numbers = self._compared_with_votes(quorum).difference(*(one.reset for one in own))
+        for one in own:
+            if one.incremented & round_numbers:
+                continue
+            if one.sent & requests:
+                return True
+            may_ask = quorum.vote in one.sent or (one.sent and not round_numbers)
+            if may_ask and guard_variables & one.written:
+                return True
         return False
-    requests = requests_for(system, quorum)
-    guard_variables = read_by(system, quorum.when)
-    rules = [rule for rule in system.rules if rule.process == quorum.receiver and not rule.is_fault]
-    round_numbers = _round_numbers(system, quorum, rules)
-    for rule in rules:
-        if any(incremented_by(effect) in round_numbers for effect in rule.body):
-            continue
-        kinds = _kinds_sent(rule)
-        if kinds & requests:
-            return True
-        may_ask = quorum.vote in kinds or (kinds and not round_numbers)
-        if may_ask and guard_variables & written_by(rule.body):
-            return True
-    return False
 
-
-def _round_numbers(system: System, quorum: QuorumGuard, rules: list[Rule]) -> frozenset[str]:
-    """Return the variables that the guard equates with a field of the votes, and that no rule resets."""
-    compared: set[str] = set()
-    for part in conjuncts(quorum.when):
-        if isinstance(part, Apply) and part.operator == "==" and free_names(part) - {"self"}:
-            compared |= read_by(system, tuple(side for side in part.arguments if isinstance(side, Read)))
-    reset = {write.variable for rule in rules for write in writes_in(rule.body) if _may_reset(write)}
-    return frozenset(compared - reset)
+    def _compared_with_votes(self, quorum: QuorumGuard) -> set[str]:
+        """Return the variables that the guard equates with a field of the votes."""
+        compared: set[str] = set()
+        for part in conjuncts(quorum.when):
+            if isinstance(part, Apply) and part.operator == "==" and free_names(part) - {"self"}:
+                compared |= read_by(self._system, tuple(side for side in part.arguments if isinstance(side, Read)))
+        return compared
 
 
 def _may_reset(write: Write) -> bool:

@@ -13,8 +13,8 @@ from random import Random
 from dscheck.base.explanation_errors import explanatory
 from dscheck.base.property_kinds import Claim
 from dscheck.base.wording import counted
-from dscheck.explanations.old_votes import Reuse, reuses_in
-from dscheck.model.analysis.vote_requests import may_ask_again, requests_for
+from dscheck.explanations.old_votes import Reuse, quorums_in, reuses_in
+from dscheck.model.analysis.vote_requests import VoteRequests
 from dscheck.model.constraints import restricted_rules
 from dscheck.model.domains import Set
 from dscheck.model.expressions import Literal
@@ -33,6 +33,8 @@ _STEPS_PER_RUN = 150
 _WORK = 5000
 _BOUNDS_PER_UNIT = 16  # of a zone that a transition updates
 _EVENTS_PER_UNIT = 2  # messages that it sends or receives
+_DECLARATIONS_PER_UNIT = 8  # rules and variables of the system, for each rule that is compiled
+_MAX_HANDLERS = 200  # A system with more has no work left for a run once its rules are compiled.
 _FEW_VOTERS = 5  # With more, a single step that tries every quorum can take seconds.
 _SAMPLED_QUORUMS = 4
 _DELIVERY_WEIGHTS = (100, 10, 1)  # The runs take turns. Prompt deliveries complete rounds, and slow ones abandon them.
@@ -43,13 +45,14 @@ _LOOP_PROBABILITY = 0.3
 @explanatory
 def reused_votes(system: System, max_depth: int | None = None) -> Iterator[Caution]:
     """Yield at most one remark, preferably on votes that have already formed a quorum."""
-    handlers = [(quorum, requests_for(system, quorum)) for quorum in system.quorums if may_ask_again(system, quorum)]
-    if not handlers:
+    analysis = VoteRequests(system)
+    if not any(map(analysis.may_ask_again, system.quorums[:_MAX_HANDLERS])):
         return
     system = replace(system, rules=_affordable_rules(system))
     found: list[Reuse] = []
     for run in _RandomRuns(system, max_depth):
-        for quorum, requests in handlers:
+        for quorum in filter(analysis.may_ask_again, quorums_in(system, run)):
+            requests = analysis.requests_for(quorum)
             found += (reuse for reuse in reuses_in(system, run, quorum, requests) if _may_mislead(system, reuse))
         if any(reuse.formed_quorum for reuse in found):
             break
@@ -114,7 +117,9 @@ class _RandomRuns:
         self._system = system
         self._work_left = _WORK
         self._zone_slot = layout_of(system).base.get(ZONE)
-        self._attempt_work = [_attempt_work(system, rule) for rule in system.rules]
+        self._attempt_work = _attempt_work(system)
+        self._compilation_work = (len(system.rules) + len(system.variables)) // _DECLARATIONS_PER_UNIT
+        self._compiled: set[int] = set()
         self._random = Random(0)  # noqa: S311  (nothing secret)
         self._steps = Steps(system)
         self._enabled = cache(self._find_enabled)  # The runs of a small system repeat the same few states.
@@ -159,6 +164,9 @@ class _RandomRuns:
         return None
 
     def _find_enabled(self, rule: int, state: State) -> list[Transition]:
+        if rule not in self._compiled:
+            self._compiled.add(rule)
+            self._work_left -= self._compilation_work
         self._work_left -= self._attempt_work[rule]
         _, bounds = EMPTY_ZONE if self._zone_slot is None else state[self._zone_slot]
         steps = []
@@ -171,9 +179,13 @@ class _RandomRuns:
         return steps
 
 
-def _attempt_work(system: System, rule: Rule) -> int:
-    """Return the work of testing a rule. It tries every set of senders if a handler reads its ordinary votes."""
-    return max((_sender_sets(other) for other in system.rules if other.tally and other.about == rule.about), default=1)
+def _attempt_work(system: System) -> list[int]:
+    """Return the work of testing each rule. It tries every set of senders if a handler reads its ordinary votes."""
+    by_vote: dict[str, int] = {}
+    for rule in system.rules:
+        if rule.tally:
+            by_vote[rule.about] = max(by_vote.get(rule.about, 1), _sender_sets(rule))
+    return [by_vote.get(rule.about, 1) for rule in system.rules]
 
 
 def _weight(rule: Rule, delivery_weight: int) -> float:
