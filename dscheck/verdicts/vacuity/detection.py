@@ -247,20 +247,23 @@ def _never(rule: Rule) -> str:
 
 
 def _unused_branches(system: System, exploration: Exploration, near_misses: _Details) -> list[Caution]:
-    """Warn about branches that are never taken although their step runs."""
+    """Warn about branches that are never taken although their step runs, unless an invariant forbids them."""
     warnings = []
     for number, places in enumerate(system.branches):
         if places is None:
             continue
-        then, otherwise = places
         taken = exploration.branches[2 * number]
         passed = exploration.branches[2 * number + 1]
-        if not taken and passed:
+        is_else = bool(taken)
+        place = places[is_else]
+        if bool(taken) == bool(passed) or place is None:
+            continue
+        from dscheck.verdicts.vacuity.monitor_branches import is_monitor
+
+        if not is_monitor(system, number, is_else=is_else):
+            text = "this else branch never runs" if is_else else "this branch never runs"
             detail = near_misses().of_branch(number) if near_misses else ""
-            warnings.append(Caution("vacuity", "this branch never runs", system.source.line_of(then), detail))
-        if not passed and taken and otherwise is not None:
-            detail = near_misses().of_branch(number) if near_misses else ""
-            warnings.append(Caution("vacuity", "this else branch never runs", system.source.line_of(otherwise), detail))
+            warnings.append(Caution("vacuity", text, system.source.line_of(place), detail))
     return warnings
 
 
