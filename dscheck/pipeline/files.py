@@ -40,6 +40,8 @@ from dscheck.verdicts.block_results import (
 from dscheck.verdicts.check_results import skipped_result, with_resume_command
 from dscheck.verdicts.expectations import end_text
 from dscheck.verdicts.vacuity.detection import ambiguous_settings
+from dscheck.verdicts.vacuity.initial_goals import InitialGoals
+from dscheck.verdicts.vacuity.unordered_values import unordered_iterations
 from dscheck.version import version
 
 if TYPE_CHECKING:
@@ -355,6 +357,7 @@ def _check_all(
     checked: CheckedSpec, ready: Iterable[_LoweredCheck], blocks: ProofCache, run: _FileRun
 ) -> Iterator[CheckResult]:
     options = run.options
+    goals = InitialGoals(checked, options, lower_plan)
     for number, lowered in enumerate(ready, start=1):
         plan, system = lowered.plan, lowered.system
         if run.is_interrupted and not isinstance(system, CheckResult):
@@ -368,10 +371,12 @@ def _check_all(
             try:
                 with noting_explanation_errors() as notes:
                     result = run_check(checked, plan, system, blocks, own_options, run.observer, lowered.seconds)
-                result = replace(result, notes=(*result.notes, *notes))
+                trivial_goals = goals.warnings(plan, system, result)
+                result = replace(result, notes=(*result.notes, *notes), warnings=(*trivial_goals, *result.warnings))
             except KeyboardInterrupt as interrupt:  # The results of earlier checks are still reported.
                 reason = end_text(end_of(interrupt), options.limits)
                 result = skipped_result(checked, plan, options, reason, interrupt)
             run.is_interrupted = result.interrupted
-            result = replace(result, warnings=(*ambiguous_settings(checked, plan), *result.warnings))
+            ambiguities = (*ambiguous_settings(checked, plan), *unordered_iterations(checked, plan.configuration))
+            result = replace(result, warnings=(*ambiguities, *result.warnings))
             yield with_resume_command(result, options)

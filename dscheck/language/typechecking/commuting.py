@@ -6,7 +6,7 @@ counters that the loop does not read, assign a loop-invariant value, and send to
 checked as if they were inlined.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import field, replace
 
 from dscheck.base.diagnostics import Label
@@ -40,11 +40,11 @@ class Write:
 
     how: str
     span: Span
-    value: object = None  # For "set": the result of `_Frame.invariant_value`.
+    value: object = None  # For "set": the result of `Frame.invariant_value`.
 
 
 @record
-class _Frame:
+class Frame:
     """The body of the loop, or of a helper that it calls.
 
     Attributes:
@@ -71,7 +71,7 @@ class _Frame:
         names = [self.invariant_value(part) for part in walk(node) if isinstance(part, syntax.Name)]
         return None if None in names else (node, *names)
 
-    def bind(self, name: syntax.Identifier, value: object) -> "_Frame":
+    def bind(self, name: syntax.Identifier, value: object) -> "Frame":
         """Return this frame with an additional name."""
         return replace(self, values={**self.values, name.name: value})
 
@@ -81,6 +81,8 @@ class Effects:
     """The read and write sets of a loop body.
 
     Attributes:
+        text: Returns the source text of a node.
+        special_rule: Sees each statement and assignment first, and returns whether it has collected its effects.
         writes: The writes to each variable. A timer counts as a variable named `timer t`.
         reads: Variables read as a whole, or at an index other than the loop variable.
         own_reads: Variables read at the index of the loop variable.
@@ -90,6 +92,8 @@ class Effects:
         fault: The first statement that never commutes, and the reason.
     """
 
+    text: Callable[[syntax.Node], str]
+    special_rule: "Callable[[syntax.Node, Frame, Effects], bool] | None" = None
     writes: dict[str, list[Write]] = field(default_factory=dict)
     reads: set[str] = field(default_factory=set)
     own_reads: set[str] = field(default_factory=set)
@@ -106,10 +110,10 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
     if (process is None and not values) or isinstance(plain(over), List):
         return
     name = loop.binder.name.name
-    effects = Effects()
-    _collect_block(ctx, loop.body, _Frame(ctx.tables, frozenset({name}), {name: None}), effects)
-    error = effects.fault or _conflict(effects, effects.reads)
-    conflict = error or _conflict(effects, effects.tolerated_reads)
+    effects = Effects(ctx.text)
+    collect_block(loop.body, Frame(ctx.tables, frozenset({name}), {name: None}), effects)
+    error = effects.fault or first_conflict(effects, effects.reads)
+    conflict = error or first_conflict(effects, effects.tolerated_reads)
     if conflict is None:
         return
     span, why = conflict
@@ -135,7 +139,7 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
         ctx.findings.warning("DS0411", message, span, why, related=tuple(related), advice=advice, note=note)
 
 
-def _conflict(effects: Effects, reads: set[str]) -> tuple[Span, str] | None:
+def first_conflict(effects: Effects, reads: set[str]) -> tuple[Span, str] | None:
     """Return the first write that conflicts with another iteration, and the reason."""
     for variable, writes in effects.writes.items():
         kinds = {write.how for write in writes}
@@ -156,61 +160,64 @@ def _conflict(effects: Effects, reads: set[str]) -> tuple[Span, str] | None:
     return None
 
 
-def _collect_block(ctx: Context, block: syntax.Block, frame: _Frame, effects: Effects) -> None:
+def collect_block(block: syntax.Block, frame: Frame, effects: Effects) -> None:
+    """Add the reads and writes of some statements to `effects`."""
     for statement in block:
-        _collect_statement(ctx, statement, frame, effects)
+        if not (effects.special_rule and effects.special_rule(statement, frame, effects)):
+            _collect_statement(statement, frame, effects)
         if isinstance(statement, syntax.LocalValue):
             frame = frame.bind(statement.name, frame.invariant_value(statement.value))
 
 
-def _collect_statement(ctx: Context, node: syntax.Statement, frame: _Frame, effects: Effects) -> None:
+def _collect_statement(node: syntax.Statement, frame: Frame, effects: Effects) -> None:
     match node:
         case syntax.Assignments(items):
             for item in items:
-                _collect_assignment(item, frame, effects)
+                if not (effects.special_rule and effects.special_rule(item, frame, effects)):
+                    _collect_assignment(item, frame, effects)
         case syntax.Send(_, arguments, target):
             for argument in (*arguments, target):
-                _collect_reads(argument, frame, effects)
+                collect_reads(argument, frame, effects)
             if not frame.is_element(target):
                 effects.fault = effects.fault or (
                     node.span,
-                    f"messages of several iterations to `{ctx.text(target)}` could queue in any order",
+                    f"messages of several iterations to `{effects.text(target)}` could queue in any order",
                 )
         case syntax.StartTimer() | syntax.StopTimer() if node.index is not None and frame.is_element(node.index):
-            _collect_reads(node, frame, effects)
+            collect_reads(node, frame, effects)
             effects.writes.setdefault(f"timer {node.timer.name}", []).append(Write("own", node.span))
         case syntax.StartTimer(timer, duration):
-            _collect_reads(node.index or (), frame, effects)
+            collect_reads(node.index or (), frame, effects)
             if duration is not None or node.until is not None:
                 why = f"the last iteration would decide the duration of `{timer.name}`"
                 effects.fault = effects.fault or (node.span, why)
             effects.writes.setdefault(f"timer {timer.name}", []).append(Write("start", node.span))
         case syntax.StopTimer(timer):
-            _collect_reads(node.index or (), frame, effects)
+            collect_reads(node.index or (), frame, effects)
             effects.writes.setdefault(f"timer {timer.name}", []).append(Write("stop", node.span))
         case syntax.EmitEvent(label):
             why = f"the `{label.name}` events would be ordered relative to each other and to sends"
             effects.fault = effects.fault or (node.span, why)
         case syntax.Assert(value) | syntax.Require(value) | syntax.LocalValue(_, value):
-            _collect_reads(value, frame, effects)
+            collect_reads(value, frame, effects)
         case syntax.InvokeOperation() | syntax.Respond():
             effects.fault = effects.fault or (node.span, "the operations would be ordered relative to each other")
         case syntax.CallHelper():
-            _collect_helper(ctx, node, frame, effects)
+            _collect_helper(node, frame, effects)
         case syntax.If(branches, otherwise):
             for condition, block in branches:
-                _collect_reads(condition, frame, effects)
-                _collect_block(ctx, block, frame, effects)
-            _collect_block(ctx, otherwise or (), frame, effects)
+                collect_reads(condition, frame, effects)
+                collect_block(block, frame, effects)
+            collect_block(otherwise or (), frame, effects)
         case syntax.For(binder, body) | syntax.Choose(binder, body):
-            _collect_reads(binder.over, frame, effects)
-            _collect_block(ctx, body, frame.bind(binder.name, None), effects)
+            collect_reads(binder.over, frame, effects)
+            collect_block(body, frame.bind(binder.name, None), effects)
         case syntax.Defer() | syntax.Pass() | syntax.Return():
             pass
 
 
-def _collect_helper(ctx: Context, call: syntax.CallHelper, frame: _Frame, effects: Effects) -> None:
-    _collect_reads(call.arguments, frame, effects)
+def _collect_helper(call: syntax.CallHelper, frame: Frame, effects: Effects) -> None:
+    collect_reads(call.arguments, frame, effects)
     expansion = frame.tables.call.get(id(call))
     if not isinstance(expansion, Expansion) or not isinstance(expansion.declaration, syntax.Helper):
         return
@@ -224,16 +231,16 @@ def _collect_helper(ctx: Context, call: syntax.CallHelper, frame: _Frame, effect
     key = (id(expansion), elements, *values.values(), only_warns)
     if key not in effects.inlined and len(effects.inlined) < _MAX_INLINED_CALLS:
         effects.inlined.add(key)
-        _collect_block(ctx, helper.body, _Frame(expansion.tables, elements, values, is_pure, only_warns), effects)
+        collect_block(helper.body, Frame(expansion.tables, elements, values, is_pure, only_warns), effects)
 
 
-def _collect_assignment(node: syntax.Assign, frame: _Frame, effects: Effects) -> None:
-    _collect_reads(node.value, frame, effects)
+def _collect_assignment(node: syntax.Assign, frame: Frame, effects: Effects) -> None:
+    collect_reads(node.value, frame, effects)
     own_entry = False
     target = node.target
     while isinstance(target, syntax.Index | syntax.Attribute):
         if isinstance(target, syntax.Index):
-            _collect_reads(target.index, frame, effects)
+            collect_reads(target.index, frame, effects)
             own_entry = _variable_of(target.base) is not None and frame.is_element(target.index)
         target = target.base
     if not isinstance(target, syntax.Name):
@@ -261,7 +268,7 @@ def _variable_of(node: syntax.Expression) -> syntax.Name | None:
     return node if isinstance(node, syntax.Name) else None
 
 
-def _is_own_member(node: syntax.Assign, frame: _Frame) -> bool:
+def _is_own_member(node: syntax.Assign, frame: Frame) -> bool:
     """Return whether this is `s += {q}` or `s -= {q}`, which affects only the membership of the loop variable."""
     value = node.value
     return (
@@ -273,7 +280,8 @@ def _is_own_member(node: syntax.Assign, frame: _Frame) -> bool:
     )
 
 
-def _collect_reads(node: object, frame: _Frame, effects: Effects) -> None:
+def collect_reads(node: object, frame: Frame, effects: Effects) -> None:
+    """Add the variables and timers that some expressions read to `effects`."""
     for variable, own in _reads(node, frame):
         if not frame.only_warns:
             (effects.own_reads if own else effects.reads).add(variable)
@@ -285,14 +293,14 @@ def _collect_reads(node: object, frame: _Frame, effects: Effects) -> None:
                 effects.tolerated_reads.add(f"timer {timer}")
 
 
-def _names_own_entry(call: object, tables: Tables, frame: _Frame) -> bool:
+def _names_own_entry(call: object, tables: Tables, frame: Frame) -> bool:
     """Return whether a call of `running` in the body itself has the loop variable as its index."""
     assert isinstance(call, syntax.Call)
     _, index = syntax.timer_and_index(call.arguments[0])
     return tables is frame.tables and index is not None and frame.is_element(index)
 
 
-def _reads(node: object, frame: _Frame) -> Iterator[tuple[str, bool]]:
+def _reads(node: object, frame: Frame) -> Iterator[tuple[str, bool]]:
     """Yield each variable or timer that `node` reads, and whether it is indexed by the loop variable."""
     tables = frame.tables
     own_bases: set[int] = set()
@@ -314,7 +322,7 @@ def _reads(node: object, frame: _Frame) -> Iterator[tuple[str, bool]]:
                 if isinstance(called, Expansion):
                     pairs = zip(called.declaration.parameters, arguments, strict=True)
                     elements = frozenset(parameter.name.name for parameter, value in pairs if frame.is_element(value))
-                    yield from _reads(called.declaration, _Frame(called.tables, elements, {}))
+                    yield from _reads(called.declaration, Frame(called.tables, elements, {}))
                 elif called == BuiltinMeaning("get") and frame.is_element(arguments[1]):
                     own_bases.add(id(arguments[0]))
                 elif function.name == "running":

@@ -1,0 +1,210 @@
+"""Decides whether a loop over values without an order, such as enum values, may depend on the order of its iterations.
+
+It extends the rules for loops over process IDs in `language.typechecking.commuting`. Those must stay within what
+symmetry reduction can verify. A warning has no such limit, so these iterations commute too:
+
+    best = max(best, cost(s))           an accumulator, also written as `if cost(s) > best: best = cost(s)`
+    seen[r.key] = true                  the same value, in whichever entry
+    if s == wanted: last = s            at most one iteration runs this
+    send Run(s) to Worker               unless the network of the check keeps the order
+"""
+
+from dataclasses import replace
+
+from dscheck.language import syntax, types
+from dscheck.language.checked import CheckedSpec, Tables
+from dscheck.language.typechecking.commuting import Effects, Frame, Write, collect_block, collect_reads, first_conflict
+from dscheck.language.typechecking.type_rules import plain
+from dscheck.model.constants import NotConstantError, evaluate_constant
+from dscheck.model.settings import Configuration
+
+_SENT = "messages to "  # Followed by a process set, this is the pseudo-variable that a `send` writes.
+_EXTREMES = {">": "max", ">=": "max", "<": "min", "<=": "min"}
+_OPPOSITES = {"max": "min", "min": "max"}
+
+
+def order_dependence(
+    checked: CheckedSpec, settings: Configuration, loop: syntax.For, tables: Tables, *, is_distinct: bool
+) -> str:
+    """Return why the order of a loop may matter, or an empty string. `is_distinct` says that no element repeats."""
+    name = loop.binder.name.name
+    rules = _Rules(settings)
+    effects = Effects(lambda node: checked.source.words(node.span), rules.collect)
+    collect_block(loop.body, Frame(tables, frozenset({name} if is_distinct else ()), {name: None}), effects)
+    rules.merge_single_iterations(effects)
+    for variable, writes in effects.writes.items():
+        if variable.startswith(_SENT) and first_conflict(replace(effects, writes={variable: writes}), set()):
+            network = "arrive in that order" if settings.order == "fifo" else "are dropped last when a channel is full"
+            return f"its {variable} {network}"
+    conflict = effects.fault or first_conflict(effects, effects.reads | effects.tolerated_reads)
+    return conflict[1] if conflict else ""
+
+
+def is_switched_off(condition: syntax.Expression | None, settings: Configuration) -> bool:
+    """Return whether the constants of a check make a condition false."""
+    for part in _conjuncts(condition) if condition else ():
+        try:
+            if not evaluate_constant(part, settings.constants):
+                return True
+        except NotConstantError:
+            continue
+    return False
+
+
+def live_branches(node: syntax.If, settings: Configuration) -> list[tuple[syntax.Expression | None, syntax.Block]]:
+    """Return the branches that the constants of a check allow. The condition of an `else` is None."""
+    branches: list[tuple[syntax.Expression | None, syntax.Block]] = []
+    for condition, block in node.branches:
+        if not is_switched_off(condition, settings):
+            branches.append((condition, block))
+        if is_switched_off(syntax.Unary("not", condition), settings):
+            return branches
+    return [*branches, (None, node.otherwise or ())]
+
+
+class _Rules:
+    """The additional rules, for one loop."""
+
+    def __init__(self, settings: Configuration) -> None:
+        self._settings = settings
+        self._single_iterations: dict[object, Effects] = {}  # by the value that the element must have
+
+    def collect(self, node: syntax.Node, frame: Frame, effects: Effects) -> bool:
+        """See `Effects.special_rule`."""
+        match node:
+            case syntax.Send():
+                self._collect_send(node, frame, effects)
+            case syntax.If():
+                self._collect_branches(node, frame, effects)
+            case syntax.Assign():
+                return _collect_accumulation(node, frame, effects) or _collect_entry(node, frame, effects)
+            case _:
+                return False
+        return True
+
+    def merge_single_iterations(self, effects: Effects) -> None:
+        """Add the effects of the branches that only one iteration runs, except on variables that no other uses."""
+        parts = [effects, *self._single_iterations.values()]
+        used = [{*part.writes, *part.reads, *part.own_reads, *part.tolerated_reads} for part in parts]
+        for part in parts[1:]:
+            for variable, writes in part.writes.items():
+                if sum(variable in names for names in used) > 1:
+                    effects.writes.setdefault(variable, []).extend(writes)
+            effects.reads |= part.reads | part.tolerated_reads
+            effects.own_reads |= part.own_reads
+            effects.fault = effects.fault or part.fault
+
+    def _collect_send(self, node: syntax.Send, frame: Frame, effects: Effects) -> None:
+        operands = (*node.arguments, node.target)
+        collect_reads(operands, frame, effects)
+        settings = self._settings
+        drops_the_last = settings.capacity is not None and settings.full == "drop"
+        if settings.order == "fifo" or drops_the_last:
+            receiver, _ = frame.tables.send_to[id(node)]
+            fields = tuple(map(frame.invariant_value, node.arguments))
+            message = None if None in fields else (node.message.name, fields)  # Equal messages have no order.
+            effects.writes.setdefault(_SENT + receiver, []).append(Write("set", node.span, message))
+
+    def _collect_branches(self, node: syntax.If, frame: Frame, effects: Effects) -> None:
+        if extreme := _as_extreme(node):
+            kind, assignment = extreme
+            _collect_update(kind, assignment, (assignment.value,), frame, effects)
+            return
+        for condition, block in live_branches(node, self._settings):
+            own = effects
+            for part in _conjuncts(condition) if condition else ():
+                collect_reads(part, frame, own)
+                if own is effects and (value := _required_element(part, frame)) is not None:
+                    own = self._single_iterations.setdefault(value, Effects(effects.text, self.collect))
+            collect_block(block, frame, own)
+
+
+def _conjuncts(condition: syntax.Expression) -> list[syntax.Expression]:
+    if isinstance(condition, syntax.Binary) and condition.operator == "and":
+        return [*_conjuncts(condition.left), *_conjuncts(condition.right)]
+    return [condition]
+
+
+def _required_element(condition: syntax.Expression, frame: Frame) -> object:
+    """For `s == e`, return a key for `e` if it is the same in all iterations. Otherwise return None."""
+    match condition:
+        case syntax.Comparison((left, right), ("==",)) if frame.is_element(left):
+            return frame.invariant_value(right)
+        case syntax.Comparison((left, right), ("==",)) if frame.is_element(right):
+            return frame.invariant_value(left)
+    return None
+
+
+def _as_extreme(node: syntax.If) -> tuple[str, syntax.Assign] | None:
+    """Recognise `if e > x: x = e` as `max`, and likewise `min`."""
+    match node:
+        case syntax.If(((syntax.Comparison(operands, (sign,)), (syntax.Assignments((assignment,)),)),), None):
+            if sign not in _EXTREMES or assignment.operator != "=":
+                return None
+            if operands == (assignment.value, assignment.target):
+                return _EXTREMES[sign], assignment
+            if operands == (assignment.target, assignment.value):
+                return _OPPOSITES[_EXTREMES[sign]], assignment
+    return None
+
+
+def _collect_accumulation(node: syntax.Assign, frame: Frame, effects: Effects) -> bool:
+    """Collect `x = x op e`, if the order of such updates does not matter."""
+    changed = plain(frame.tables.type_of.get(id(node.value), types.Unknown()))
+    match node.operator, node.value:
+        case "=", syntax.Call(syntax.Identifier("min" | "max" as kind), operands) if len(operands) > 1:
+            pass
+        case "=", syntax.Binary("and" | "or" | "*" | "&" as kind, left, right):
+            operands = left, right
+        case "=", syntax.Binary("+", left, right) if isinstance(changed, types.Int | types.Set):
+            kind, operands = "adds", (left, right)
+        case "=", syntax.Binary("-", left, right) if right != node.target:
+            kind, operands = "removes", (left, right)
+        case _:
+            return False
+    if operands.count(node.target) != 1:
+        return False
+    _collect_update(kind, node, tuple(one for one in operands if one != node.target), frame, effects)
+    return True
+
+
+def _collect_entry(node: syntax.Assign, frame: Frame, effects: Effects) -> bool:
+    """Collect an assignment to an entry that belongs to the iteration, or of a value that no iteration changes."""
+    changed = plain(frame.tables.type_of.get(id(node.target), types.Unknown()))
+    value = frame.invariant_value(node.value)
+    _, indices = _path(node.target)
+    own_keys = isinstance(node.value, syntax.MapOf) and all(frame.is_element(key) for key, _ in node.value.items)
+    if node.operator == "+=" and own_keys and isinstance(node.target, syntax.Name):
+        kind = "own"
+    elif node.operator == "+=" and isinstance(changed, types.List) and value is not None:
+        kind = f"appends {value}"
+    elif node.operator == "=" and any(map(frame.is_element, indices[1:])):
+        kind = f"own at {list(map(frame.is_element, indices))}"
+    elif node.operator == "=" and not isinstance(node.target, syntax.Name) and value is not None:
+        kind = f"stores {value}"
+    else:
+        return False
+    _collect_update(kind, node, (node.value,), frame, effects)
+    return True
+
+
+def _collect_update(
+    kind: str, node: syntax.Assign, operands: tuple[syntax.Expression, ...], frame: Frame, effects: Effects
+) -> None:
+    """Collect a write that commutes with all others of its `kind`, and that reads only `operands` and its indices."""
+    variable, indices = _path(node.target)
+    collect_reads((*operands, *indices), frame, effects)
+    if indices and frame.is_element(indices[0]):
+        kind = "own"
+    effects.writes.setdefault(variable, []).append(Write(kind, node.span))
+
+
+def _path(target: syntax.Expression) -> tuple[str, list[syntax.Expression]]:
+    """Return the variable of an assignment's target, and its indices from left to right."""
+    indices = []
+    while isinstance(target, syntax.Index | syntax.Attribute):
+        if isinstance(target, syntax.Index):
+            indices.append(target.index)
+        target = target.base
+    assert isinstance(target, syntax.Name), "the type checker lets only variables be assigned"
+    return target.name, indices[::-1]

@@ -1,0 +1,176 @@
+"""A check warns where its result may depend on the order of values that have no `<`."""
+
+import pytest
+
+import dscheck
+from dscheck.verdicts.vacuity.unordered_values import unordered_iterations
+from tests.support.oracles.tlc import plan_of
+
+# In the bodies, `;` separates lines.
+SPEC = """protocol Jobs
+const FAST = false
+enum Job = write | ack
+record Task(job: Job, cost: 0..1)
+record Slot(at: 0..1, size: 0..1)
+record Rank(at: 0..1) ordered
+message Run(job: Job), Tick
+def cost(job) = 1 if job == write else 0
+def in_line(some) = [x for x in some]
+process Node:
+    var jobs: set[Job] = {{write, ack}}
+    var maybe: set[Job?] = {{}}
+    var flags: set[bool] = {{}}
+    var groups: set[set[0..1]] = {{}}
+    var tasks: set[Task] = {{}}
+    var slots: set[Slot] = {{}}
+    var ranks: set[Rank] = {{}}
+    var costs: map[Job, 0..1] = {{}}
+    var table: map[0..1, map[Job, 0..1]] = {{}}
+    var queue: list[Job, 2] = []
+    var last: Job? = none
+    var n: 0..9 = 0
+    var done: bool = false
+    def note(job):
+        last = job
+    action run when {guard}:
+        {body}
+    on Run(job):
+        pass
+    on Tick:
+        pass
+    action prime:
+        send Run(ack) to self
+        send Tick to self
+invariant fine: {claim}
+check one: {settings} expect holds
+"""
+FIFO = "network.order = fifo"
+SENDS = "for j in jobs:;    send Run(j) to self"
+ORDER_MATTERS = [
+    ("for j in jobs:;    last = j", "(ack, write)"),
+    ("for j in jobs:;    note(j)", "(ack, write)"),
+    ("for j in {write, ack}:;    queue += [j]", "(ack, write)"),
+    ("for j in costs:;    n = costs[j]", "(ack, write)"),
+    ("for j in maybe:;    last = j", "`none` first"),
+    ("for b in flags:;    done = b", "`false` before"),
+    ("for g in groups:;    n = len(g)", "lexicographic"),
+    ("for t in tasks:;    last = t.job", "fields"),
+    ("for s in slots:;    n = s.size", "fields"),
+    ("for t in tasks:;    costs[t.job] = t.cost", "fields"),
+    ("for j in jobs:;    n = 2 * n + cost(j)", "alphabetical"),
+    ("for j in jobs:;    n = cost(j) - n", "alphabetical"),
+    ("for j in jobs:;    n = max(n, cost(j));    costs[j] = n", "alphabetical"),
+    ("for j in jobs:;    n = max(n, cost(j));    n += 1", "alphabetical"),
+    ("for j in jobs:;    if cost(j) > n:;        n = cost(j), last = j", "alphabetical"),
+    ("for j in jobs:;    if last == none:;        last = j", "alphabetical"),
+    ("for j in jobs:;    if j == write:;        n = 1;    else:;        n = 2", "alphabetical"),
+    ("for j in jobs:;    if j == write:;        n = 1;    elif j == ack:;        done = n > 0", "alphabetical"),
+    ("for j in jobs:;    if j == last:;        last = write if j == ack else none", "alphabetical"),
+    ("for t in tasks:;    costs[t.job] = 1;    costs[ack] = 0", "fields"),
+    ("for j in [x for x in jobs]:;    last = j", "alphabetical"),
+    ("for c in [cost(x) for x in jobs]:;    n = c", "alphabetical"),
+    ("queue = [j for j in Job]", "(ack, write)"),
+    ("queue = in_line(jobs)", "(ack, write)"),
+    ("queue = [j for t in tasks for j in [t.job]]", "fields"),
+    ("costs = {t.job: t.cost for t in tasks}", "fields"),
+]
+COMMUTE = [
+    "for j in jobs:;    n += cost(j), costs[j] = 1, done = true",
+    "for j in jobs:;    jobs -= {j}",
+    "for j in jobs:;    n = max(n, cost(j)), done = done or j == ack",
+    "for j in jobs:;    n = cost(j) + n",
+    "for j in jobs:;    if cost(j) > n:;        n = cost(j)",
+    "for j in jobs:;    costs += {j: 1}",
+    "for j in jobs:;    table[0][j] = cost(j)",
+    "for j in jobs:;    queue += [ack]",
+    "for t in tasks:;    costs[t.job] = 1",
+    "for j in jobs:;    if j == last:;        n = cost(j), queue += [j]",
+    "for j in jobs:;    if j == write:;        n = 2 * n;    elif j == ack:;        done = not done",
+    "for j in jobs:;    if FAST:;        last = j",
+    "if FAST:;    queue = [j for j in Job]",
+    "if not FAST:;    pass;else:;    queue = [j for j in Job]",
+    "for j in queue:;    last = j",
+    "for j in [write, ack]:;    if j in jobs:;        last = j",
+    "for r in ranks:;    n = r.at",
+    "for j in {ack}:;    last = j",
+    "for c in [cost(x) for x in jobs]:;    n += c",
+    "n = sum([cost(j) for j in jobs]) + len([j for j in jobs])",
+    "done = ack in [j for j in jobs]",
+    "queue = [ack for j in jobs]",
+    "costs = {j: cost(j) for j in jobs}",
+    "costs = {t.job: cost(t.job) for t in tasks}",
+    SENDS,
+]
+
+
+def warnings(body="pass", settings="", guard="true", claim="true"):
+    lines = body.replace(";", "\n        ")
+    checked, plan = plan_of(SPEC.format(body=lines, settings=settings, guard=guard, claim=claim))
+    return unordered_iterations(checked, plan.configuration)
+
+
+@pytest.mark.parametrize(("body", "order"), ORDER_MATTERS)
+def test_a_construct_that_shows_the_order_gets_a_warning_that_names_it(body, order):
+    [warning] = warnings(body)
+    assert warning.kind == "vacuity"
+    assert order in warning.text
+
+
+@pytest.mark.parametrize("body", COMMUTE)
+def test_a_construct_that_hides_the_order_gets_no_warning(body):
+    assert warnings(body) == []
+
+
+@pytest.mark.parametrize(
+    ("body", "settings", "is_shown"),
+    [
+        (SENDS, FIFO, True),
+        (SENDS, "network.capacity = 1, network.full = drop", True),
+        (SENDS, "network.capacity = 1", False),
+        ("for j in jobs:;    send Tick to self", FIFO, False),
+        ("for j in jobs:;    if j == last:;        send Run(j) to self", FIFO, False),
+        (
+            "for j in jobs:;    if j == ack:;        send Tick to self;    else:;        send Run(ack) to self",
+            FIFO,
+            True,
+        ),
+        ("for j in jobs:;    if FAST:;        last = j", "FAST = true", True),
+    ],
+)
+def test_the_settings_of_the_check_decide(body, settings, is_shown):
+    assert bool(warnings(body, settings)) == is_shown
+
+
+def test_only_the_parts_that_a_check_uses_count():
+    claim = "in_line(Node.jobs) != [write, ack]"
+    assert warnings(claim=claim)
+    assert not warnings(claim=claim, settings="only = {}")
+    assert not warnings("queue = [j for j in Job]", guard="FAST and not done")
+
+
+DRAIN = """protocol Drain
+enum Job = write | ack
+process Node:
+    var pending: set[Job] = {{write, ack}}
+    var last: Job? = none
+    action drain when pending != {{}}:
+        {}
+invariant writes_last: Node.pending == {{}} implies Node.last == write
+final: true
+"""
+LOOP = "for j in pending:;    last = j;pending = {}"
+STATED = "for j in [{}]:;    if j in pending:;        last = j;pending = {{}}"
+
+
+@pytest.mark.parametrize(
+    ("body", "exit_code", "strict_exit_code"),
+    [
+        (LOOP, 0, 1),
+        (STATED.format("ack, write"), 0, 0),
+        (STATED.format("write, ack"), 1, 1),
+        ("choose j in pending:;    last = j, pending -= {j}", 1, 1),
+    ],
+)
+def test_the_warning_fails_only_strict_and_its_advice_removes_it(body, exit_code, strict_exit_code):
+    report = dscheck.check_text(DRAIN.format(body.replace(";", "\n        ")))
+    assert (report.exit_code(), report.exit_code(strict=True)) == (exit_code, strict_exit_code)
