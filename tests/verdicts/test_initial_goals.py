@@ -2,8 +2,10 @@
 
 import pytest
 
+from dscheck.base.limits import OutOfTime
 from dscheck.base.options import CheckOptions
 from dscheck.pipeline import check_text
+from dscheck.verdicts.vacuity import initial_goals
 
 SPEC = """protocol Work
 const N = 1
@@ -80,3 +82,20 @@ def test_a_check_that_expects_a_violation_gets_no_warning():
 )
 def test_a_sweep_gets_the_warning_only_if_all_its_members_do(start, selected, expected):
     assert warned(f"eventually p: {IDLE}", start, "N in 0..1 expect holds", selected=selected) == expected
+
+
+def test_a_limit_makes_the_result_unknown_under_strict(monkeypatch):
+    def stopped(*_):
+        raise OutOfTime
+
+    monkeypatch.setattr(initial_goals, "initial_sample", stopped)
+    text = SPEC.format(claim=f"eventually p: {IDLE}", start="= 1", check="expect holds", fair="fair ")
+    assert check_text(text, CheckOptions()).exit_code() == 0
+    assert check_text(text, CheckOptions(strict=True)).exit_code() == 3
+
+
+def test_a_goal_that_a_scenario_has_reached_gets_only_a_remark():
+    claim = "eventually p: Node[0].begun\nscenario begun:\n    Node[0] begin\ncheck later: from begun expect holds"
+    text = SPEC.format(claim=claim, start="= 1", check="expect holds", fair="fair ")
+    [check] = check_text(text, CheckOptions(checks=("later",))).checks
+    assert [warning.kind for warning in check.warnings if "its goal" in warning.text] == ["remark"]

@@ -132,6 +132,7 @@ HIDING = {
         [
             *(f"{name}: it has no instances, because its set is empty" for name in "abc"),
             *(f"{name}: its left side `A.x == 0` is never true" for name in "cd"),
+            "e: its goal is true in every initial state, so it holds whatever happens",
         ],
     ),
     "left sides that the constants make false": (

@@ -81,7 +81,7 @@ class Effects:
     """The read and write sets of a loop body.
 
     Attributes:
-        text: Returns the source text of a node.
+        text: Returns the source text of an expression.
         special_rule: Sees each statement and assignment first, and returns whether it has collected its effects.
         writes: The writes to each variable. A timer counts as a variable named `timer t`.
         reads: Variables read as a whole, or at an index other than the loop variable.
@@ -92,7 +92,7 @@ class Effects:
         fault: The first statement that never commutes, and the reason.
     """
 
-    text: Callable[[syntax.Node], str]
+    text: Callable[[syntax.Expression], str]
     special_rule: "Callable[[syntax.Node, Frame, Effects], bool] | None" = None
     writes: dict[str, list[Write]] = field(default_factory=dict)
     reads: set[str] = field(default_factory=set)

@@ -5,7 +5,6 @@ node that starts with the token, so its members get the warning only if it appli
 """
 
 from collections.abc import Callable, Iterator
-from contextlib import suppress
 
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.limits import LimitReached, guarded, with_headroom
@@ -45,7 +44,7 @@ class InitialGoals:
         self._true_in_sweep: dict[tuple[str, str], bool] = {}  # by check and property
 
     def warnings(self, plan: Plan, system: System, result: CheckResult) -> list[Caution]:
-        """Return the warnings for a check that has run. A limit can end the work for them."""
+        """Return the warnings for a check that has run."""
         is_decided = result.met or result.statistics.complete
         expects_holds = isinstance(plan.expectation, syntax.ExpectHolds) and plan.scenario is None
         # An empty set or a false left side is the cause of a true goal, and already has its warning.
@@ -53,11 +52,12 @@ class InitialGoals:
         candidates = [prop for prop in system.properties if prop.name not in explained and _is_tested(prop)]
         if not (candidates and is_decided and expects_holds) or plan.every:
             return []
-        warnings: list[Caution] = []
-        with suppress(LimitReached), guarded(with_headroom(self._options.limits)):
-            reached = (prop for prop in candidates if _is_true_at_start(system, prop))
-            warnings += (_warning(system, prop) for prop in reached if self._is_true_in_sweep(plan, prop.name))
-        return warnings
+        try:
+            with guarded(with_headroom(self._options.limits)):
+                reached = [prop for prop in candidates if _is_true_at_start(system, prop)]
+                return [_warning(system, prop) for prop in reached if self._is_true_in_sweep(plan, prop.name)]
+        except LimitReached:
+            return [Caution("unconfirmed", "a limit stopped the test whether a goal is true in every initial state")]
 
     def _is_true_in_sweep(self, plan: Plan, name: str) -> bool:
         """Return whether a goal is true at the start of every member of a sweep, selected or not."""

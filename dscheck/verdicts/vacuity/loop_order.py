@@ -151,6 +151,7 @@ def _as_extreme(node: syntax.If) -> tuple[str, syntax.Assign] | None:
 def _collect_accumulation(node: syntax.Assign, frame: Frame, effects: Effects) -> bool:
     """Collect `x = x op e`, if the order of such updates does not matter."""
     changed = plain(frame.tables.type_of.get(id(node.value), types.Unknown()))
+    kind: str
     match node.operator, node.value:
         case "=", syntax.Call(syntax.Identifier("min" | "max" as kind), operands) if len(operands) > 1:
             pass
