@@ -165,7 +165,7 @@ def _describe(system: System, repetition: _Repetition) -> Growth:
     elif variable.role == "channel" and any(prop.method is Method.FAIR_CYCLES for prop in system.properties):
         # A full channel that drops or blocks can do so forever, which violates liveness in a correct protocol.
         timers = [system.rules[rule].about for rule in rules if system.rules[rule].kind == "timeout"]
-        options = f"`timer {timers[0]} after silence`, " if timers else ""
+        options = f"`timer {timers[0]} after silence` (which omits early timeouts), " if timers else ""
         if system.settings.get("network.order") != "fifo":  # A queue keeps every copy.
             options += "a bare `duplicate` under `network:`, "
         remedy = f"{options}{'or ' if options else ''}a condition that ends {names[0]}"

@@ -36,6 +36,7 @@ _ROLE_NAMES = {
     "reading": "the clock readings",
 }
 _CAPACITY = 2  # messages
+_QUIET_TIMERS = "declare retry timers `after silence`, which omits early timeouts"
 _LIMIT_CHANNELS = (
     f"bound the channels, as in `network.capacity = {_CAPACITY} block`"  # A plain overflow is a violation.
 )
@@ -115,8 +116,8 @@ def _remedy(system: System, variable: Variable, *, has_long_channel: bool) -> st
         case "channel" if any(prop.method is Method.FAIR_CYCLES for prop in system.properties):
             # A full channel that drops or blocks can do so forever, which violates liveness in a correct protocol.
             if system.settings.get("network.order") == "fifo":  # A queue keeps every copy, even with `duplicate`.
-                return "send fewer messages, or declare retry timers `after silence`"
-            return "send fewer messages, declare retry timers `after silence`, or add a bare `duplicate` to `network:`"
+                return f"send fewer messages, or {_QUIET_TIMERS}"
+            return f"send fewer messages, {_QUIET_TIMERS}, or add a bare `duplicate` to `network:`"
         case "channel" if system.settings.get("network.order") != "fifo":
             return f"{_LIMIT_CHANNELS}, or set `network.order = fifo` if the real network keeps the order"
         case "channel":

@@ -38,6 +38,12 @@ SPAWN = Diagnostic(
 BY_KEY = "pick one of the best: `choose x in {y for y in s if f(y) == min(f(z) for z in s)}:`, and likewise with `max`"
 """The advice for Python's `min(s, key=f)`."""
 
+SORTED = (
+    "element `i` of a sorted list of numbers is `min(x for x in l if count(y in l if y <= x) > i)`, which keeps equal "
+    "elements; for all of them, write `[… for i in 0..len(l) - 1]`. For a set of numbers, write `[x for x in s]`"
+)
+"""The advice for `sorted(l)` and `l.sort()`."""
+
 FOLD = (
     "use `sum`, `min`, `max`, `count`, `all` or `any` over a comprehension, as in `sum(2 * x for x in l)`; for another "
     "fold, set `total = 0` in a body and then write `for x in l: total = f(total, x)`, with a `ghost var` if only "

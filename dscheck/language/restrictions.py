@@ -73,7 +73,8 @@ def _report_guard(ctx: Context, node: syntax.Require | syntax.Defer, effect: Spa
         node.span,
         "this guard follows an effect",
         related=(Label(effect, "the effect is here"),),
-        advice=f"move `{word}` up, before the first assignment, `send`, `start`, `stop` and `event`",
+        advice=f"move `{word}` up, before the first assignment, `send`, `start`, `stop` and `event`; "
+        "it then reads the old values, so `x += 1` before `x < 3` needs `x + 1 < 3`",
         note="a failed guard disables the whole step, so no effect may precede it",
     )
 

@@ -42,12 +42,12 @@ def keeping_advice(configuration: Configuration, kind: str) -> str:
     """Return the remedy for a quorum that needs persistent messages."""
     if not allows_kept(configuration):
         return counting_advice(kind)
-    return f"add `kept` to the declaration of `{kind}`, or {counting_advice(kind)}"
+    return f"add `kept` to the declaration of `{kind}`, which allows redeliveries, or {counting_advice(kind)}"
 
 
 def counting_advice(kind: str) -> str:
     """Return the remedy that replaces a quorum handler by an ordinary one."""
     return (
         f"count ordinary messages in a variable: write `on {kind} from q:` with `votes += {{q}}`, "
-        "and then `if len(votes) >= …:`"
+        "and then `if len(votes) >= …:`; keep one set for each value of the fields, or their votes are mixed"
     )

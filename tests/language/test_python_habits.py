@@ -1,12 +1,16 @@
 """A form that was guessed from Python is refused with its repair, and the repair compiles."""
 
+import re
+from itertools import product
 from textwrap import indent
 
 import pytest
 
 from dscheck.base.diagnostics import SpecError
+from dscheck.base.options import CheckOptions
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
+from dscheck.pipeline import check_text
 
 FRAME = """protocol P
 const N = 2
@@ -54,7 +58,7 @@ STATEMENTS = [
     ("for k, v in m.items(): n = v", "`for k in m`", "for k in m: n = m[k]"),
     ("n = random.choice(s)", "`choose x in s:`", "choose x in s: n = x"),
     ("for i, v in enumerate(l): n = v", "0..len(l) - 1", "for i in 0..len(l) - 1: n = l[i]"),
-    ("for p in zip(l, l): pass", "0..len(l) - 1", "for i in 0..len(l) - 1: n = l[i]"),
+    ("for p in zip(l, l): pass", "0..min(len(a), len(b)) - 1", "for i in 0..min(len(l), len(l)) - 1: n = l[i]"),
     ("for i in range(n): pass", "`0..n - 1`", "for i in 0..n - 1: pass"),
     ("s = set()", "`{}`", "s = {}"),
     ("s = set(l)", "{x for x in l}", "s = {x for x in l}"),
@@ -64,6 +68,7 @@ STATEMENTS = [
     ("m = dict()", "`{}`", "m = {}"),
     ("l = list(s)", "[x for x in s]", "l = [x for x in s]"),
     ("l = sorted(s)", "[x for x in s]", "l = [x for x in s]"),
+    ("l.sort()", "keeps equal", "n = min(x for x in l if count(y in l if y <= x) > 0)"),
     ("l = reversed(l)", "[l[len(l) - i] for i in 1..len(l)]", "l = [l[len(l) - i] for i in 1..len(l)]"),
     ("l = [0] * N", "[x for i in 1..N]", "l = [0 for i in 1..N]"),
     ("n = int(b)", "1 if b else 0", "n = 1 if b else 0"),
@@ -79,7 +84,7 @@ STATEMENTS = [
     ("b = e in (low, high)", "{low, high}", "b = e in {low, high}"),
     ("s |= {1}", "`a += b`", "s += {1}"),
     ("s &= {1}", "`a = a & b`", "s = s & {1}"),
-    ("b = b ^ true", "`a != b`", "b = b != true"),
+    ("b = b ^ true", "`(a) != (b)`", "b = (b) != (true)"),
     ("n = 2 ** n", "[1, 2, 4, 8][n]", "n = [1, 2, 4, 8][n]"),
     ("n, b = 1, true", "`a = 1, b = 2`", "n = 1, b = true"),
     ("n = self.id", "`self`", "n = self"),
@@ -119,6 +124,8 @@ MEMBERS = [
     ("var v: bool", "var n: 0..3 = 0", "var v: bool = false"),
     ("def f(v) -> bool:\n    return v", "def ready(t) = …", "def f(v) = v"),
     ("def f(v) =\n    if v:\n        1", "a if c else b", "def f(v) = 1 if v else 0"),
+    ("def f(v) = n += v", "`def advance(): last += 1`", "def f(v): n += v"),
+    ("def f(v):\n    return (v, 1) >= (n, 0)", "without `return`", "def f(v) = (v, 1) >= (n, 0)"),
     ("action a(p: Node): pass", "peer in Node", "action a(p in Node): pass"),
     ("action a for p in Node: pass", "(peer in Node)", "action a(p in Node): pass"),
     ("on Vote(true): pass", "when v ==", "on Vote(v) when v == true: pass"),
@@ -137,6 +144,7 @@ DECLARATIONS = [
     ("bound i for k in 0..2: sent(Ping) <= k", "sweeps", "const K = 0\nbound i: sent(Ping) <= K"),
     ("def f(a, x) = a + x\nfinal: fold(f, 0, [1]) > 0", "`sum`", "final: sum(x for x in [1]) > 0"),
     ("const K = len(Node) / 2 + 1", "use `N` here", "const K = N / 2 + 1"),
+    ("invariant i: len(in_flight(Ping)) <= 2", "sent(M) - delivered(M)", "bound i: sent(Ping) - delivered(Ping) <= 2"),
     ("const K: int = 3", "const N = 3", "const K = 3"),
     ("check c: expect violates final", "expect deadlock", "check c: expect deadlock"),
     ("enum E: x | y", "= red | green", "enum E = x | y"),
@@ -171,6 +179,38 @@ def test_the_error_gives_a_repair_that_compiles(wrong, advice, right):
     assert advice in f"{error.message} {error.help}"
     assert error.fix is None or error.fix.replacement in advice
     read(right)
+
+
+@pytest.mark.parametrize(
+    "wrong",
+    [
+        "    def f() = n += 1",
+        "    def f() =\n        n -= 1",
+        "    def f() = b = true",
+        "    action go: b = b = false",
+        "    action go:\n        let y += 1",
+        "    action go: n =+ 1",
+        "    action go: n <= 1",
+        "    action go: n *= n + 1",
+        "    action go: b = n == 1 xor n == 2",
+        "step grows: Node[0].n' >= Node[0].n",
+        "check c: N >= 2 expect holds",
+    ],
+)
+def test_no_fix_is_offered_that_would_compile_with_another_meaning(wrong):
+    assert [error.fix for error in errors_of(wrong)] == [None]
+
+
+@pytest.mark.second_tier
+def test_the_advice_for_sorted_keeps_equal_elements():
+    (error,) = errors_of("    action go: l = sorted(l)")
+    element, whole, *_ = re.findall(r"`((?:min|\[…)[^`]*)`", error.help)
+    lists = product(range(3), repeat=3)
+    claims = " and ".join(f"ascending({list(items)}) == {sorted(items)}" for items in lists)
+    function = f"def ascending(l) = {whole.replace('…', element)}"
+    text = f"protocol P\nprocess Node:\n    action go: pass\n{function}\ninvariant i: {claims}\n"
+    (check,) = check_text(text, CheckOptions()).checks
+    assert check.outcome == "holds"
 
 
 @pytest.mark.parametrize(("rest", "is_offered"), [("", True), ("\n        n = = =", False)])

@@ -245,7 +245,7 @@ def test_advice_for_a_growing_channel_recommends_no_capacity_for_liveness():
 def test_advice_for_a_growing_fifo_channel_recommends_no_duplicates():
     system = CAMPAIGN.format(after="", fairness="fair").replace("Fresh.leads", "true")
     advice = checked(f"{system}network:\n    order fifo\n", limits=Limits(max_states=100)).advice
-    assert advice.startswith("bound it: `timer again after silence`, or a condition that ends")
+    assert advice.startswith("bound it: `timer again after silence` (which omits early timeouts), or a condition")
 
 
 @pytest.mark.parametrize("engine", ["definition", "reference", "native"])

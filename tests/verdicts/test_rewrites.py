@@ -152,6 +152,7 @@ PER_VALUE = edited(
     },
 )
 BOTH_VALUES = "action win when len(votes[true] + votes[false]) > 1: pass"
+ALL_VALUES = "action win when len(votes) > 1: pass"
 NO_GUARD = {" when t == term and not leads:": ":"}
 COUNT = "votes += {q}\n        if len(votes) >= QUORUM:\n            leads = true"
 
@@ -182,40 +183,6 @@ SPELLINGS = {
     "bound on deliveries": (GUARDED, declaring("bound few: delivered(Vote) <= 6"), "`kept`", False),
     "union": (COLLECTING, {"votes += {q}": "votes = votes + {q}"}, "on QUORUM", True),
     "helper": (COLLECTING, HELPER, "on QUORUM", True),
-    "terms mixed": (COLLECTING, {"t == term and ": "", EMPTIED: "term += 1"}, "on QUORUM", False),
-    "never emptied": (COLLECTING, {EMPTIED: "term += 1"}, "on QUORUM", False),
-    "emptied in one branch": (COLLECTING, {EMPTIED: "term += 1\n        if leads: votes = {}"}, "on QUORUM", False),
-    "emptied by a helper": (
-        COLLECTING,
-        {EMPTIED: "term += 1\n        wipe()"} | with_member("def wipe(): votes = {}"),
-        "on QUORUM",
-        True,
-    ),
-    "second change of term": (COLLECTING, with_member("action skip: term = 2"), "on QUORUM", False),
-    "second change that empties": (COLLECTING, with_member("action skip: votes = {}, term = 2"), "on QUORUM", True),
-    "crash resets only the term": (COLLECTING, {"var votes": "durable var votes"}, "on QUORUM", False),
-    "older terms count": (COLLECTING, {"when t == term": "when t <= term"}, "on QUORUM", False),
-    "optional test of the term": (COLLECTING, {"t == term and not": "t == term or not"}, "on QUORUM", False),
-    "term in require": (COLLECTING, NO_GUARD | {COUNT: f"require term == t\n        {COUNT}"}, "on QUORUM", True),
-    "term in if": (COLLECTING, NO_GUARD | {COUNT: f"if t != term: return\n        {COUNT}"}, "on QUORUM", True),
-    "term tested too late": (COLLECTING, NO_GUARD | {">= QUORUM": ">= QUORUM and t == term"}, "on QUORUM", False),
-    "term in a function": (
-        COLLECTING,
-        {"when t == term": "when is_due(t)"} | with_member("def is_due(n) = n == term"),
-        "on QUORUM",
-        True,
-    ),
-    "set with other senders": (COLLECTING, with_member("action guess(p in Voter): votes += {p}"), "on QUORUM", False),
-    "values mixed": (TWO_VALUES, {}, "on QUORUM", False),
-    "only granted votes": (TWO_VALUES, {"when t == term": "when v and t == term"}, "on QUORUM", True),
-    "set per value": (PER_VALUE, {}, "on QUORUM", True),
-    "set of another value": (PER_VALUE, {"len(votes[v])": "len(votes[true])"}, "on QUORUM", False),
-    "sets added up": (
-        PER_VALUE,
-        with_member(BOTH_VALUES),
-        "on QUORUM",
-        False,
-    ),
     "emptied without a round": (COLLECTING, {"t == term and ": ""}, "on QUORUM", False),
     "set of ordinary votes": (COLLECTING, {" kept": ""}, "on QUORUM", False),
     "set that is not counted": (COLLECTING, {"len(votes) >= QUORUM": "q in votes"}, "on QUORUM", False),
@@ -233,9 +200,51 @@ def test_a_rewrite_is_suggested_only_where_it_fits(text, edits, advice, is_given
     assert any(advice in note for note in notes_on(edited(text, edits))) == is_given
 
 
-@pytest.mark.parametrize(("text", "is_given"), [(PER_VALUE, True), (TWO_VALUES, False)], ids=["per value", "mixed"])
-def test_a_quorum_handler_is_not_offered_where_it_would_repair_the_set(text, is_given):
-    checked = read_spec(SourceFile("spec.dsc", text))
+SETS = {
+    "terms mixed": (COLLECTING, {"t == term and ": "", EMPTIED: "term += 1"}, False),
+    "never emptied": (COLLECTING, {EMPTIED: "term += 1"}, False),
+    "emptied in one branch": (COLLECTING, {EMPTIED: "term += 1\n        if leads: votes = {}"}, False),
+    "emptied by a helper": (
+        COLLECTING,
+        {EMPTIED: "term += 1\n        wipe()"} | with_member("def wipe(): votes = {}"),
+        True,
+    ),
+    "second change of term": (COLLECTING, with_member("action skip: term = 2"), False),
+    "second change that empties": (COLLECTING, with_member("action skip: votes = {}, term = 2"), True),
+    "crash resets only the term": (COLLECTING, {"var votes": "durable var votes"}, False),
+    "older terms count": (COLLECTING, {"when t == term": "when t <= term"}, False),
+    "optional test of the term": (COLLECTING, {"t == term and not": "t == term or not"}, False),
+    "term in require": (COLLECTING, NO_GUARD | {COUNT: f"require term == t\n        {COUNT}"}, True),
+    "term in if": (COLLECTING, NO_GUARD | {COUNT: f"if t != term: return\n        {COUNT}"}, True),
+    "term tested too late": (COLLECTING, NO_GUARD | {">= QUORUM": ">= QUORUM and t == term"}, False),
+    "term in a function": (
+        COLLECTING,
+        {"when t == term": "when is_due(t)"} | with_member("def is_due(n) = n == term"),
+        True,
+    ),
+    "set with other senders": (COLLECTING, with_member("action guess(p in Voter): votes += {p}"), False),
+    "values mixed": (TWO_VALUES, {}, False),
+    "only granted votes": (TWO_VALUES, {"when t == term": "when v and t == term"}, True),
+    "set per value": (PER_VALUE, {}, True),
+    "set of another value": (PER_VALUE, {"len(votes[v])": "len(votes[true])"}, False),
+    "all sets added up": (PER_VALUE, with_member(ALL_VALUES), False),
+    "value tied to the sender": (TWO_VALUES, {"when t == term": "when t == term and v == crashed(q)"}, False),
+    "sets added up": (
+        PER_VALUE,
+        with_member(BOTH_VALUES),
+        False,
+    ),
+    "shared round": (COLLECTING, {"t == term": "t == term + epoch"} | declaring("shared var epoch: 0..2 = 1"), False),
+    "not empty at first": (COLLECTING, {"set[Voter] = {}": "set[Voter] = Voter"}, False),
+    "another process is added": (COLLECTING, {"+= {q}": "+= {lucky}"} | declaring("one lucky in Voter"), False),
+    "return before emptying": (COLLECTING, {EMPTIED: "term += 1\n        if leads: return\n        votes = {}"}, False),
+    "emptied without a round": (COLLECTING, {"t == term": "t == 1"}, False),
+}
+
+
+@pytest.mark.parametrize(("text", "edits", "is_given"), SETS.values(), ids=SETS)
+def test_a_quorum_handler_is_not_offered_where_it_would_repair_the_set(text, edits, is_given):
+    checked = read_spec(SourceFile("spec.dsc", edited(text, edits)))
     candidate = checked.processes["Candidate"]
     assert any(replaceable_sets(checked, candidate, *candidate.handlers)) == is_given
 

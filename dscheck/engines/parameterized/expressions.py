@@ -146,7 +146,8 @@ class ExpressionTranslator(Integers):
             case syntax.Number(amount):
                 return number(amount)
             case syntax.Scaled():
-                raise Untranslatable(node.span, "multiply and divide by integers: `x * 9 / 10` for `x * 0.9`")
+                advice = "multiply and divide by integers: `x * 9 / 10` for `x * 0.9`, where `/` rounds down"
+                raise Untranslatable(node.span, advice)
             case syntax.Name():
                 return self._name(node, env)
             case syntax.Attribute():
@@ -245,7 +246,8 @@ class ExpressionTranslator(Integers):
             return reduce(partial(self.combined, "+"), addends) if addends else number(0)
         addends_written = {element.then, element.otherwise} if isinstance(element, syntax.IfElse) else {element}
         if not addends_written <= {syntax.Number(0), syntax.Number(1)}:
-            raise Untranslatable(element.span, "count processes instead: `count(p in Node if p.x > 0)`")
+            advice = "count processes instead, if none adds more than 1: `count(p in Node if p.x > 0)`"
+            raise Untranslatable(element.span, advice)
         return Size("c", filtered(over, lambda member: self.equal(term(member), number(1))))
 
     def _name(self, node: syntax.Name, env: Environment) -> Value:

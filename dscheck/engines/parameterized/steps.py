@@ -179,7 +179,8 @@ def steps_of(
     if settings.byzantine:
         raise Untranslatable(None, "set `faults.byzantine = 0` in this check")
     if settings.capacity is not None and settings.full == "violation":
-        raise Untranslatable(None, "set `network.full = drop` in this check, or remove the capacity")
+        advice = "set `network.full = drop` in this check, or remove the capacity; an overflow is then no violation"
+        raise Untranslatable(None, advice)
     for info in checked.processes.values():
         yield from _protocol_steps(vocabulary, info)
         if not settings.may_crash(info.name):

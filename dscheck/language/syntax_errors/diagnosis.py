@@ -28,6 +28,11 @@ _STATEMENT_HEAD = re.compile(r"\s+(?:(?:send|start|stop|let|choose) +|[\w.\[\]]+
 _OPTION = re.compile(r"(?:\w+ *:|[ \t])[ \t]*((?:clock )?[A-Za-z_]\w*)")
 _BINARY_TEMPORAL = re.compile(r"~>|\buntil\b")
 _HOW_TO_CONTINUE = "to continue a line, end it with an operator such as `and` and indent the next one, or use brackets"
+_CHAINED = re.compile(r"(?:.*[:,])?\s*(?:def \w+\(.*\)|(?:let +)?[\w.\[\]]+) *= *[\w.\[\]]+ *")
+_HOW_TO_ASSIGN = (
+    "write the assignment as a statement of its own. A function cannot assign, so declare a helper, as in "
+    "`def advance(): last += 1`, and read the variable after calling it"
+)
 _ADVICE = {";": "put each statement on its own line", "\\": _HOW_TO_CONTINUE}
 MEMBER_STARTS = frozenset({"VAR", "TIMER", "ACTION", "ON"})
 STATEMENT_STARTS = frozenset(
@@ -326,6 +331,12 @@ def _diagnose_keyword(
     span = Span(at, at + len(found))
     if accepted >= MEMBER_STARTS and WORD.match(text, at):
         return _not_a_member(text, span)
+    if found in {"+=", "-="} and "COMPARE" in accepted:
+        return Diagnostic("DS0103", "an expression cannot assign", span, "inside an expression", help=_HOW_TO_ASSIGN)
+    if found == "=" and "COMPARE" in accepted and _CHAINED.fullmatch(text, text.rfind("\n", 0, at) + 1, at):
+        # With `==`, `a = b = false` would compile and never assign `b`.
+        advice = f"to compare, write `==`; to assign, {_HOW_TO_ASSIGN}"
+        return Diagnostic("DS0103", "`=` assigns; `==` compares", span, "inside an expression", help=advice)
     if found == "=" and "COMPARE" in accepted:
         return Diagnostic(
             "DS0103", "`=` assigns; `==` compares", span, "expected a comparison",
@@ -367,7 +378,8 @@ def _diagnose_keyword(
         return Diagnostic(
             "DS0124", "only `sum`, `min`, `max`, `all` and `any` accept a generator", span,
             "`for` is not allowed here",
-            help="build a set or list first, as in `len({q for q in Node if …})`, or use `count(q in Node if …)`",
+            help="use `count(q in Node if …)`, or build a list or a set first, as in `len({q.x for q in Node})`; "
+            "a set has equal values only once",
         )  # fmt: skip
     state = error.interactive_parser
     line = "name" + text[span.end : text.find("\n", span.end) + 1]

@@ -6,7 +6,16 @@ from dscheck.base.diagnostics import Diagnostic, Fix
 from dscheck.base.record import record
 from dscheck.base.source import Span
 from dscheck.base.time_units import UNITS
-from dscheck.language.omitted_features import AS_STATEMENTS, BY_KEY, FIELD_IN_GUARD, FOLD, FOLD_NAMES, UNION, located
+from dscheck.language.omitted_features import (
+    AS_STATEMENTS,
+    BY_KEY,
+    FIELD_IN_GUARD,
+    FOLD,
+    FOLD_NAMES,
+    SORTED,
+    UNION,
+    located,
+)
 from dscheck.language.syntax_errors.edits import replacement
 
 
@@ -178,7 +187,7 @@ _FORMS = (
     _form(
         r"\s*(?P<it>while|until|loop|repeat) ?$", r"\w|\(|:|\n", "unbounded loops are not supported",
         "every step must terminate",
-        "within one atomic step, put a bounded `for i in 1..N:` around `if condition:`; "
+        "within one atomic step, put a bounded `for i in 1..N:` around `if condition:`, which stops after `N` rounds; "
         "`action … when condition` also repeats, but other steps may come in between",
     ),
     _form(
@@ -200,7 +209,8 @@ _FORMS = (
     ),
     _form(
         r"\s+(?P<it>)$", r"var\b", "local variables are not supported", "declared in a body",
-        "write `let y = …` for a value that does not change, or move the variable into the process",
+        "write `let y = …` for a value that does not change, or move the variable into the process, where it "
+        "keeps its value between steps",
     ),
     _form(
         r"\s*let (?P<it>\w+) ?$", r"[:,]", "`let` takes one name and no type", "its type is inferred",
@@ -214,7 +224,7 @@ _FORMS = (
         "a function is one expression, such as `a if c else b` or `all(… for x in s)`; statements belong in a body",
     ),
     _form(
-        r"\s*(?P<it>return) $", r"\S", "`return` does not take a value", "it ends the body",
+        r"\s*(?P<it>return)(?: | ?[(\[].*)$", r".|\n", "`return` does not take a value", "it ends the body",
         "declare a function with `=`, as in `def largest(p) = …`; its last line is its value, without `return`",
     ),
     _form(
@@ -381,6 +391,8 @@ def diagnose_foreign_form(text: str, at: int) -> Diagnostic | None:
         advice = f"declare a top-level function, `def {method}(x) = …`, and call it as `{method}(x)`"
         if method.lower() in _METHODS:
             advice = f"write {_METHODS[method.lower()]}"
+        elif method in {"sort", "sorted"}:
+            advice = SORTED
         elif FOLD_NAMES.fullmatch(method):
             advice = FOLD
         span = Span(start + called.start("it"), start + called.end("it"))

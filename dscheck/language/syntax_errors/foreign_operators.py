@@ -16,13 +16,14 @@ _ADVICE = {
     "|=": "write `a += b` for sets, or `a = a or b` for Booleans",
     "&=": "write `a = a & b` for sets, or `a = a and b` for Booleans",
     "**": "write a product, `x * x`, or look the power up in a list: `[1, 2, 4, 8][n]`; merge maps with `a + b`",
-    "^": "write `a != b` for Booleans, `(a - b) + (b - a)` for sets, or a product for a power",
+    "^": "write `(a) != (b)` for Booleans, `(a - b) + (b - a)` for sets, or a product for a power",
+    "xor": "write `(a) != (b)`; without the parentheses, comparisons would form a chain",
 }
 """What to write for the operators that have no single replacement."""
 WORDS = {
     "intersect": "&", "intersection": "&", "cap": "&", "union": "+", "cup": "+", "setminus": "-", "minus": "-",
     "subseteq": "<=", "subset": "<=", "supseteq": ">=", "superset": ">=", "in": "in", "notin": "not in", "land": "and",
-    "lor": "or", "mod": "%", "div": "/", "xor": "!=", "is": "==", "is not": "!=", "equals": "==",
+    "lor": "or", "mod": "%", "div": "/", "xor": "", "is": "==", "is not": "!=", "equals": "==",
 }  # fmt: skip
 """Operators that other languages spell as words; TLA+ and TeX prefix them with a backslash."""
 BETWEEN_OPERANDS = re.compile(r"(?<=[\w)\]}])[ \t]+(?P<sign>\\?(?P<word>is not|[a-z]+))[ \t]+(?=[\w({[-])")
@@ -36,6 +37,8 @@ UNICODE = {
 INVISIBLE = {"\u00a0": "a no-break space", "\u2009": "a thin space", "\u202f": "a narrow space",
              "\u3000": "a wide space", "\u200b": "a zero-width space", "\ufeff": "a byte-order mark"}  # fmt: skip
 COMPOUND_ASSIGNMENT = re.compile(r"(?P<target>[A-Za-z_][\w.\[\]]*)[ \t]*(?P<sign>\+\+|--|[*/%]=)")
+_ONE_OPERAND = re.compile(r"[ \t]*[\w.\[\]]+[ \t]*[,#\r\n]")
+_ASSIGNED = re.compile(r"[ \t]*[-+]?=(?!=)")
 QUOTED = re.compile('[“”„«»‘’](?P<inside>[^"\n“”„«»‘’]*)[“”„«»‘’]')
 PRIMED = re.compile(r"(?P<name>[A-Za-z_][\w.\[\]]*)'")
 EVENT_OPERATORS = {"->": "implies", "||": "or"}
@@ -97,10 +100,10 @@ def _compound_assignment(text: str, at: int) -> Diagnostic | None:
             return _foreign(
                 text, "DS0109", span, suggestion, f"write `{target} {operator[0]}= 1`", "there is no such operator"
             )
-        return _foreign(
-            text, "DS0109", span, f"{gap}= {target} {operator[0]}", f"write `{target} = {target} {operator[0]} …`",
-            "only `+=` and `-=` exist",
-        )  # fmt: skip
+        # Without parentheses, `x *= a + b` would become `x = x * a + b`.
+        suggestion = f"{gap}= {target} {operator[0]}" if _ONE_OPERAND.match(text, span.end) else ""
+        message = f"write `{target} = {target} {operator[0]} (…)`"
+        return _foreign(text, "DS0109", span, suggestion, message, "only `+=` and `-=` exist")
     return None
 
 
@@ -110,10 +113,16 @@ def _primed(text: str, at: int) -> Diagnostic | None:
     start = max(text.rfind("\n", 0, at) + 1, at - NEARBY)
     for match in PRIMED.finditer(text, start, at + 1):
         if match.end() == at + 1:
-            return _foreign(
-                text, "DS0108", Span(*match.span()), match["name"], f"write `{match['name']}` without a prime",
-                "an assignment already sets the next value", "a `step` property uses `old(x)` for the previous value",
-            )  # fmt: skip
+            name = match["name"]
+            advice = (
+                f"in a `step` property, write `{name}` for `{name}'`, and also `old({name})` for each `{name}` without "
+                "a prime; in a body, a variable has its new value once it is assigned"
+            )
+            # Elsewhere, dropping the prime would turn `x' >= x` into `x >= x`, which always holds.
+            suggestion = name if _ASSIGNED.match(text, match.end()) else ""
+            label = "later statements read the new value of an assignment" if suggestion else "this is primed"
+            span = Span(*match.span())
+            return _foreign(text, "DS0108", span, suggestion, "there are no primed variables", label, advice)
     end = text.find("'", at + 1, at + NEARBY)
     if end > 0 and "\n" not in text[at:end]:
         return _foreign(
@@ -181,8 +190,12 @@ def _word(text: str, at: int) -> Diagnostic | None:
     suggestion = WORDS[match["word"]]
     if suggestion == match["sign"]:  # It is spelled correctly, but does not belong here.
         return None
-    message = f"write `{suggestion}` instead of `{match['sign']}`"
-    return _foreign(text, "DS0104", span, suggestion, message, "not an operator of the language")
+    sign = match["sign"]
+    message = f"write `{suggestion}` instead of `{sign}`" if suggestion else f"there is no operator `{sign}`"
+    label = "not an operator of the language"
+    if match["word"] in {"subset", "superset"}:
+        label = f"`{suggestion}` allows equal sets, and `{suggestion[0]}` does not"
+    return _foreign(text, "DS0104", span, suggestion, message, label, _ADVICE.get(match["word"], ""))
 
 
 def _operator(text: str, at: int) -> Diagnostic | None:

@@ -21,6 +21,9 @@ LOOKAHEAD = 40
 SUPERFLUOUS = frozenset({"then", "do"})
 """The only words that a repair may delete. Other names and numbers are assumed to be intentional."""
 
+MEANINGFUL = frozenset({"+=", "-=", "+", "-", "*", "/", "%", "&", "<", ">", "<=", ">=", "!="})
+"""The operators that a repair keeps. Without them, `x =+ 1` and `let x += 1` would compile and mean something else."""
+
 MAX_TRIAL_LENGTH = 100_000
 """The maximum number of characters to reparse in order to confirm a repair."""
 
@@ -94,7 +97,9 @@ def _repairs(lark: Lark, state: InteractiveParser, error: UnexpectedToken, line:
         count = count_parsed(lark, state, f"{new} {remainder}")
         return count if count == LOOKAHEAD else count - bool(new)
 
-    if (not written[0].isalnum() and written[0] not in '\n_"') or written in SUPERFLUOUS:
+    is_replaceable = written != "\n" and written not in MEANINGFUL
+    is_punctuation = not written[0].isalnum() and written[0] not in '_"'
+    if is_replaceable and (is_punctuation or written in SUPERFLUOUS):
         yield Repair(reach("", rest), 0.0, "", replaces=True)
     for terminal in sorted(accepted):
         text = "" if terminal.startswith(("_", "$")) else spelling(lark, terminal)
@@ -102,7 +107,7 @@ def _repairs(lark: Lark, state: InteractiveParser, error: UnexpectedToken, line:
             continue
         if text in INSERTED and not ((text.isalpha() or text == "..") and "COMPARE" in accepted):
             yield Repair(reach(text, line), 0.2 - INSERTED.index(text) / 100, text, replaces=False)
-        if written != "\n":
+        if is_replaceable:
             likeness = SequenceMatcher(None, text, written[:40]).ratio()
             if likeness > 0.3:
                 yield Repair(reach(text, rest), likeness, text, replaces=True)

@@ -1,5 +1,6 @@
 """Resolves calls to built-ins, record constructors, and the spec's own functions and helpers."""
 
+import re
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Label
@@ -10,7 +11,7 @@ from dscheck.language.builtins import BUILTINS
 from dscheck.language.checked import Expansion, RecordMeaning, Tables
 from dscheck.language.findings import did_you_mean
 from dscheck.language.named_fields import has_named
-from dscheck.language.omitted_features import AS_CALLS, FOLD, FOLD_NAMES, located
+from dscheck.language.omitted_features import AS_CALLS, FOLD, FOLD_NAMES, SORTED, located
 from dscheck.language.scopes import COMPOUND_CONSTANT, Context
 from dscheck.language.typechecking.builtin_calls import infer_builtin
 from dscheck.language.typechecking.declared_types import static_type
@@ -40,13 +41,19 @@ _PYTHON_FUNCTIONS = {
     "map": "write `{}` for the empty map, or `{k: 0 for k in s}`; to apply a function, write `[f(x) for x in l]`",
     "filter": "write `[x for x in l if f(x)]` for a list, or `{x for x in s if f(x)}` for a set",
     **dict.fromkeys(("list", "deque"), "write `[]` for the empty list, or `[x for x in s]` for the elements of `s`"),
-    "sorted": "a set of numbers is visited in ascending order: write `for x in s:` or `[x for x in s]`; "
-    "the set of a list is `{x for x in l}`",
+    **dict.fromkeys(("sorted", "sort"), SORTED),
     "reversed": "write `[l[len(l) - i] for i in 1..len(l)]` for a list, or `[n - i for i in 0..n]` to count down",
-    **dict.fromkeys(("enumerate", "zip"), "write `for i in 0..len(l) - 1`, with `l[i]`"),
-    "int": "write `1 if b else 0` for a Boolean; `/` already rounds down, and an `ordered` ID is a number",
+    "enumerate": "write `for i in 0..len(l) - 1`, with `l[i]`",
+    "zip": "write `for i in 0..min(len(a), len(b)) - 1`, with `a[i]` and `b[i]`",
+    "int": "write `1 if b else 0` for a Boolean; `/` rounds down, even below 0, and an `ordered` ID is a number",
 }
 """What to write for the functions of Python that have no counterpart."""
+
+_IN_FLIGHT = re.compile(r"(?i:in_?(flight|transit)|undelivered|pending(_messages)?)")
+_COUNT_IN_FLIGHT = (
+    "to limit the messages in flight, write `bound few: sent(M) - delivered(M) <= 2`; for other properties, count them "
+    "in a `ghost var`, adding 1 for each recipient and subtracting 1 in the handler. Both still count a lost message"
+)
 
 
 def infer_call(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
@@ -267,7 +274,9 @@ def _report_unknown(ctx: Context, node: syntax.Call) -> None:
         own = [function for _, function in known.process_functions if ctx.own_function(function)]
         suggestion, fix = did_you_mean(name, node.function.span, [*BUILTINS, *own, *known.functions, *known.records])
         label = suggestion or label
-        if not suggestion:
+        if not suggestion and _IN_FLIGHT.fullmatch(name):
+            advice = _COUNT_IN_FLIGHT
+        elif not suggestion:
             advice = "the built-in functions are " + ", ".join(
                 row.signature for row in BUILTINS.values() if row.where != "bound"
             )

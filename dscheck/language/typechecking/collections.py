@@ -118,7 +118,8 @@ def _check_list_order(ctx: Context, node: syntax.Comprehension, binder: syntax.B
             f"this list would depend on the order of `{process}` IDs, which have no order",
             node.span,
             f"`{ctx.text(binder.over)}` is unordered",
-            advice=f"make it a set, `{{… for {binder.name.name} in …}}`, or declare `{process}` as `ordered`",
+            advice=f"declare `{process}` as `ordered`, or make it a set, `{{… for {binder.name.name} in …}}`, which "
+            "has equal values only once",
             note="unordered process IDs must be interchangeable, which symmetry reduction relies on",
         )
 

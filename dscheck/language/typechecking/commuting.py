@@ -119,7 +119,7 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
     span, why = conflict
     related = [Label(loop.binder.span, "the iteration order is unspecified")]
     whose = "its values"
-    advice = "use a list to fix the order: `[…, …]`"
+    advice = "use a list to fix the order: `[…, …]`; no other order is then checked"
     note = ""
     if process is not None:
         declared = ctx.declarations.processes[process].declaration.name.span

@@ -189,7 +189,7 @@ def check_ordered(ctx: Context, node: syntax.Expression, actual: Type, does: str
         case Set():
             advice = "comparing two sets tests inclusion; to compare sizes, use `len(…)`"
         case Map() | List() | Empty():
-            advice = f"compare its size: `len({ctx.text(node)})`"
+            advice = f"compare its elements one by one, or `len({ctx.text(node)})` if only its size matters"
         case Difference():
             advice = "compare the times themselves: the greatest `now - m[k]` is `now - min(m[k] for k in m)`"
         case Bool():

@@ -24,6 +24,12 @@ from dscheck.language.syntax.traversal import copied
 from dscheck.language.typechecking.expectations import check, infer_unwrapped, report_wrong_type
 from dscheck.language.types import Difference, Int, List, Map, Record, Type, Unknown
 
+_FOR_A_LIST = {
+    "get": "for a list, write `l[i] if i < len(l) else …`",
+    "keys": "for the indices of a list, write `0..len(l) - 1`",
+    "values": "use the list itself, or `{x for x in l}`, which has equal elements only once",
+}
+
 
 def _infer_as(ctx: Context, node: syntax.Expression, core: syntax.Expression, expected: Type | None = None) -> Type:
     # A node can be typed repeatedly. Its first expansion must stay alive, because the tables are keyed by identity.
@@ -54,7 +60,7 @@ def infer_map_function(ctx: Context, node: syntax.Call, expected: Type | None) -
     if not isinstance(actual, Map):
         for argument in other_arguments:
             ctx.infer(argument)
-        advice = "for a list, write `l[i] if i < len(l) else …` or `{x for x in l}`" if isinstance(actual, List) else ""
+        advice = _FOR_A_LIST[function] if isinstance(actual, List) else ""
         report_wrong_type(ctx, "DS0310", f"`{function}` needs a map", mapping, actual, advice)
         return Unknown()
     if function == "get":

@@ -193,7 +193,7 @@ def _advice(text: str, actual: Type, want: Type) -> str:
         case element, List(inner) if element == inner:
             return f"write `[{text}]` for a list with one element"
         case List(), Set():
-            return f"write `{{x for x in {text}}}` for the set of its elements"
+            return f"write `{{x for x in {text}}}` for the set of its elements, which has equal ones only once"
         case Empty(), _:
             return f"`{text}` is a set, a map or a list"
         case _:

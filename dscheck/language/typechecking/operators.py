@@ -164,9 +164,15 @@ def _report_arithmetic(
     sides = f"{phrase(one)} and {phrase(other)}"
     match one, other:
         case Difference(), Int() if operator == "/":
-            advice = "for `(now - since) / PERIOD`, write `count(k in 1..MAX if now - since >= k * PERIOD)`"
+            advice = (
+                "for `(now - since) / PERIOD`, write `count(k in 1..MAX if now - since >= k * PERIOD)`, "
+                "which stops at `MAX`"
+            )
         case (Difference(), Int()) | (Int(), Difference()):
-            advice = "scale the limit instead: for `(now - since) * 2 > LIMIT`, write `now - since > LIMIT / 2`"
+            advice = (
+                "scale the limit instead: for `(now - since) * 2 > LIMIT`, write `now - since > LIMIT / 2`; "
+                "`/` rounds down, so use a unit in which it leaves no remainder"
+            )
         case (Difference(), Time() | Difference()) | (Time(), Difference()):
             advice = (
                 "a search relates only two times: for `now + (TTL - (now - began))`, write `began + TTL`; "
@@ -185,11 +191,11 @@ def _report_arithmetic(
         case (List(), Int()) | (Int(), List()) if operator == "*":
             advice = "repeat an element with a comprehension: `[x for i in 1..N]`"
         case List(), _ if operator == "-":
-            advice = "filter the list: `[y for y in l if y != x]`"
+            advice = "to remove every `x`, filter the list: `[y for y in l if y != x]`"
         case Set(), List():
             advice = f"make the list a set: `{{x for x in {ctx.text(right)}}}`"
         case List(), Set():
-            advice = f"make the set a list: `[x for x in {ctx.text(right)}]`"
+            advice = f"make the set a list: `[x for x in {ctx.text(right)}]`; only one order is then checked"
         case (Set() | Map() | List(), Int()):
             advice = f"its size is `len({ctx.text(left)})`"
         case Int(), Set():

@@ -104,7 +104,8 @@ def check_statement(ctx: Context, node: syntax.Statement) -> None:
                 node.span,
                 "a loop must visit every element",
                 related=(Label(ctx.loop, "the loop"),),
-                advice="use an `if` in the loop, or filter the set: `{q for q in … if …}`",
+                advice="to skip an element, use an `if` in the loop; to skip the whole loop and what follows it, write "
+                "`if any(… for q in …): return` before it",
             )
         case syntax.Pass() | syntax.Return():
             pass

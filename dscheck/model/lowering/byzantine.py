@@ -44,7 +44,8 @@ def validate_byzantine_faults(lowering: Lowering) -> None:
     for variable in lowering.checked.shared.values():
         if variable.kind not in {"ghost", "one"}:
             text = f"a Byzantine process could write anything to the shared variable `{variable.name.name}`"
-            raise lowering.refuse("DS0508", text, variable.name.span, "send a `kept` message instead")
+            advice = "send a `kept` message instead; unlike a read, it may deliver an old value"
+            raise lowering.refuse("DS0508", text, variable.name.span, advice)
     if lowering.messages_carry_time:
         faults = lowering.checked.faults
         advice = "count rounds in a bounded variable, and compare events in a check without Byzantine faults"

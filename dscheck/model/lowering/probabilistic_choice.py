@@ -155,7 +155,8 @@ def validate_probabilistic_choices(lowering: Lowering, effects: Effects, draw: S
                     "the step can be disabled after this probabilistic choice, so its probabilities would not sum to 1"
                 )
                 advice = (
-                    "move the condition to `when`, or choose among allowed values only; use `drop` instead of `block`"
+                    "move the condition to `when`, or choose among allowed values only; "
+                    "instead of `block`, use `drop`, with which a full channel loses the message"
                 )
                 raise lowering.refuse("DS0509", text, draw, advice)
             case If(_, then, otherwise):

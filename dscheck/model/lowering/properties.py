@@ -170,7 +170,8 @@ def _refuse_persistent_deliveries(
     for kind in filter(lowering.is_persistent, lowering.checked.messages):
         if coefficients.get(f"delivered {kind}", 0) > 0:
             message = f"`{kind}` is persistent, so the number of its deliveries is unbounded"
-            raise lowering.refuse("DS0507", message, item.span, f"count `sent({kind})`")
+            advice = f"count `sent({kind})`, which omits redeliveries and includes what never arrives"
+            raise lowering.refuse("DS0507", message, item.span, advice)
 
 
 def _linear_form(lowering: Lowering, item: syntax.Bound, scope: LoweringScope) -> _LinearForm:

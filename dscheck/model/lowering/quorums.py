@@ -185,7 +185,10 @@ class Quorum:
             return None
         if size > MAX_SENDERS:
             text = f"this quorum would enumerate every subset of {size} senders"
-            advice = f"use at most {MAX_SENDERS} senders, or remove `from` and `each`"
+            advice = (
+                f"use at most {MAX_SENDERS} senders, or remove `from` and `each`; "
+                "without `each`, only votes with equal fields count together"
+            )
             raise self.lowering.refuse("DS0507", text, handler.message.span, advice)
         over = self._sets(range(least, size + 1))
         return self._parameter("senders·" if handler.sender is None else name, over, shown=False)

@@ -43,14 +43,17 @@ def validate_real_time(lowering: Lowering) -> None:
         return
     for kind in filter(lowering.is_persistent, checked.messages):
         message = f"`delay` cannot be combined with the persistent message `{kind}`, which may arrive at any later time"
-        advice = f"use ordinary messages with `duplicate up to 1`, or set `network.delay = 0..inf`{untimed}"
+        advice = (
+            "use ordinary messages and limit the redeliveries with `duplicate up to 1`, "
+            f"or set `network.delay = 0..inf`{untimed}"
+        )
         raise lowering.refuse("DS0512", message, checked.messages[kind].span, advice)
     if lowering.configuration.order == "unordered" and any(
         lowering.tracking.travelling(*p) for p in channels(lowering)
     ):
         message = "`->` and `||` cannot be combined with `delay` in an unordered network"
         span = checked.network.span if checked.network else None
-        raise lowering.refuse("DS0512", message, span, f"use `order fifo`{untimed}")
+        raise lowering.refuse("DS0512", message, span, f"use `order fifo` if the real network keeps the order{untimed}")
 
 
 def refuse_instant_cycles(lowering: Lowering, rules: Sequence[Rule]) -> None:

@@ -216,7 +216,8 @@ def _every_change_empties(checked: CheckedSpec, info: ProcessInfo, variable: str
     """Return whether the set `tally` is emptied by each step that assigns `variable`, and each crash that resets it."""
     if info.variables[tally].kind == "durable" and info.variables[variable].kind != "durable":
         return False
-    steps = (*info.actions.values(), *info.handlers, *info.timeouts, *info.hooks.values())
+    steps: list[syntax.Action | syntax.Handler | syntax.Timeout | syntax.Hook] = [*info.actions.values()]
+    steps += [*info.handlers, *info.timeouts, *info.hooks.values()]
     return not any(_keeps_votes(step.body, checked.tables, variable, tally) for step in steps)
 
 
