@@ -279,3 +279,11 @@ def test_rejection_shows_only_the_events_that_decide_it(tmp_path, lines, expecte
     report = dscheck.verify(tmp_path / "test.log", rules=tmp_path / "rules.dsc", delimiter="=== RUN", order="total")
     findings = [one for one in report.traces[-1].findings if one.outcome == "rejected"]
     assert {witness.text.split()[1] for one in findings for witness in one.core} == expected
+
+
+@pytest.mark.parametrize(("event", "is_noted"), [("applies", True), ("installs", False)])
+def test_unmatched_optional_event_is_noted_unless_it_only_excuses(tmp_path, event, is_noted):
+    (tmp_path / "test.log").write_text(only_test(WIN), "utf-8")
+    (tmp_path / "rules.dsc").write_text(with_only("no_skip"), "utf-8")
+    report = dscheck.verify(tmp_path / "test.log", rules=tmp_path / "rules.dsc", order="total")
+    assert (f'No line matches "server {{node}} {event}' in str(report)) == is_noted
