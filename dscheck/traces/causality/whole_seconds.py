@@ -64,12 +64,16 @@ def with_coarse_lines(trace: Trace, names: Callable[[], Iterable[Hashable]] | No
     events = packed(trace.events)
     kinds = _numbered(names()) if names else _kinds(trace)
     nodes, node = events.nodes()
-    _, group = np.unique(kinds.astype(np.int64) * len(nodes) + node, return_inverse=True)
-    size = np.bincount(group, events.marks("time"))
-    is_coarse = (size >= 2) & (np.bincount(group, marked) == size)
-    marked &= is_coarse[group]
+    group = kinds.astype(np.min_scalar_type((int(kinds.max()) + 1) * len(nodes))) * len(nodes)
+    group += node.astype(group.dtype)  # The narrowest type keeps this below the memory that the rules need.
+    candidates, counts = np.unique(group[marked], return_counts=True)
+    with_fraction = np.unique(group[events.marks("time") & ~marked])
+    marked &= np.isin(group, np.setdiff1d(candidates[counts >= 2], with_fraction))
     files, codes = events.files()
-    lines = {files[code]: events.lines()[marked & (codes == code)] for code in np.unique(codes[marked]).tolist()}
+    lines = {
+        files[code]: events.lines()[marked & (codes == code)].astype(np.uint32)
+        for code in np.unique(codes[marked]).tolist()
+    }
     return replace(trace, edges=replace(trace.edges, coarse_lines=CoarseLines(lines)))
 
 

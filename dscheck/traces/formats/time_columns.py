@@ -15,6 +15,7 @@ _UNIX_TIME = lazy_pattern(r"1(?<![\w.-]1)\d{9}[\d.]*+()")
 _UNIX_SECONDS = lazy_pattern(r"(?:1[4-9]|2[01])[0-9]{8}(?:\.[0-9]{1,9})?")  # within `UNIX_SECONDS`
 _NANOSECOND_DIGITS = 19  # of such a time
 _MAX_LENGTH = 64  # characters of a date
+_MOSTLY = 0.95  # If this share of the dates continues a run, a second grouping would cost more than it saves.
 
 
 def parsed_times(
@@ -33,6 +34,8 @@ def parsed_times(
     else:
         continues, seconds = runs_of_minutes(values)
         runs = np.cumsum(~continues)
+        if continues.sum() < _MOSTLY * len(values):
+            runs, seconds = _runs_by_length(values) or (runs, seconds)
     groups = runs * (clocks.max(initial=0) + 1) + clocks
     _, firsts, group = np.unique(groups, return_index=True, return_inverse=True)
     times = np.full(len(values), ABSENT, np.int64)
@@ -41,6 +44,29 @@ def parsed_times(
             times[at] = time
     first = firsts[group]
     return np.where(times[first] == ABSENT, ABSENT, times[first] + (seconds - seconds[first])), first
+
+
+def _runs_by_length(values: Sequence[Any]) -> tuple[Numbers, Numbers] | None:
+    """Number the runs among the dates of each length, and return the seconds too. Return None if all have one length.
+
+    Lengths alternate if a logger omits trailing zeros, or a second one prints whole seconds.
+    """
+    texts = [value if value.__class__ is str else "" for value in values]
+    lengths = np.fromiter(map(len, texts), np.int64, len(texts))
+    found = _SECONDS.search(texts[lengths.argmax()])
+    if found is None or not np.ptp(lengths) or lengths.max() > _MAX_LENGTH:
+        return None
+    # Any other minute ends a run, since a day may have passed among dates that omit it.
+    prefixes = np.array(texts, f"U{found.start(1)}")
+    minutes = np.cumsum(np.append(False, prefixes[1:] != prefixes[:-1]))
+    runs = np.zeros(len(texts), np.int64)
+    seconds = np.zeros(len(texts), np.int64)
+    for length in np.unique(lengths).tolist():
+        own = np.flatnonzero(lengths == length)
+        continues, seconds[own] = runs_of_minutes(list(map(texts.__getitem__, own.tolist())))
+        continues[1:] &= np.diff(minutes[own]) == 0
+        runs[own] = runs.max() + np.cumsum(~continues)
+    return runs, seconds
 
 
 def _fractional_unix_times(values: Sequence[Any]) -> tuple[Numbers, Numbers] | None:

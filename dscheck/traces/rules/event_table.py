@@ -140,6 +140,10 @@ class EventTable:
         times = np.empty(len(lines), np.int64)
         # In a layout such as `%Y:%m:%d`, the day would be mistaken for seconds, so each date is parsed.
         clocks = np.arange(len(lines)) if self.times.defaults.layout else writers
+        if len(set(self._time_keys)) > 1:  # The same date under another key has another layout.
+            keys = Numbering()
+            codes = np.array(list(map(keys.__getitem__, self._time_keys)), np.int64)
+            clocks = clocks * len(keys) + codes[order]
         times[order], models = parsed_times(values, clocks, parse, in_seconds=self.times.defaults.unit in (None, "s"))
         self.times.fractions.add_alike(lines[order], lines[order[models]])
         self._time.frombytes(times.tobytes())

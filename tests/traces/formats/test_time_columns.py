@@ -15,10 +15,13 @@ from dscheck.traces.formats.timestamps import TimestampParser
         [1741946400, 1741946400.25, 1741946402, 1741946402.75],
         [1741946400, 1741946401, 1741946403],
         ["1741946400.100000", "1741946400.000000", "1741946401.123456"],
+        ["10:00:01,120", "10:00:01", "10:00:03,850", "10:00:04", "10:01:00", "10:01:00,500"],
+        ["10:00:01.5", "10:00:02.25", "10:00:03", "10:00:04.5", "10:00:05.75", "10:00:06"],
+        ["10:00:01", "18:00:00.5", "02:00:00.5", "10:00:05"],  # Midnight passes between two values of one length.
     ],
     ids=str,
 )
-def test_unix_times_agree_with_the_parser(values):
+def test_times_agree_with_the_parser(values):
     place = Place("app.log", 1)
     alone = TimestampParser(".")
     expected = [alone.optional(value, place, "n1") for value in values]
