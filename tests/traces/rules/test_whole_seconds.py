@@ -83,6 +83,7 @@ CASES = {
     "generous deadline": (LATE_END, "d.ts - s.ts <= 2s", "accepted"),
     "end seems to precede its start": (LATE_END, "d.ts >= s.ts", "unknown"),
     "order of the lines": (LATE_END, "s -> d", "accepted"),
+    "step back by more than a second": (jobs((3.12, 6.21), -2, "logging", "print"), "s -> d", "unknown"),
     "undecided in both readings": (jobs((1.5, 3.5), 0.5, "logging", "print"), DEADLINE, "unknown"),
     "single line": (LATE_END[:2], DEADLINE, "accepted"),
     "one line has a fraction": ([*LATE_END, *jobs((5.1,), 0.1, "logging", "logging")], DEADLINE, "accepted"),
@@ -110,6 +111,15 @@ def test_rule_beside_declared_events(tmp_path):
     rules = EVENTS.replace('started"', 'started" as "node=w lock=L hold=true"')
     rules = rules.replace('done"', 'done" as "node=w lock=L hold=false"')
     assert verdict(tmp_path, LATE_END, rules + PAIRS + DEADLINE) == "warned"
+
+
+@pytest.mark.parametrize(("condition", "expected"), [("s || d", "unknown"), ("not (s || d)", "warned")])
+def test_events_that_only_the_finer_reading_orders(tmp_path, condition, expected):
+    started = jobs((1.4, 3.4), 0, "print", "print")[::2]
+    done = jobs((1.5, 3.5), 0, "logging", "logging")[1::2]
+    lines = [f"{line} at a" for line in (*started, LOGGERS["logging"](at(4.5), "job 9 done"))]
+    lines += [f"{line} at b" for line in done]
+    assert verdict(tmp_path, lines, EVENTS.replace('"\n', ' at {node}"\n') + PAIRS + condition) == expected
 
 
 @pytest.mark.parametrize(("spread", "expected"), [("a b", "accepted"), ("a a", "warned")])
