@@ -43,7 +43,8 @@ def check_assumptions(ctx: Context) -> None:
     for check in symbols.checks.values():
         for setting in check.settings:
             if [part.name for part in setting.key] == [SWITCH]:
-                _check_setting(ctx, setting)
+                for one in syntax.each_value(setting):
+                    _check_setting(ctx, one)
 
 
 def _report_timer(ctx: Context, node: syntax.Assume, owners: list[str]) -> None:
@@ -123,7 +124,7 @@ def _check_because(ctx: Context, node: syntax.Assume) -> None:
 def _check_setting(ctx: Context, setting: syntax.Setting) -> None:
     """Validate an `assumptions` setting: a Boolean, or the names of the assumptions to keep enabled."""
     value = setting.value
-    if isinstance(value, syntax.RangeType):
+    if isinstance(value, syntax.RangeType | syntax.SweptSet):
         _report_invalid_setting(ctx, setting, "this setting cannot be swept over a range")
         return
     if selected_assumptions(value) is None:

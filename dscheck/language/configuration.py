@@ -125,7 +125,7 @@ def check_checks(ctx: Context) -> None:
         for setting in scenario.settings:
             _check_setting(ctx, setting)
     for node in ctx.declarations.checks.values():
-        for setting in node.settings:
+        for setting in _each_setting(node):
             _check_setting(ctx, setting)
         _check_expected_is_selected(ctx, node)
         if isinstance(node.expectation, syntax.ExpectHolds) and node.expectation.chance is not None:
@@ -199,7 +199,7 @@ def _check_expected_is_selected(ctx: Context, node: syntax.Check) -> None:
     """Reject a check whose settings skip the property that its expectation refers to."""
     skipped = ""
     advice = ""
-    for setting in node.settings:
+    for setting in _each_setting(node):
         match ".".join(part.name for part in setting.key), setting.value, node.expectation:
             case "deadlock", syntax.Name("false"), syntax.ExpectDeadlock() if "deadlock" not in ctx.types.constants:
                 skipped = "deadlock"
@@ -223,7 +223,12 @@ def _check_expected_is_selected(ctx: Context, node: syntax.Check) -> None:
         )
 
 
+def _each_setting(node: syntax.Check) -> list[syntax.Setting]:
+    return [one for setting in node.settings for one in syntax.each_value(setting)]
+
+
 def _check_setting(ctx: Context, setting: syntax.Setting) -> None:
+    assert not isinstance(setting.value, syntax.SweptSet)
     first = setting.key[0]
     known = ctx.declarations
     if isinstance(setting.value, syntax.RangeType):

@@ -1,6 +1,6 @@
 """Expands the `check` declarations of a spec into plans, each with a configuration and an expected result."""
 
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
 
@@ -8,15 +8,16 @@ from dscheck.base.diagnostics import Diagnostic, Severity, SpecError
 from dscheck.base.record import record
 from dscheck.language import syntax, types
 from dscheck.language.checked import CheckedSpec
-from dscheck.language.formatting.nodes import format_node
+from dscheck.language.formatting.nodes import fill
 from dscheck.language.syntax.traversal import walk
-from dscheck.model.constants import NotConstantError, evaluate_constant
+from dscheck.model.constants import Constant, NotConstantError, evaluate_constant
 from dscheck.model.overrides import Override, command_line_overrides, constants_under
 from dscheck.model.settings import Configuration, configure, full_key
 
 IMPLICIT = "everything"
 MAX_SWEEP_CHECKS = 10_000
 _SETTING_GROUPS = ("network", "faults", "timers", "clock", "within")
+_Sweep = syntax.RangeType | syntax.SweptSet
 
 
 @record
@@ -31,6 +32,7 @@ class Plan:
         overrides: The check's other settings.
         prefix: The scenarios after which it starts, in the order in which they are played.
         scenario: The scenario that is tested, if this is not a check.
+        awaited: The properties whose violation ends the search, or None if the expectation says which.
     """
 
     name: str
@@ -41,6 +43,7 @@ class Plan:
     overrides: tuple[Override, ...] = ()
     prefix: tuple[syntax.Scenario, ...] = ()
     scenario: syntax.Scenario | None = None
+    awaited: frozenset[str] | None = None
 
     def without_drift(self) -> "Plan":
         """Return the plan at drift 0, even if the check sets a drift itself."""
@@ -86,11 +89,7 @@ def plans_of(
     if scenarios:
         declared += [(_as_check(node), checked.source.line_of(node.span)) for node in checked.scenarios.values()]
     for written, line in declared:
-        check = _with_inherited_settings(checked, written)
-        addressed = _addressed_to(checked, check, overrides)
-        check = _without_settings(checked, check, addressed)
-        command_line = (*(one for one in general if one.name not in addressed), *command_line_overrides(addressed))
-        errors += _shadowed(check, addressed)
+        check, command_line = _under_command_line(checked, written, overrides, general, errors)
         errors += _open_ranges(checked, check, _effective(check, command_line))
         for member in _expand_sweeps(checked, check, command_line, errors):
             if not wanted(member.name.name):
@@ -118,6 +117,66 @@ def plans_of(
     return tuple(plans)
 
 
+def _under_command_line(
+    checked: CheckedSpec,
+    written: syntax.Check,
+    overrides: Mapping[str, syntax.Expression],
+    general: Sequence[Override],
+    errors: list[Diagnostic],
+) -> tuple[syntax.Check, tuple[Override, ...]]:
+    """Return a check with the settings that remain its own, and the command-line settings that apply to it."""
+    check = _with_inherited_settings(checked, written)
+    addressed = _addressed_to(checked, check, overrides)
+    check = _without_settings(checked, check, addressed)
+    errors += _shadowed(checked, check, addressed)
+    return check, (*(one for one in general if one.name not in addressed), *command_line_overrides(addressed))
+
+
+def swept_settings(
+    checked: CheckedSpec, written: syntax.Check, overrides: Mapping[str, syntax.Expression]
+) -> list[dict[str, str]]:
+    """Return the swept keys and values of each member of a check, as text. A check without sweeps has one member.
+
+    Raises:
+        SpecError: A sweep is empty or too large, or its bounds have no value.
+    """
+    errors: list[Diagnostic] = []
+    check, command_line = _under_command_line(checked, written, overrides, general_overrides(checked, overrides), errors)
+    members = _expand_sweeps(checked, check, command_line, errors)
+    if errors:
+        raise SpecError(checked.source, tuple(errors))
+    swept = _sweep_positions(check)
+    return [{_key(one.settings[at]): _value_text(one.settings[at]) for at in swept} for one in members]
+
+
+def overriding_key(checked: CheckedSpec, written: syntax.Check, key: str) -> str:
+    """Return the key by which `--set` changes a setting of a check: `safe.N` if the check sets `N`, or else `N`."""
+    own = map(_key, _with_inherited_settings(checked, written).settings)
+    return f"{written.name.name}.{key}" if any(overlaps(checked, key, other) for other in own) else key
+
+
+def overlaps(checked: CheckedSpec, key: str, other: str) -> bool:
+    """Return whether two keys name the same setting, or one names a part of the other."""
+    return covers(checked, key, other) or covers(checked, other, key)
+
+
+def covers(checked: CheckedSpec, key: str, other: str) -> bool:
+    """Return whether `key` sets all that `other` does, as `clock.drift` covers `clock.drift.Node`."""
+    return f"{_general_first(checked, other)}.".startswith(f"{_general_first(checked, key)}.")
+
+
+def _general_first(checked: CheckedSpec, key: str) -> str:
+    """Return a full key in which a process comes last, so that `timers.lease` is a prefix of `timers.Node.lease`."""
+    match key.split("."):
+        case ["timers", process, timer]:
+            return f"timers.{timer}.{process}"
+        case ["timers", timer]:
+            owners = [name for name, info in checked.processes.items() if timer in info.timers]
+            return f"{key}.{owners[0]}" if len(owners) == 1 else key
+        case _:
+            return full_key(checked, key)
+
+
 def general_overrides(checked: CheckedSpec, overrides: Mapping[str, syntax.Expression]) -> tuple[Override, ...]:
     """Return the command-line settings that are not addressed to one check."""
     addressed = {
@@ -138,17 +197,16 @@ def _addressed_to(
         return addressed
     # A check that is called `network` must not capture `network.loss`.
     own = {*checked.constants, *map(_key, check.settings)}
-    return {key: value for key, value in addressed.items() if key in own}
+    return {key: value for key, value in addressed.items() if any(overlaps(checked, key, other) for other in own)}
 
 
-def _without_settings(checked: CheckedSpec, check: syntax.Check, keys: Iterable[str]) -> syntax.Check:
+def _without_settings(checked: CheckedSpec, check: syntax.Check, keys: Collection[str]) -> syntax.Check:
     """Remove the settings that these keys replace. `clock.drift` also replaces `clock.drift.Node`."""
-    prefixes = tuple(f"{full_key(checked, key)}." for key in keys)
-    kept = (one for one in check.settings if not f"{full_key(checked, _key(one))}.".startswith(prefixes))
+    kept = (one for one in check.settings if not any(covers(checked, key, _key(one)) for key in keys))
     return replace(check, settings=tuple(kept))
 
 
-def _shadowed(check: syntax.Check, keys: Iterable[str]) -> list[Diagnostic]:
+def _shadowed(checked: CheckedSpec, check: syntax.Check, keys: Collection[str]) -> list[Diagnostic]:
     """Report keys such as `clock.drift.Node` if the check sets all of `clock.drift`, which would win."""
     name = check.name.name
     return [
@@ -157,7 +215,7 @@ def _shadowed(check: syntax.Check, keys: Iterable[str]) -> list[Diagnostic]:
         )
         for one in check.settings
         for key in keys
-        if key.startswith(f"{_key(one)}.")
+        if covers(checked, _key(one), key)
     ]
 
 
@@ -209,7 +267,7 @@ def _open_ranges(checked: CheckedSpec, check: syntax.Check, given: Sequence[Over
     return [
         Diagnostic("DS0502", "this range depends on a constant that is `every`", bounds.span, help="use fixed bounds")
         for bounds in ranges
-        if opened and isinstance(bounds, syntax.RangeType) and constants_used(checked, given, bounds) & set(opened)
+        if opened and isinstance(bounds, _Sweep) and constants_used(checked, given, bounds) & set(opened)
     ]
 
 
@@ -229,7 +287,7 @@ def _effective(check: syntax.Check, command_line: tuple[Override, ...]) -> tuple
     own = tuple(
         Override(tuple(k.name for k in setting.key), setting.value, setting.span)
         for setting in check.settings
-        if not isinstance(setting.value, syntax.RangeType)
+        if not isinstance(setting.value, _Sweep)
     )
     taken = {_key(setting) for setting in check.settings}
     # The later entry wins where two keys name the same setting, such as `faults.crash` and `faults.crash.Node`.
@@ -248,9 +306,11 @@ def overridden_keys(checked: CheckedSpec, keys: Iterable[str], plans: Sequence[P
     ]
     if not selected or len(selected) < len(names):  # The implicit check uses every setting.
         return []
-    # A key also sets those below it, as `clock.drift` does `clock.drift.Node`.
-    prefixes = [tuple(f"{full_key(checked, _key(setting))}." for setting in check.settings) for check in selected]
-    return [key for key in keys if all(f"{full_key(checked, key)}.".startswith(own) for own in prefixes)]
+
+    def sets(check: syntax.Check, key: str) -> bool:
+        return any(covers(checked, _key(setting), key) for setting in check.settings)
+
+    return [key for key in keys if all(sets(check, key) for check in selected)]
 
 
 def unused_override_warnings(
@@ -309,7 +369,7 @@ def _expand_sweeps(
     checked: CheckedSpec, check: syntax.Check, command_line: tuple[Override, ...], errors: list[Diagnostic]
 ) -> list[syntax.Check]:
     """Return one check for each combination of swept values, or the check itself if it has no sweep."""
-    swept = [position for position, setting in enumerate(check.settings) if isinstance(setting.value, syntax.RangeType)]
+    swept = _sweep_positions(check)
     members = [check]
     for position in _sweep_order(checked, check, swept, command_line):
         setting = check.settings[position]
@@ -320,7 +380,7 @@ def _expand_sweeps(
             errors.append(Diagnostic("DS0502", f"the bounds of a sweep must be constant integers: {error}", error.span))
             return []
         if not members:
-            errors.append(Diagnostic("DS0503", f"the sweep {format_node(setting.value)} is empty", setting.span))
+            errors.append(Diagnostic("DS0503", f"the sweep {_value_text(setting)} is empty", setting.span))
             return []
         if len(members) > MAX_SWEEP_CHECKS:
             message = f"this sweep exceeds the limit of {MAX_SWEEP_CHECKS:,} checks"
@@ -328,6 +388,10 @@ def _expand_sweeps(
             errors.append(Diagnostic("DS0503", message, setting.span, help=advice))
             return []
     return [_named(member, swept) for member in members] if swept else members
+
+
+def _sweep_positions(check: syntax.Check) -> list[int]:
+    return [position for position, setting in enumerate(check.settings) if isinstance(setting.value, _Sweep)]
 
 
 def _sweep_order(
@@ -350,21 +414,59 @@ def _expand_setting(
     checked: CheckedSpec, check: syntax.Check, position: int, command_line: tuple[Override, ...]
 ) -> Iterator[syntax.Check]:
     """Yield one check for each value of a swept setting. Its bounds may use constants that the check sets."""
-    from dscheck.model.units import converted, swept_values
+    from dscheck.model.units import converted
 
     settings = list(check.settings)
     swept = settings[position]
-    assert isinstance(swept.value, syntax.RangeType)
+    assert isinstance(swept.value, _Sweep)
     if checked.time_unit:
         command_line, _ = converted(command_line, checked.time_unit)
     constants, _ = constants_under(checked, _effective(check, command_line))
-    low, high = evaluate_constant(swept.value.low, constants), evaluate_constant(swept.value.high, constants)
-    for value in swept_values(checked, swept.value, low, high):
+    if isinstance(swept.value, syntax.RangeType):
+        values: Iterable[syntax.Expression] = range_values(checked, swept.value, constants)
+    else:
+        values = dict.fromkeys(_plain_value(checked, item, constants) for item in swept.value.items)
+    for value in values:
         settings[position] = replace(swept, value=replace(value, span=swept.span))
         yield replace(check, settings=tuple(settings))
 
 
+def range_values(
+    checked: CheckedSpec, bounds: syntax.RangeType, constants: Mapping[str, Constant]
+) -> Iterator[syntax.Number]:
+    """Yield the members of a swept range.
+
+    Raises:
+        NotConstantError: A bound has no value.
+    """
+    from dscheck.model.units import swept_values
+
+    low = evaluate_constant(bounds.low, constants)
+    high = evaluate_constant(bounds.high, constants)
+    return swept_values(checked, bounds, low, high)
+
+
+def _plain_value(checked: CheckedSpec, item: syntax.Expression, constants: Mapping[str, Constant]) -> syntax.Expression:
+    """Evaluate integer arithmetic such as `2 * F + 1`, so that the member's name has a value that `--set` accepts."""
+    if isinstance(item, syntax.Interval):
+        low = _plain_value(checked, item.low, constants)
+        return replace(item, low=low, high=_plain_value(checked, item.high, constants))
+    used = [constants[node.name] for node in walk(item) if isinstance(node, syntax.Name) and node.name in constants]
+    has_decimal = any(isinstance(node, syntax.Decimal) for node in walk(item))
+    # A plain `1/100` is a fraction, as for a drift.
+    is_computed = bool(used) or (isinstance(item, syntax.Binary) and item.operator != "/")
+    if has_decimal or not is_computed or any(type(value) is not int for value in used):
+        return item
+    if isinstance(evaluate_constant(item, constants), bool):
+        return item
+    return next(range_values(checked, syntax.RangeType(item, item), constants))
+
+
+def _value_text(setting: syntax.Setting) -> str:
+    return fill("{value}", setting).replace(" ", "")
+
+
 def _named(member: syntax.Check, swept: Sequence[int]) -> syntax.Check:
     """Add the swept values to the name of a member, as in `name[N=3,F=1]`."""
-    tags = ",".join(format_node(member.settings[position]).replace(" ", "") for position in swept)
+    tags = ",".join(f"{_key(member.settings[at])}={_value_text(member.settings[at])}" for at in swept)
     return replace(member, name=replace(member.name, name=f"{member.name.name}[{tags}]"))

@@ -167,8 +167,6 @@ FORMS = [
     ("protocol P\ncheck c: N = 2, «from» s expect holds\n", "must be the first clause"),
     (ACTION + "        respond «read»(m)\n", "follows `with`"),
     ("protocol P\nconst M = lazy\ncheck c: M in «Mode» expect holds\n", "a sweep needs a range"),
-    ("protocol P\nconst N = 2\ncheck c: N in «{2, 3}» expect holds\n", "a sweep needs a range"),
-    ("protocol P\nconst N = 2\ncheck c: N in «{2, 5}», M = 1 expect holds\n", "a sweep needs a range"),
 ]
 
 

@@ -90,7 +90,7 @@ def _option(node: syntax.Option) -> str:
 
 
 def _setting(node: syntax.Setting) -> str:
-    sign = "in" if isinstance(node.value, syntax.RangeType) else "="
+    sign = "in" if isinstance(node.value, syntax.RangeType | syntax.SweptSet) else "="
     return f"{_names(node.key, '.')} {sign} {fill('{value}', node)}"
 
 
@@ -247,6 +247,7 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.Predecessor: "{event}{delay: by ·}",
     syntax.Let: "let {name} = {value}",
     syntax.Query: "query {name} = {kind} {subject}{parameter: for ·}",
+    syntax.SweptSet: lambda node: _text(syntax.SetOf(node.items), QUANTIFIER),
     # types
     syntax.NamedType: "{name}",
     syntax.RangeType: "{low}..{high}",

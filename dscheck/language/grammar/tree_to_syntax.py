@@ -467,6 +467,7 @@ BUILDERS: dict[str, Builder] = {
     "event_fields": build(syntax.EventFields, quoted),
     "rule": build(syntax.Rule, identifier, _node),
     "quantity": build(syntax.Quantity, digits),
+    "swept_set": build(syntax.SweptSet, _node),
     # types
     "named_type": build(syntax.NamedType, str),
     "range": build(syntax.RangeType, _node, ..., _node),

@@ -279,11 +279,25 @@ class Final(Node):
 
 
 @record
+class SweptSet(Node):
+    """The values in `network.order in {fifo, unordered}`"""
+
+    items: tuple[Expression, ...]
+
+
+@record
 class Setting(Node):
-    """`N = 3`, `faults.crash.Node = 1`, `only = {a, b}`, or the sweep `N in 2..4`"""
+    """`N = 3`, `faults.crash.Node = 1`, `only = {a, b}`, or a sweep: `N in 2..4` or `N in {3, 5}`"""
 
     key: tuple[Identifier, ...]
-    value: Expression | RangeType
+    value: Expression | RangeType | SweptSet
+
+
+def each_value(setting: Setting) -> tuple[Setting, ...]:
+    """Return one setting for each value of a sweep over a set, or else the setting itself."""
+    if isinstance(setting.value, SweptSet):
+        return tuple(Setting(setting.key, item, span=setting.span) for item in setting.value.items)
+    return (setting,)
 
 
 @record

@@ -241,12 +241,8 @@ _FORMS = (
         member=False,
     ),
     _form(
-        r"check .*\bin (?P<it>\{[^{}]*\})\s*$", r".", "a sweep needs a range", "this is a set",
-        "write `N in 2..4`, or a separate check for each value", member=False,
-    ),
-    _form(
-        r"check .*[:,] *[\w.]+ in (?P<it>[A-Za-z_]\w*) *$", r"expect\b|,", "a sweep needs a range", "this is a name",
-        "write `N in 2..4`, or a separate check for each value: `MODE = lazy`", member=False,
+        r"check .*[:,] *[\w.]+ in (?P<it>[A-Za-z_]\w*) *$", r"expect\b|,", "a sweep needs a range or a set",
+        "this is a name", "write `N in 2..4`, or list the values: `MODE in {eager, lazy}`", member=False,
     ),
     _form(
         r"check .*, *(?P<it>)$", r"from\b", "`from` must be the first clause of a check", "move this to the front",

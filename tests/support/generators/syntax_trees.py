@@ -170,7 +170,7 @@ settings_of_checks = st.builds(
         lambda head: tuples(identifiers, 0, 2).map(lambda rest: head + rest)
     )
     | tuples(identifiers, 1),
-    small | st.builds(syntax.RangeType, small, small),
+    small | st.builds(syntax.RangeType, small, small) | st.builds(syntax.SweptSet, st.tuples(small, small)),
 )
 steps = st.none() | st.integers(0, 50)
 expectations = st.one_of(
