@@ -17,6 +17,7 @@ from dscheck.results import notebook_display as _notebook_display
 if TYPE_CHECKING:
     from dscheck.api.checks import check, check_text
     from dscheck.api.graphs import dependency_graph, state_graph
+    from dscheck.api.sweeps import sweep
     from dscheck.api.traces import read_trace, read_traces, verify
     from dscheck.base.diagnostics import Diagnostic, SpecError
     from dscheck.engines.errors import PlaceError
@@ -25,6 +26,7 @@ if TYPE_CHECKING:
     from dscheck.results.graph import GraphTooLarge
     from dscheck.results.run_as_diagram import diagram_of
     from dscheck.results.spacetime import Diagram
+    from dscheck.results.sweep import SweepCell, SweepReport, SweepRow, SweepTable
     from dscheck.results.verdict import (
         BlockResult,
         CheckResult,
@@ -89,6 +91,10 @@ __all__ = [
     "SimulationUnknown",
     "SpecError",
     "Statistics",
+    "SweepCell",
+    "SweepReport",
+    "SweepRow",
+    "SweepTable",
     "Trace",
     "TraceError",
     "TraceFinding",
@@ -117,12 +123,18 @@ __all__ = [
     "read_trace",
     "read_traces",
     "state_graph",
+    "sweep",
     "verify",
 ]
 
 _EXPORT_MODULES = {
     "check": "dscheck.api.checks",
     "check_text": "dscheck.api.checks",
+    "sweep": "dscheck.api.sweeps",
+    "SweepCell": "dscheck.results.sweep",
+    "SweepReport": "dscheck.results.sweep",
+    "SweepRow": "dscheck.results.sweep",
+    "SweepTable": "dscheck.results.sweep",
     "assert_causal": "dscheck.testing.assertions",
     "assert_conforms": "dscheck.testing.assertions",
     "assert_rules": "dscheck.testing.assertions",

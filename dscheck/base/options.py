@@ -161,6 +161,8 @@ class CheckOptions:
         explain: add the decisions of `auto` to the notes.
         strict: a check or block that has a vacuity warning is not met.
         cross_check: the checker that must confirm the results, or None. The caller of the pipeline runs it.
+        only_property: the one property to decide, whatever a check expects; None to compare with the expectation.
+        verdicts_only: omit the advice, and the explanations that need further searches.
     """
 
     _: KW_ONLY
@@ -181,9 +183,13 @@ class CheckOptions:
     search: SearchMode = field(default_factory=SearchMode)
     strict: bool = False
     cross_check: str | None = None
+    only_property: str | None = None
+    verdicts_only: bool = False
 
     def __post_init__(self) -> None:
         reductions_in(self.reduce)
+        if self.only_property is not None and (self.native.checkpoint or self.cross_check or self.certify):
+            raise ValueError("--checkpoint, --cross-check and --certify need a whole check; remove --property")
         if self.search.kind == "guided" and self.engine not in {"auto", "native"}:
             raise ValueError(f"guided search needs the native engine, not `{self.engine}`")
         if self.search.kind == "guided" and (self.native.checkpoint or self.native.cluster):
@@ -204,6 +210,7 @@ class CheckOptions:
         words = [] if check is None else ["--check", check]
         for key, value in self.constants.items():
             words += ["--set", f"{key}={value}"]
+        words += ["--property", self.only_property] if self.only_property and name == "check" else []
         words += ["--strict"] if self.strict else []
         words += ["--cross-check", self.cross_check] if self.cross_check else []
         is_only_for_check = self.strict or self.cross_check  # `check` also evaluates blocks.

@@ -9,11 +9,9 @@ import click
 
 from dscheck import pipeline
 from dscheck.base.diagnostics import UserError
-from dscheck.base.options import SEARCHES, STORES, CheckOptions, NativeOptions, SearchMode, StoreKind
+from dscheck.base.options import CheckOptions, NativeOptions, SearchMode, StoreKind
 from dscheck.base.progress import Observer
 from dscheck.cli.check_runner import (
-    CLUSTER_OPTION,
-    DISK_OPTION,
     SET_OPTION,
     cross_checker,
     limits_from,
@@ -24,25 +22,9 @@ from dscheck.cli.check_runner import (
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import print_error, write_stderr
 from dscheck.cli.grouped_help import GroupedCommand
-from dscheck.engines.registry import ENGINES, UnknownEngine, engine_named
-from dscheck.host.cores import usable_cores
+from dscheck.cli.search_options import forked_workers, search_options, store_options
 from dscheck.language.inputs import sources, split_check_names
 from dscheck.results.verdict import EXIT_INTERRUPTED, Report
-
-MAX_PROCESSES = 16  # Worker processes that check files in parallel.
-
-
-def _validate_engine(_context: click.Context, _option: click.Parameter, name: str) -> str:
-    """Validate the value of `--engine`."""
-    try:
-        engine_named(name)
-    except UnknownEngine as error:
-        raise click.BadParameter(str(error)) from error
-    return name
-
-
-def _complete_engine(_context: click.Context, _option: click.Parameter, incomplete: str) -> list[str]:
-    return [name for name in ("auto", *(engine.name for engine in ENGINES)) if name.startswith(incomplete)]
 
 
 @click.command(
@@ -65,6 +47,13 @@ def _complete_engine(_context: click.Context, _option: click.Parameter, incomple
     help="Run only this check or block. May be repeated.",
 )
 @SET_OPTION
+@click.option(
+    "--property",
+    "only_property",
+    metavar="NAME",
+    help="Ignore the expectation, and decide only this property or `deadlock`. Without a named check, use the "
+    "spec's own settings.",
+)
 @shared_options
 @click.option(
     "--counterexamples",
@@ -75,36 +64,7 @@ def _complete_engine(_context: click.Context, _option: click.Parameter, incomple
 )
 @click.option("--graph", is_flag=True, help="Include the state graph in the report. Implied by --format dot.")
 @click.option("--watch", is_flag=True, help="Check again whenever a spec changes. Press Ctrl-C to stop.")
-@click.option(
-    "--engine",
-    default="auto",
-    show_default=True,
-    callback=_validate_engine,
-    metavar="NAME",
-    shell_complete=_complete_engine,
-    help=f"Select the search engine: auto, {', '.join(engine.name for engine in ENGINES)}.",
-)
-@click.option(
-    "--reduce",
-    metavar="LIST",
-    default="auto",
-    show_default=True,
-    help="Select state-space reductions: auto, none, all, or a comma-separated list of values (dead variables), "
-    "dead (dead messages), order (partial-order reduction), symmetry, ranks (of Lamport timestamps), and for real "
-    "time inclusion (of zones) and hull (convex hulls of zones). auto decides from the size of the model.",
-)
-@click.option(
-    "--search",
-    type=click.Choice(SEARCHES),
-    metavar="NAME",
-    default="auto",
-    show_default=True,
-    help="Select the search order: auto, bfs (breadth-first) or guided, which looks for deep bugs in models that are "
-    "too large to exhaust. auto gives guided search up to a tenth of the work of a large breadth-first search.",
-)
-@click.option(
-    "--seed", type=click.IntRange(0), default=0, metavar="N", help="Seed the random choices of guided search."
-)
+@search_options
 @click.option(
     "--certify",
     is_flag=True,
@@ -116,17 +76,7 @@ def _complete_engine(_context: click.Context, _option: click.Parameter, incomple
     help="Also run each check in TLC and compare the verdicts. Needs Java, and the path of tla2tools.jar in "
     "TLA2TOOLS_JAR.",
 )
-@click.option(
-    "--store",
-    type=click.Choice(STORES),
-    metavar="NAME",
-    default="auto",
-    show_default=True,
-    help="Select how visited states are stored: auto, plain, compact (also called tree) or fingerprint. "
-    "Fingerprints can miss states. auto uses plain until memory is full, then compact.",
-)
-@DISK_OPTION
-@CLUSTER_OPTION
+@store_options
 @click.option(
     "--checkpoint",
     metavar="DIR",
@@ -137,6 +87,7 @@ def check(
     files: tuple[str, ...],
     checks: tuple[str, ...],
     constants: Mapping[str, str],
+    only_property: str | None,
     engine: str,
     store: StoreKind,
     checkpoint: Path | None,
@@ -193,6 +144,7 @@ def check(
             explain=flags["verbose"],
             strict=flags["strict"],
             cross_check=cross_check,
+            only_property=only_property,
             graph=graph or flags["form"] == "dot",
             native=NativeOptions(
                 workers=flags["workers"], store=store, checkpoint=checkpoint, disk=disk, cluster=cluster
@@ -200,7 +152,7 @@ def check(
         )
     except ValueError as error:
         raise click.UsageError(str(error)) from error
-    extra_workers = min(usable_cores(), flags["workers"] or MAX_PROCESSES) - 1
+    extra_workers = forked_workers(flags["workers"])
     confirm = cross_checker(options)
 
     def run_checks(observer: Observer) -> Report:

@@ -55,8 +55,8 @@ def _validate_seconds(_context: click.Context, _option: click.Parameter, seconds
     return seconds
 
 
-def _parse_overrides(_context: click.Context, _option: click.Parameter, texts: tuple[str, ...]) -> Mapping[str, str]:
-    """Parse the `--set KEY=VALUE` options.
+def parse_overrides(_context: click.Context, _option: click.Parameter, texts: tuple[str, ...]) -> Mapping[str, str]:
+    """Parse options of the form `KEY=VALUE`, such as `--set`.
 
     Raises:
         click.BadParameter: an option is malformed, or one key is given different values.
@@ -95,7 +95,7 @@ SET_OPTION = click.option(
     "--set",
     "constants",
     multiple=True,
-    callback=_parse_overrides,
+    callback=parse_overrides,
     metavar="CONST=VALUE",
     help="Override a constant, a setting or a timing param, unless the check sets it; "
     "CHECK.CONST=VALUE overrides that too. May be repeated.",
@@ -132,7 +132,7 @@ FORMAT_OPTIONS = format_options()
 QUIET_OPTION = click.option(
     "-q", "--quiet", is_flag=True, help="Hide progress and results that meet their expectation."
 )
-_LIMIT_OPTIONS = (
+LIMIT_OPTIONS = (
     click.option(
         "--max-states",
         type=click.IntRange(min=1),
@@ -175,7 +175,7 @@ def with_options(*options: Callable[[Any], Any]) -> Callable[[_Command], _Comman
 
 def shared_options(command: _Command) -> _Command:
     """Add the options for search limits, worker count and report output."""
-    return with_options(*_LIMIT_OPTIONS, *_REPORT_OPTIONS)(command)
+    return with_options(*LIMIT_OPTIONS, *_REPORT_OPTIONS)(command)
 
 
 def limits_from(flags: dict[str, Any]) -> Limits:

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 COMMANDS = {
     "new": ("dscheck.cli.new:new", "Create an example spec."),
     "check": ("dscheck.cli.check:check", "Model-check specs over all interleavings."),
+    "sweep": ("dscheck.cli.sweep:sweep", "Tabulate results over faults or constants."),
     "examples": ("dscheck.cli.examples:examples", "List or copy the example specs and logs."),
     "explore": ("dscheck.cli.explore:explore", "Step through a protocol interactively."),
     "schedule": ("dscheck.cli.schedule:schedule", "Evaluate and draw schedules and timing blocks."),
@@ -47,6 +48,7 @@ including faults, and prints a counterexample when a property is violated.
 Start with the first two commands:
   dscheck new mutex                  {new}
   dscheck check specs/mutex.dsc      {check}
+  dscheck sweep FILE                 {sweep}
   dscheck examples                   {examples}
   dscheck explore FILE               {explore}
   dscheck schedule FILE              {schedule}
@@ -61,9 +63,8 @@ Start with the first two commands:
   dscheck convert TRACE --to FORMAT  {convert}
   dscheck report saved.json          {report}
   dscheck compare OLD NEW            {compare}
-  dscheck resume DIR                 {resume}
 
-pytest collects *.dsc files. See also `dscheck doctor`, `dscheck lsp` and `dscheck completion`.
+Also: dscheck resume, dscheck doctor, dscheck lsp, dscheck completion. pytest collects *.dsc files.
 """
 
 

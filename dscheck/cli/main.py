@@ -22,7 +22,7 @@ def main() -> None:
     from dscheck.cli.commands import run
 
     arguments = command_line_arguments()
-    if arguments[:1] in (["check"], ["verify"]):
+    if arguments[:1] in (["check"], ["sweep"], ["verify"]):
         # Importing numpy starts a spinning thread per core for linear algebra, which no check uses.
         os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     _exit(run(arguments))

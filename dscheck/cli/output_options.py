@@ -1,6 +1,6 @@
 """The options `--format`, `-o` and `--open`, each of which can imply the others."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import wraps
 from pathlib import Path
@@ -13,25 +13,28 @@ from dscheck.report.formats import FORMATS
 
 _TEXT_SUFFIXES = (".txt", ".log")  # Some formats use these too, but more often they name a copy of the text.
 _IMAGE_SUFFIXES = (".png", ".jpg", ".jpeg", ".pdf")
+# The formats other than text, each with its file extension.
+CHECK_FORMATS = {name: form.suffix for name, form in FORMATS.items()}
+TRACE_FORMATS = {name: form.suffix for name, form in FORMATS.items() if form.traces}
+SWEEP_FORMATS = {"csv": ".csv", "json": ".json", "html": ".html"}
 
 
-def format_options(*, of_traces: bool = False) -> tuple[Callable[[Any], Any], ...]:
-    """Return the options that give a command the parameters `form`, `output` and `opens`.
-
-    `of_traces` restricts the formats to those that support traces.
-    """
-    names = ["text", *(name for name, form in FORMATS.items() if form.traces or not of_traces)]
+def format_options(suffixes: Mapping[str, str] = CHECK_FORMATS) -> tuple[Callable[[Any], Any], ...]:
+    """Return the options that give a command with these formats the parameters `form`, `output` and `opens`."""
+    names = ["text", *suffixes]
+    is_of_sweeps = suffixes is SWEEP_FORMATS
 
     def with_implied_values(command: Callable[..., int]) -> Callable[..., int]:
         @wraps(command)
         def run(*, form: str | None, output: str | None, opens: bool, **others: Any) -> int:
             if opens and output is None:
                 form = form or "html"
-                output = _temporary_file(FORMATS[form].suffix if form in FORMATS else ".txt")
-            form = form or format_implied_by(output)
+                output = _temporary_file(suffixes.get(form, ".txt"))
+            form = form or format_implied_by(output, {**CHECK_FORMATS, **suffixes})
             if form not in names:
                 remedy = f"use another extension, or pass --format with one of {', '.join(names)}"
-                raise UserError(f"{output} implies the format {form}, which cannot hold traces", remedy)
+                contents = "tables" if is_of_sweeps else "traces"
+                raise UserError(f"{output} implies the format {form}, which cannot hold {contents}", remedy)
             return command(form=form, output=output, opens=opens, **others)
 
         return run
@@ -44,7 +47,9 @@ def format_options(*, of_traces: bool = False) -> tuple[Callable[[Any], Any], ..
             metavar="NAME",
             help=f"Select the report format: {', '.join(names)}.  [default: by the extension of -o, or text]",
         ),
-        output_option("Write the report to FILE, such as report.html or run.svg."),
+        output_option(
+            f"Write the report to FILE, such as report.html or {'cells.csv' if is_of_sweeps else 'run.svg'}."
+        ),
         click.option(
             "--open", "opens", is_flag=True, help="Open the report in a browser. Without -o, use a temporary HTML file."
         ),
@@ -57,7 +62,7 @@ def output_option(help_text: str) -> Callable[[Any], Any]:
     return click.option("-o", "--output", metavar="FILE", help=help_text)
 
 
-def format_implied_by(output: str | None) -> str:
+def format_implied_by(output: str | None, suffixes: Mapping[str, str] = CHECK_FORMATS) -> str:
     """Return the report format that has the extension of the file `output`, or `text`.
 
     Raises:
@@ -68,8 +73,8 @@ def format_implied_by(output: str | None) -> str:
         raise UserError(f"cannot write {output}: there is no such format", "draw diagrams in an .svg or .html file")
     if name.endswith(_TEXT_SUFFIXES):
         return "text"
-    matching = [form for form in FORMATS if name.endswith(FORMATS[form].suffix)]
-    return max(matching, key=lambda form: len(FORMATS[form].suffix), default="text")
+    matching = [form for form, suffix in suffixes.items() if name.endswith(suffix)]
+    return max(matching, key=lambda form: len(suffixes[form]), default="text")
 
 
 def _temporary_file(suffix: str) -> str:

@@ -16,7 +16,7 @@ from dscheck.cli.check_runner import (
     with_options,
 )
 from dscheck.cli.grouped_help import GroupedCommand
-from dscheck.cli.output_options import format_options
+from dscheck.cli.output_options import TRACE_FORMATS, format_options
 from dscheck.cli.trace_options import READING_OPTIONS, initial_value, pairs_from, reading_from, reject_specs
 from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
 from dscheck.traces.checks import NAMES, could_precede
@@ -143,7 +143,7 @@ _LIMIT_OPTIONS = (
     MAX_MEMORY_OPTION,
 )
 _OUTPUT_OPTIONS = (
-    *format_options(of_traces=True),
+    *format_options(TRACE_FORMATS),
     click.option(
         "--draw-from",
         type=click.IntRange(min=1),

@@ -8,16 +8,17 @@ import os
 import signal
 import time
 import warnings
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, suppress
 from math import ceil
 from select import select
 from threading import Event
-from typing import IO, NamedTuple, TypeVar
+from typing import IO, Any, NamedTuple, TypeVar
 
 _WORKER_CPU_SECONDS = 3.0  # CPU seconds that a worker spends on one task.
 _WAIT_SECONDS = 4.0  # Wall-clock seconds that the idle parent waits for a worker before it runs the task itself.
 _NUMBER_BYTES = 4
+_LENGTH_BYTES = 8  # Each result in the file of a worker begins with its length.
 
 _Result = TypeVar("_Result")
 
@@ -28,6 +29,7 @@ def run_in_parallel(
     speculate: Callable[[int], _Result | None],
     worker_count: int,
     stopped: Event,
+    announce: Callable[[_Result], None] = lambda _: None,
 ) -> list[_Result]:
     """Return the result of every task, in order.
 
@@ -38,8 +40,15 @@ def run_in_parallel(
         worker_count: The number of workers. None are started on systems without `fork`.
         stopped: Set by `work`, or by this function, when the user interrupts. `work` is still called for the
             remaining tasks.
+        announce: Receives each result once. Those of workers follow when this process has finished its own task.
     """
     results: dict[int, _Result] = {}
+
+    def add(finished: Iterable[tuple[int, _Result]]) -> None:
+        for number, result in finished:
+            results[number] = result
+            announce(result)
+
     if worker_count and task_count > 1 and hasattr(os, "fork"):
         queue = _TaskQueue(task_count)
         try:
@@ -47,7 +56,8 @@ def run_in_parallel(
                 for _ in range(min(worker_count, task_count - 1)):
                     queue.start_worker(speculate)
             for number in queue.claim():
-                results[number] = work(number)
+                add([(number, work(number))])
+                add(queue.new_results())
                 if stopped.is_set():
                     break
             else:
@@ -55,8 +65,15 @@ def run_in_parallel(
         except KeyboardInterrupt:
             stopped.set()
         finally:
-            results.update(queue.end())
-    return [results[number] if number in results else work(number) for number in range(task_count)]
+            add(queue.end())
+    for number in range(task_count):
+        if number not in results:
+            try:
+                add([(number, work(number))])
+            except KeyboardInterrupt:  # It came between the parts of `work` that handle it.
+                stopped.set()
+                results[number] = results[number] if number in results else work(number)
+    return [results[number] for number in range(task_count)]
 
 
 class _Worker(NamedTuple):
@@ -73,6 +90,7 @@ class _TaskQueue:
     def __init__(self, task_count: int) -> None:
         self._task_count = task_count
         self._workers: list[_Worker] = []
+        self._read_bytes: dict[int, int] = {}  # How much of each worker's file has been read, by its PID.
         # The pipe holds one token, the next index. A process reads it and writes back its successor.
         self._read, self._write = os.pipe()
         self._pass_on(0)
@@ -141,7 +159,8 @@ class _TaskQueue:
                 return  # The parent has exited.
             # A task may catch the interrupt and return a partial result.
             if result is not None and not expired:
-                results.write(pickle.dumps((number, result)))
+                data = pickle.dumps((number, result))
+                results.write(len(data).to_bytes(_LENGTH_BYTES, "little") + data)
                 results.flush()
 
     def wait(self) -> None:
@@ -149,18 +168,31 @@ class _TaskQueue:
         for worker in self._workers:
             select([worker.exit_pipe], [], [], _WAIT_SECONDS)
 
-    def end(self) -> Iterator[tuple[int, _Result]]:
-        """Kill the remaining workers, and yield the index and result of each finished task."""
+    def new_results(self) -> Iterator[tuple[int, Any]]:
+        """Yield the index and result of each task that a worker has finished since the last call."""
         import pickle
 
+        for worker in self._workers:
+            while True:
+                # The worker shares the file's position, which `pread` does not move.
+                offset = self._read_bytes.get(worker.process, 0)
+                header = os.pread(worker.results.fileno(), _LENGTH_BYTES, offset)
+                length = int.from_bytes(header, "little")
+                data = os.pread(worker.results.fileno(), length, offset + _LENGTH_BYTES)
+                if len(header) < _LENGTH_BYTES or len(data) < length:  # The last result may be incomplete.
+                    break
+                self._read_bytes[worker.process] = offset + _LENGTH_BYTES + length
+                yield pickle.loads(data)  # noqa: S301  (written by our own forked worker)
+
+    def end(self) -> list[tuple[int, Any]]:
+        """Kill the remaining workers, and return their `new_results`."""
         for worker in self._workers:
             os.kill(worker.process, signal.SIGKILL)
             os.waitpid(worker.process, 0)
             os.close(worker.exit_pipe)
-            # The last result may be truncated.
-            with worker.results as results, suppress(EOFError, pickle.UnpicklingError):
-                results.seek(0)
-                while True:
-                    yield pickle.load(results)  # noqa: S301  (written by our own forked worker)
+        remaining = list(self.new_results())
+        for worker in self._workers:
+            worker.results.close()
         os.close(self._read)
         os.close(self._write)
+        return remaining

@@ -163,12 +163,17 @@ def overrides_of(constants: Mapping[str, str]) -> dict[str, syntax.Expression]:
     Raises:
         SpecError: A value has none of these forms.
     """
+    return {key: _parse_value(key, text.strip()) for key, text in with_separate_policies(constants).items()}
+
+
+def with_separate_policies(constants: Mapping[str, str]) -> Mapping[str, str]:
+    """Split each setting such as `network.cut=1 drop` into `network.cut=1` and `network.on_cut=drop`."""
     for option, policy in POLICY_SETTINGS.items():
         for key, text in constants.items():
             words = text.split()
             if key.split(".")[-2:] == ["network", option] and len(words) == 2 and words[1].isalpha():
                 constants = {**constants, key: words[0], key.removesuffix(option) + policy: words[1]}
-    return {key: _parse_value(key, text.strip()) for key, text in constants.items()}
+    return constants
 
 
 def _parse_name(text: str) -> syntax.Expression:

@@ -141,7 +141,9 @@ def swept_settings(
         SpecError: A sweep is empty or too large, or its bounds have no value.
     """
     errors: list[Diagnostic] = []
-    check, command_line = _under_command_line(checked, written, overrides, general_overrides(checked, overrides), errors)
+    check, command_line = _under_command_line(
+        checked, written, overrides, general_overrides(checked, overrides), errors
+    )
     members = _expand_sweeps(checked, check, command_line, errors)
     if errors:
         raise SpecError(checked.source, tuple(errors))

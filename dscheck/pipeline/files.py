@@ -1,7 +1,7 @@
 """Checks spec files: their inputs, checkpoints and workers, and the order of their blocks and checks."""
 
 import time
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from functools import partial
@@ -21,11 +21,13 @@ from dscheck.base.wording import hint
 from dscheck.engines.errors import CheckpointError, PlaceError, usable_disk
 from dscheck.engines.registry import UnknownEngine
 from dscheck.host.parallel import run_in_parallel
+from dscheck.language import syntax
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.grammar.layout import is_rule_file
 from dscheck.language.inputs import find_specs, overrides_of, sources
 from dscheck.model.plans import Plan, plans_of, unused_override_warnings
+from dscheck.model.selected_properties import for_one_property
 from dscheck.model.system import System
 from dscheck.pipeline.check import lower_plan, run_check
 from dscheck.results.graph import GraphTooLarge
@@ -39,6 +41,7 @@ from dscheck.verdicts.block_results import (
 )
 from dscheck.verdicts.check_results import skipped_result, with_resume_command
 from dscheck.verdicts.expectations import end_text
+from dscheck.verdicts.one_property import decided_by
 from dscheck.verdicts.vacuity.detection import ambiguous_settings
 from dscheck.verdicts.vacuity.initial_goals import InitialGoals
 from dscheck.verdicts.vacuity.unordered_values import unordered_iterations
@@ -243,7 +246,9 @@ def _check_file(source: SourceFile, run: _FileRun) -> FileResult:
         with guarded(with_headroom(options.limits)):
             checked = read_spec(source)
             overrides = overrides_of(options.constants)
-            chosen = () if blocks_only else plans_of(checked, overrides, options.asks_for, scenarios=True)
+            if options.only_property is not None and not options.checks:
+                checked = replace(checked, checks=())  # The spec's own settings are asked about.
+            chosen = () if blocks_only else _chosen_plans(checked, overrides, options)
             _require_declared(options.file_checks.get(source.path, ()), checked, chosen, blocks_only=blocks_only)
             checked, constants = configure_blocks(checked, overrides) if checked.blocks else (checked, {})
         remarks = () if blocks_only else unused_override_warnings(checked, overrides, chosen)
@@ -251,13 +256,13 @@ def _check_file(source: SourceFile, run: _FileRun) -> FileResult:
         ready = tuple(_lower_all(checked, chosen, run))
         remarks += _unused_parameters(checked, ready)
     except SpecError as error:
-        return FileResult(source.path, "", error.source, diagnostics=error.diagnostics)
+        return FileResult(source.path, "", error.source, diagnostics=_with_sweep_advice(error, source, options))
     except KeyboardInterrupt as interrupt:  # The results of earlier files are still reported.
         end = end_of(interrupt)
         wrong = Diagnostic("", f"{end_text(end, options.limits)} while the file was read")
         return FileResult(source.path, "", source, diagnostics=(wrong,), interrupted=end is SearchEnd.INTERRUPTED)
     # Blocks come first, because a timer assumption depends on the block that proves it.
-    selected = chosen_blocks(checked, options, with_proofs=bool(chosen))
+    selected = chosen_blocks(checked, options, with_proofs=bool(chosen)) if options.only_property is None else ()
     if options.checks and not (chosen or selected):
         names = " or ".join(f"`{name}`" for name in options.checks)
         unchecked = f"this file has no {'block' if blocks_only else 'check'} {names}, so nothing in it was checked"
@@ -281,6 +286,27 @@ def _check_file(source: SourceFile, run: _FileRun) -> FileResult:
         blocks,
         defaults=_defaults(chosen, results),
     )
+
+
+def _chosen_plans(
+    checked: CheckedSpec, overrides: Mapping[str, syntax.Expression], options: CheckOptions
+) -> tuple[Plan, ...]:
+    name = options.only_property
+    if name is None:
+        return plans_of(checked, overrides, options.asks_for, scenarios=True)
+    if not (checked.processes or checked.properties) or any(
+        one in {*checked.scenarios, *checked.blocks} for one in options.checks
+    ):
+        remedy = "name a check, or remove --property"
+        raise SpecError(checked.source, (Diagnostic("", "a scenario or a block has no properties", help=remedy),))
+    return tuple(for_one_property(checked, plan, name) for plan in plans_of(checked, overrides, options.asks_for))
+
+
+def _with_sweep_advice(error: SpecError, source: SourceFile, options: CheckOptions) -> tuple[Diagnostic, ...]:
+    from dscheck.model.varied_values import with_sweep_advice
+
+    check = options.checks[0] if len(options.checks) == 1 else ""
+    return tuple(with_sweep_advice(one, source.path, options.constants, check) for one in error.diagnostics)
 
 
 def _defaults(plans: Iterable[Plan], results: Iterable[CheckResult]) -> dict[str, str]:
@@ -376,6 +402,8 @@ def _check_all(
             except KeyboardInterrupt as interrupt:  # The results of earlier checks are still reported.
                 reason = end_text(end_of(interrupt), options.limits)
                 result = skipped_result(checked, plan, options, reason, interrupt)
+            if options.only_property is not None:
+                result = decided_by(result, options.only_property)
             run.is_interrupted = result.interrupted
             ambiguities = (*ambiguous_settings(checked, plan), *unordered_iterations(checked, plan.configuration))
             result = replace(result, warnings=(*ambiguities, *result.warnings))

@@ -19,11 +19,12 @@ from dscheck.base.wording import counted
 from dscheck.language import syntax
 from dscheck.model.constraints import CONSTRAINT
 from dscheck.model.lowering.assumptions import DELAYS, released_name
+from dscheck.model.plans import Plan
+from dscheck.model.selected_properties import DEADLOCK
 from dscheck.model.system import Assumption, System
 from dscheck.results.verdict import EXHAUSTIVE, SEARCH_STOPPED, BlockResult, Outcome, PropertyResult
 from dscheck.search.exploration import Exploration
 
-DEADLOCK = "deadlock"
 _PRUNED = (
     "the constraint pruned states, so the properties of the whole state graph are unknown; `only` can exclude them"
 )
@@ -100,14 +101,24 @@ def without_longer_runs(exploration: Exploration, within: int | None) -> Explora
     )
 
 
-def awaited(expectation: syntax.Expectation, assumed: Iterable[Assumption] = ()) -> Callable[[str], bool]:
+def awaited(plan: Plan, assumed: Iterable[Assumption] = ()) -> Callable[[str], bool]:
     """Return a predicate for the violations that decide the check, after whose level the search may stop.
 
     The auxiliary properties that detect the release of a timeout in `assumed` never stop the search.
     """
-    expected = expected_property(expectation)
+    if plan.awaited is not None:
+        return plan.awaited.__contains__
+    expected = expected_property(plan.expectation)
     releases = {released_name(assumption.name) for assumption in assumed}
     return (lambda name: name not in releases) if expected is None else (lambda name: name == expected)
+
+
+def with_awaited_first(exploration: Exploration, plan: Plan) -> Exploration:
+    """List the properties that a plan asks about first, since the first violated one is the reason of a verdict."""
+    if plan.awaited is None:
+        return exploration
+    first = {name: outcome for name, outcome in exploration.outcomes.items() if name in plan.awaited}
+    return replace(exploration, outcomes={**first, **exploration.outcomes})
 
 
 def evaluate_expectation(

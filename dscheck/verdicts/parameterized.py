@@ -162,7 +162,7 @@ class _Check:
         result = result_of(self._checked, self._plan, system, self._options, exploration, verdict)
         instance = ", ".join(f"{name} = {system.settings[name]}" for name in self._least)
         if exploration.violations:
-            if not (self._options.is_brief and result.met):
+            if not (self._options.verdicts_only or (self._options.is_brief and result.met)):
                 with explaining():
                     result = with_contrasts(self._instance(system), result, tuple(exploration.violations.values()))
             return replace(result, reason=f"{result.reason} with {instance}", warnings=(), notes=tuple(self._notes))
@@ -246,13 +246,13 @@ class _Check:
             limits = options.limits.after(time.monotonic() - self._start_time)
             limits = replace(limits, max_states=min(states, limits.max_states or states))
             exploration = explore_system(
-                system, options.engine, limits, awaited(self._plan.expectation), self._observer, reduce=options.reduce
+                system, options.engine, limits, awaited(self._plan), self._observer, reduce=options.reduce
             )
             if exploration.end is SearchEnd.INTERRUPTED:
                 raise KeyboardInterrupt
             if exploration.violations or exploration.statistics.complete or not self._shown:
                 self._shown.append((system, exploration))
-            is_decided = any(map(awaited(self._plan.expectation), exploration.violations))
+            is_decided = any(map(awaited(self._plan), exploration.violations))
             if is_decided or not instances or exploration.end is SearchEnd.TIMEOUT:
                 return settings
 

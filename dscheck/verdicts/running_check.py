@@ -53,7 +53,7 @@ class RunningCheck:
 
     def stops_at(self) -> Callable[[str], bool]:
         """Return whether a violation of the named property decides the check."""
-        return awaited(self.plan.expectation, self.system.assumed)
+        return awaited(self.plan, self.system.assumed)
 
     def finding_times(self) -> AbstractContextManager[None]:
         """Enforce the timeout while z3 finds the real times of runs, which is slow for long ones."""

@@ -29,7 +29,7 @@ def with_advice(
     result: CheckResult, checked: CheckedSpec, plan: Plan, system: System, options: CheckOptions, end: SearchEnd
 ) -> CheckResult:
     """Add notes on why the search did not finish, and the next step. A further interrupt omits them."""
-    if options.at_random is not None or plan.scenario is not None or plan.every:
+    if options.verdicts_only or options.at_random is not None or plan.scenario is not None or plan.every:
         return result
     try:
         with explaining():

@@ -19,7 +19,9 @@ Pass = Callable[[RunningCheck, Exploration], Exploration]
 
 
 def _with_assumed_timeouts(check: RunningCheck, exploration: Exploration) -> Exploration:
-    if not any(check.stops_at()(assumption.name) for assumption in check.system.assumed):
+    # Without an expectation, each property that holds is a result, and rests on all assumptions.
+    needs_all = check.plan.awaited is not None
+    if not any(needs_all or check.stops_at()(assumption.name) for assumption in check.system.assumed):
         return exploration
     from dscheck.verdicts.vacuity.suppressed_timeouts import with_late_releases, with_suppressed_timeouts
 

@@ -67,7 +67,7 @@ def checks() -> list[Any]:
 def test_specs_agree_with_the_reference(path: Path, name: str) -> None:
     """The search stops where `dscheck check` would, and the reference semantics confirms each counterexample."""
     plan, system = lowered(path, name)
-    limits, stop_at = shallow(system), awaited(plan.expectation)
+    limits, stop_at = shallow(system), awaited(plan)
     native = explore_system(system, "native", limits, stop_at, native=NativeOptions(workers=2), reduce="none")
     assert (native.engine, native.notes) == ("native", ())
     same(native, explore_system(system, "reference", limits, stop_at, reduce="none"))

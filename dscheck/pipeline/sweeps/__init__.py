@@ -1,0 +1,7 @@
+"""`dscheck sweep`: checks a spec under several settings, and reports what comes out instead of expecting it.
+
+rows      plans one row for each added fault or combination of values
+cells     decides every property of one row
+tables    assembles the rows, with what they leave out
+running   runs the rows of all tables. Start reading at `sweep_paths` there.
+"""

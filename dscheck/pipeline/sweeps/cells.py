@@ -1,0 +1,194 @@
+"""Decides every property of one row.
+
+A check stops at its first violation, which would hide the longer violation of another property. So each search here
+is followed by one for the properties that it left undecided. Without the violated ones, more reductions may apply.
+"""
+
+import re
+import time
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+
+from dscheck.base.explanation_errors import noting_explanation_errors
+from dscheck.base.limits import end_of, guarded
+from dscheck.base.options import CheckOptions
+from dscheck.base.progress import Observer, Progress
+from dscheck.base.property_kinds import KINDS, Claim
+from dscheck.base.record import record
+from dscheck.language.checked import CheckedSpec
+from dscheck.model.plans import Plan
+from dscheck.model.selected_properties import built_in_names, narrowed, selected_kinds
+from dscheck.pipeline.check import lower_plan, run_check
+from dscheck.results.blame import blamed_variables
+from dscheck.results.counterexample import Counterexample
+from dscheck.results.sweep import SweepCell, SweepRow
+from dscheck.results.verdict import SEARCH_STOPPED, Caution, CheckResult, Outcome, PropertyResult
+from dscheck.verdicts.block_results import ProofCache
+from dscheck.verdicts.check_results import replay_command, skipped_result
+from dscheck.verdicts.expectations import end_text
+from dscheck.verdicts.hidden_runs import without_hidden_runs
+from dscheck.verdicts.vacuity.detection import ambiguous_settings
+
+_PASSES = {Outcome.HOLDS, Outcome.HOLDS_WITHIN}
+_FAILING_PART = r"`[^`]+`|.+?(?= would | is none )"  # The start of a run-time error's message.
+
+
+@record
+class RowCheck:
+    """One row that is about to be searched. `options` has its settings, and the limits for all its searches."""
+
+    checked: CheckedSpec
+    plan: Plan
+    options: CheckOptions
+    proofs: ProofCache
+    observer: Observer
+
+
+def decide_row(check: RowCheck, heading: SweepRow) -> SweepRow:
+    """Return the row with a cell for each property. A limit or Ctrl-C leaves the remaining ones unknown.
+
+    Raises:
+        SpecError: The settings cannot be lowered.
+    """
+    kinds, not_applicable = applicable_kinds(check.checked, check.plan)
+    obstacles: list[str] = []
+
+    def observe(progress: Progress) -> None:
+        if progress.warning:  # Such as a channel that grows without bound. It explains a limit.
+            obstacles.append(progress.warning)
+        check.observer(replace(progress, check=heading.title, warning=""))
+
+    results = _search_until_decided(replace(check, observer=observe), [*kinds, *built_in_names(check.checked)])
+    properties = {name: PropertyResult(name, kind, Outcome.UNKNOWN) for name, kind in kinds.items()}
+    runs: dict[str, Counterexample] = {}
+    for result in results:
+        properties |= {prop.name: prop for prop in result.properties if _is_new(prop, properties.get(prop.name))}
+        runs = {run.property: run for run in result.counterexamples} | runs
+    last = results[-1]
+    reason = "; ".join([last.reason, *obstacles[-1:]])
+    decided = without_hidden_runs([_with_reason(prop, reason) for prop in properties.values()], runs)
+    if last.outcome is Outcome.HOLDS_WITHIN:  # As in a check, a goal may lie beyond the depth.
+        not_applicable |= {prop.name: "not reached within the depth" for prop in decided if _is_open_goal(prop)}
+    cells = tuple(_cell(check, prop, runs.get(prop.name)) for prop in decided if prop.name not in not_applicable)
+    row = replace(heading, properties=cells, not_applicable=not_applicable, interrupted=last.interrupted)
+    held = {cell.name for cell in cells if cell.outcome in _PASSES and not cell.is_goal}
+    passing = [one for one in results if any(prop.outcome in _PASSES and prop.name in held for prop in one.properties)]
+    return _with_qualifiers(check, row, passing)
+
+
+def applicable_kinds(checked: CheckedSpec, plan: Plan) -> tuple[dict[str, str], dict[str, str]]:
+    """Return the kinds of the selected properties that a row checks, and the reasons why it omits the others."""
+    kinds = selected_kinds(checked, plan)
+    omitted = {}
+    for name, kind in kinds.items():
+        if kind == "within" and plan.configuration.durations.ignored:
+            omitted[name] = "a deadline does not apply under timed=false"
+        elif plan.every and not KINDS[kind].is_proved:
+            omitted[name] = "only invariants are proved for every size"
+    return {name: kind for name, kind in kinds.items() if name not in omitted}, omitted
+
+
+def _search_until_decided(check: RowCheck, names: Sequence[str]) -> list[CheckResult]:
+    start_time = time.monotonic()
+    results = []
+    while names:
+        results.append(_search(check, names, start_time))
+        names = _worth_another_search(results[-1], names)
+    return results
+
+
+def _search(check: RowCheck, names: Sequence[str], start_time: float) -> CheckResult:
+    """Search until one of these properties is violated, within what remains of the row's time."""
+    checked, options = check.checked, check.options
+    plan = narrowed(checked, check.plan, names)
+    try:
+        with guarded(options.limits.after(time.monotonic() - start_time)):
+            system = lower_plan(checked, plan)
+        spent = time.monotonic() - start_time
+        with noting_explanation_errors() as notes:
+            result = run_check(checked, plan, system, check.proofs, options, check.observer, spent)
+    except KeyboardInterrupt as interrupt:
+        return skipped_result(checked, plan, options, end_text(end_of(interrupt), options.limits), interrupt)
+    return replace(result, notes=(*result.notes, *notes))
+
+
+def _worth_another_search(result: CheckResult, names: Sequence[str]) -> list[str]:
+    """Return those of `names` that are unknown because the search stopped for another. Never all are."""
+    if result.interrupted:
+        return []
+    unknown = [prop for prop in result.properties if prop.outcome is Outcome.UNKNOWN and prop.name in names]
+    if not any(run.property in names for run in result.counterexamples):
+        # A search also stops at a run that is then not confirmed in real time, and whose property stays unknown.
+        unknown = [prop for prop in unknown if prop.note.startswith(SEARCH_STOPPED)]
+    searched = [prop for prop in result.properties if prop.name in names]
+    return [prop.name for prop in unknown] if len(unknown) < len(searched) else []
+
+
+def _is_new(prop: PropertyResult, known: PropertyResult | None) -> bool:
+    """Return whether a later result replaces an earlier one. A later search may repeat a decided property."""
+    if known is None:
+        return prop.kind in {"failure", "assumption"}
+    return known.outcome is Outcome.UNKNOWN or (known.outcome in _PASSES and prop.outcome is Outcome.VIOLATED)
+
+
+def _with_reason(prop: PropertyResult, reason: str) -> PropertyResult:
+    """Say why the last search ended, unless an unknown property has a reason of its own."""
+    if prop.outcome is not Outcome.UNKNOWN or (prop.note and not prop.note.startswith(SEARCH_STOPPED)):
+        return prop
+    return replace(prop, note=reason)
+
+
+def _is_open_goal(prop: PropertyResult) -> bool:
+    return prop.outcome is Outcome.UNKNOWN and KINDS[prop.kind].claim is Claim.WITNESS
+
+
+def _cell(check: RowCheck, prop: PropertyResult, run: Counterexample | None) -> SweepCell:
+    replay = replay_command(check.checked, check.plan, replace(check.options, only_property=prop.name))
+    cell = SweepCell(prop.name, prop.kind, prop.outcome, prop.note, prop.least, prop.greatest, prop.depth, replay)
+    if run is None or prop.outcome is not Outcome.VIOLATED:
+        return cell
+    if prop.kind == "failure":
+        message = run.why[0].text
+        subject = re.match(_FAILING_PART, message)
+        note = f"{message} (line {run.line})" if run.line else message
+        cell = replace(cell, note=note, subject=subject[0].strip("`") if subject else "")
+    return replace(
+        cell,
+        length=run.length if run.loop_from is None else None,
+        lower_bound=run.lower_bound,
+        reads_crashed=_crashed_processes_read(run),
+        counterexample=None if check.options.is_brief else run,
+    )
+
+
+def _crashed_processes_read(run: Counterexample) -> tuple[str, ...]:
+    """Return the processes that are down at the end of a run, and whose variables decide its violation."""
+    values = dict(run.initial) | {change.variable: change.after for step in run.steps for change in step.changes}
+    crashed = [name.removesuffix(" up") for name, value in values.items() if name.endswith(" up") and value == "false"]
+    blamed = blamed_variables(run) if crashed else ()
+    owners = {variable.partition(".")[0] for variable in blamed}
+    return tuple(process for process in crashed if process in owners and f"{process} up" not in blamed)
+
+
+def _with_qualifiers(check: RowCheck, row: SweepRow, passing: Iterable[CheckResult]) -> SweepRow:
+    """Add the assumptions, warnings and notes of the searches in which a property of the row holds."""
+    assumptions: list[str] = []
+    warnings: list[Caution] = []
+    notes: list[str] = []
+    for result in passing:
+        assumptions += result.assumptions
+        warnings += (*ambiguous_settings(check.checked, check.plan), *result.warnings)
+        notes += (note for note in result.notes if note not in result.routine_notes)
+    return replace(
+        row,
+        assumptions=tuple(dict.fromkeys(assumptions)),
+        warnings=tuple(dict.fromkeys(warnings)),
+        notes=tuple(dict.fromkeys(notes)),
+    )
+
+
+def unsearched_row(check: RowCheck, heading: SweepRow, reason: str) -> SweepRow:
+    """Return the row with every cell unknown for this reason."""
+    kinds, not_applicable = applicable_kinds(check.checked, check.plan)
+    cells = (_cell(check, PropertyResult(name, kind, Outcome.UNKNOWN, reason), None) for name, kind in kinds.items())
+    return replace(heading, properties=tuple(cells), not_applicable=not_applicable)

@@ -1,0 +1,142 @@
+"""Plans one table of a sweep, and assembles it from its finished rows."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from dscheck.base.diagnostics import Diagnostic, Severity, SpecError
+from dscheck.base.property_kinds import KINDS, Claim
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile
+from dscheck.language import syntax
+from dscheck.language.analysis import read_spec
+from dscheck.language.checked import CheckedSpec
+from dscheck.model.added_faults import untried_faults
+from dscheck.model.plans import Plan, overlaps
+from dscheck.pipeline.sweeps.regression_check import regression_check
+from dscheck.pipeline.sweeps.rows import AS_WRITTEN, Origin, PlannedRow, origin_of, plan_rows
+from dscheck.results.sweep import SweepRow, SweepTable
+from dscheck.verdicts.expectations import depth_bound
+
+_MAX_WARNINGS = 20
+
+
+@record
+class PlannedTable:
+    """A table before its searches. `heading` has what does not depend on them. Without rows, `origin` is None."""
+
+    heading: SweepTable
+    origin: Origin | None = None
+    rows: Sequence[PlannedRow] = ()
+
+
+def plan_table(
+    source: SourceFile, check: str | None, fixed: Mapping[str, str], varied: Mapping[str, str]
+) -> PlannedTable:
+    """Read a spec and plan its rows. Errors become the diagnostics of a table without rows."""
+    heading = SweepTable(source.path, check, replace(source, referenced=()))
+    try:
+        checked = read_spec(source)
+        if not checked.processes and not checked.properties:
+            remedy = "evaluate its schedules and timing blocks with `dscheck check`"
+            empty = Diagnostic("", "this spec has no protocol to sweep", help=remedy, severity=Severity.WARNING)
+            return PlannedTable(replace(heading, diagnostics=(empty,)))
+        origin = origin_of(checked, check, fixed, varied)
+        rows = plan_rows(origin, varied)
+    except SpecError as error:
+        shown = error.source if error.source.text else source
+        return PlannedTable(replace(heading, source=shown, diagnostics=error.diagnostics))
+    bases = [row for row in rows if row.heading.fault in {"", AS_WRITTEN}]
+    keys = tuple(dict.fromkeys(key for row in bases for key in row.heading.settings))
+    heading = replace(heading, keys=keys, diagnostics=checked.warnings[:_MAX_WARNINGS])
+    valid = [row for row in bases if not row.errors]
+    if valid:
+        heading = _described(heading, origin, valid, rows)
+    return PlannedTable(heading, origin, rows)
+
+
+def _described(
+    heading: SweepTable, origin: Origin, valid: Sequence[PlannedRow], rows: Sequence[PlannedRow]
+) -> SweepTable:
+    """Add what the cells of a table mean, and what it leaves out."""
+    checked = origin.checked
+    plan = origin.plan(valid[0].varied)
+    shared = {
+        key: value
+        for key, value in valid[0].shown.items()
+        if key != "only"
+        and all(row.shown.get(key) == value for row in valid)
+        and not any(overlaps(checked, key, other) for other in heading.keys)
+    }
+    not_tried: list[str] = []
+    if valid[0].heading.fault:
+        added = {key for row in rows for key in row.heading.settings}
+        not_tried += untried_faults(checked, plan.configuration, added)
+    return replace(
+        heading,
+        settings=shared,
+        scope=tuple(_scope(checked, plan)),
+        not_tried=tuple(not_tried),
+        diagnostics=(*_unused_parameters(checked, plan), *heading.diagnostics),
+    )
+
+
+def _scope(checked: CheckedSpec, plan: Plan) -> Iterator[str]:
+    if plan.every:
+        yield f"`holds` is a proof for every {' and '.join(plan.every)}, which covers only invariants"
+    if (depth := depth_bound(plan.expectation)) is not None:
+        yield f"the check is limited to runs of {depth} steps"
+    if plan.prefix:
+        yield f"runs start at the end of scenario {plan.prefix[-1].name.name}"
+    for formula in plan.configuration.constraints:
+        yield f"runs are limited by the constraint {checked.source.words(formula.span)}"
+
+
+def _unused_parameters(checked: CheckedSpec, plan: Plan) -> Iterator[Diagnostic]:
+    """Warn about each `param` of the command line that is in no block which proves an assumption."""
+    cited = {assumption.because.name for assumption in checked.assumes if assumption.because}
+    parameters = [key.split(".") for key in plan.configuration.parameters]
+    used = {name for block, name in parameters if block in cited}
+    for name in dict.fromkeys(name for _, name in parameters if name not in used):
+        message = f"`{name}` has no effect on this table: no assumption cites its timing block"
+        remedy = f"evaluate the block with `dscheck schedule --set {name}=…`"
+        yield Diagnostic("", message, help=remedy, severity=Severity.WARNING)
+
+
+def finished_table(table: PlannedTable, rows: Sequence[SweepRow], errors: Sequence[Diagnostic]) -> SweepTable:
+    """Return the table with its rows, which are in the order of its plan.
+
+    Args:
+        table: The plan.
+        rows: The results.
+        errors: The internal errors and the reasons of refused rows. The latter are errors only if no row could run.
+    """
+    origin = table.origin
+    if origin is None:
+        return table.heading
+    reported = [error for error in errors if error.is_fault]
+    if all(row.refused or row.no_effect for row in rows):
+        remedy = "vary values that the other settings allow"
+        reported += errors[:1] or [Diagnostic("", f"no row could run: {rows[0].no_effect}", help=remedy)]
+    cells = [cell for row in rows for cell in row.properties]
+    checked_names = {cell.name for cell in cells} | {name for row in rows for name in row.not_applicable}
+    omitted = [name for name in (*origin.checked.properties, "deadlock") if cells and name not in checked_names]
+    has_final = origin.checked.final is not None and origin.checked.final.condition != syntax.Name("true")
+    return replace(
+        table.heading,
+        rows=tuple(rows),
+        checks_progress=any(_notices_no_progress(cell.kind, has_final=has_final) for cell in cells),
+        not_tried=(*omitted, *table.heading.not_tried),
+        regression_check=_first_regression_check(origin, table.rows, rows),
+        diagnostics=(*dict.fromkeys(reported), *table.heading.diagnostics),
+    )
+
+
+def _notices_no_progress(kind: str, *, has_final: bool) -> bool:
+    return KINDS[kind].claim is Claim.LIVENESS or kind == "within" or (kind == "deadlock" and has_final)
+
+
+def _first_regression_check(origin: Origin, planned: Sequence[PlannedRow], rows: Sequence[SweepRow]) -> str:
+    for plan, row in zip(planned, rows, strict=True):
+        if cell := row.first_violation():
+            return regression_check(origin, plan, cell)
+    return ""

@@ -1,0 +1,45 @@
+"""Withholds the passes of a search that went on past a run-time error or a violated assumption.
+
+Both remove runs. A step that fails ends its run, and a violated assumption suppresses a timeout that the real system
+would have. A property that holds on the remaining runs may be violated on the missing ones.
+"""
+
+from collections.abc import Container, Sequence
+
+from dscheck.base.property_kinds import KINDS, Claim
+from dscheck.results.verdict import Outcome, PropertyResult
+
+
+def without_hidden_runs(properties: Sequence[PropertyResult], refuted: Container[str]) -> tuple[PropertyResult, ...]:
+    """If runs are missing, make each property unknown that no run decides. Those in `refuted` have a run."""
+    reason = _why_runs_are_missing(properties)
+    if not reason:
+        return tuple(properties)
+    return tuple(
+        prop if _stands(prop, refuted) else PropertyResult(prop.name, prop.kind, Outcome.UNKNOWN, reason)
+        for prop in properties
+    )
+
+
+def _why_runs_are_missing(properties: Sequence[PropertyResult]) -> str:
+    for prop in properties:
+        if prop.kind == "assumption" and prop.outcome is Outcome.VIOLATED:
+            return f"the assumption on {prop.name} is violated, so it may suppress real runs"
+        if prop.kind == "failure" and prop.outcome is Outcome.VIOLATED:
+            return "a run-time error cuts runs short"
+    has_pass = any(prop.outcome in {Outcome.HOLDS, Outcome.HOLDS_WITHIN} for prop in properties if not _is_goal(prop))
+    for prop in properties:
+        if has_pass and prop.kind == "assumption" and prop.outcome is Outcome.UNKNOWN:
+            return f"the assumption on {prop.name} is not decided" + (f": {prop.note}" if prop.note else "")
+    return ""
+
+
+def _stands(prop: PropertyResult, refuted: Container[str]) -> bool:
+    """Return whether further runs could not change the outcome."""
+    if _is_goal(prop):
+        return prop.outcome is Outcome.HOLDS
+    return prop.outcome is Outcome.VIOLATED and (prop.name in refuted or prop.kind == "assumption")
+
+
+def _is_goal(prop: PropertyResult) -> bool:
+    return KINDS[prop.kind].claim is Claim.WITNESS
