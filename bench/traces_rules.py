@@ -26,7 +26,6 @@ from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import EventList
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.rule_runs import RuleRun
-from dscheck.traces.verdict import TraceResult
 
 # Each function returns the messages of round `i`, or a variant of them that violates the rule.
 Round = Callable[[int, bool], list[str]]
@@ -137,8 +136,8 @@ def checking_time(name: str, events: int, rules: Path, *, is_violated: bool) -> 
     run = RuleRun(read_rules(SourceFile.read(rules)), VerifyOptions(rules=str(rules)))
     with gc_paused():
         trace = trace_of(messages_of(name, events, is_violated=is_violated), run)
-    result, start = TraceResult("-", "-", "native", "", events, 5, ()), process_time()
-    (finding,) = run.check(trace, result, lambda _, check: check()).findings
+    start = process_time()
+    (finding,) = map(run.checker(trace, "-").check, run.rules.rules)
     if finding.outcome != ("rejected" if is_violated else "accepted"):
         raise SystemExit(f"{name} is {finding.outcome} on {events:,} events: {finding.reason}")
     return process_time() - start

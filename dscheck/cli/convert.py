@@ -46,8 +46,9 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.reading.go_cache import GoCache
 from dscheck.traces.reading.node_logs import header_with_node_logs
 from dscheck.traces.reading.summary import node_notes
+from dscheck.traces.runner.supervision import unreadable
 from dscheck.traces.runner.two_times import TWO_TIMES
-from dscheck.traces.runner.verification import unreadable, verify
+from dscheck.traces.runner.verification import verify
 from dscheck.traces.runs import Part
 from dscheck.traces.runs.grouping import Runs, raised, with_repeat_doubts
 

@@ -33,7 +33,7 @@ from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.rules.listing import listing
 from dscheck.traces.rules.needs import INTERNAL_FIELDS
 from dscheck.traces.rules.reading import RuleReader
-from dscheck.traces.runner.verification import unreadable
+from dscheck.traces.runner.supervision import unreadable
 
 _MAX_FIELDS = 12
 _MAX_TEXT = 100  # characters of a line that is not an event

@@ -36,19 +36,18 @@ def with_timely_sends(trace: Trace) -> Trace:
     return _repaired(trace)
 
 
-def unless_logged_late(trace: Trace, check: Callable[[Trace], TraceFinding]) -> TraceFinding:
-    """Run a check. In a log without declarations, a rejection that late timestamps of sends explain is unknown."""
-    finding = check(trace)
-    if finding.outcome is not TraceOutcome.REJECTED or Fact.DECLARED in trace.edges.facts:
-        return finding
+def unless_logged_late(rejection: TraceFinding, trace: Trace, check: Callable[[Trace], TraceFinding]) -> TraceFinding:
+    """In a log without declarations, make a rejection by `check` unknown if late timestamps of sends explain it."""
+    if Fact.DECLARED in trace.edges.facts:
+        return rejection
     if not may_log_sends_late(trace) or not _inversions(trace) or _has_cycle(trace):
-        return finding
+        return rejection
     otherwise = check(_repaired(trace))
     if otherwise.outcome is TraceOutcome.REJECTED:
         return otherwise
     problem = "A message is received up to 100 ms before its send, which may have been logged after it happened."
     remedy = "Log each send before the message leaves, or declare the events with `as` in --rules."
-    return unconfirmed(finding, "clocks", Doubt(Cause.ORDER, problem, remedy))
+    return unconfirmed(rejection, "clocks", Doubt(Cause.ORDER, problem, remedy))
 
 
 def with_early_sends(trace: Trace, order: KnownOrder) -> KnownOrder:

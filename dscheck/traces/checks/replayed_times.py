@@ -1,6 +1,5 @@
 """Withholds the findings that rest on the times at which Go has replayed a cached test. See `reading.go_cache`."""
 
-from collections.abc import Callable
 from typing import NamedTuple
 
 from dscheck.traces.account import Cause, Subject
@@ -116,13 +115,10 @@ def is_shared(keys: Numbers, replays: Numbers) -> bool:
     return bool(((np.diff(keys[order]) == 0) & (np.diff(replays[order]) != 0)).any())
 
 
-def checked_unless_replayed(
-    check: Callable[[], TraceFinding], trace: Trace, *, durations: bool = False
-) -> TraceFinding:
-    """Run a built-in check or conformance, and apply `unless_replayed`. `durations` is the option of conformance."""
-    finding = check()
+def unless_check_is_replayed(finding: TraceFinding, trace: Trace, *, durations: bool) -> TraceFinding:
+    """Apply `unless_replayed` to a built-in check or conformance. `durations` is the option of conformance."""
     cache = noticed_cache()
-    if cache is None or finding.outcome is TraceOutcome.NOT_ASKED:
+    if cache is None:
         return finding
     chosen, objects = _compared_events(finding, trace)
     use = TimeUse(

@@ -1,1 +1,1 @@
-"""Runs the trace checks: prepares traces, loads specs, enforces limits and attaches diagrams."""
+"""Runs the trace checks. Start at `verification`, which lists the steps at which a verdict can change."""

@@ -1,15 +1,11 @@
 """Decides the findings that a cached Go test has left unknown, by a second reading. See `reading.go_cache`."""
 
-from collections.abc import Callable
 from dataclasses import replace
-from time import perf_counter
 
 from dscheck.traces.account import Cause, detail
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.checks.replayed_times import CACHED_TEST
 from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule
-from dscheck.traces.options import VerifyOptions
-from dscheck.traces.reading.go_cache import GoCache
 from dscheck.traces.runner.delimited_runs import IDLE
 from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.verdict import TraceReport, TraceResult
@@ -17,18 +13,18 @@ from dscheck.traces.verdict import TraceReport, TraceResult
 _BY_LOGGER = detail("Go has replayed a cached test, so its durations come from the times that it has logged.")
 
 
-def verify_by_true_times(
-    verify: Callable[[VerifyOptions], TraceReport], options: VerifyOptions, cache: GoCache
-) -> TraceReport:
-    """Verify once or twice. Afterwards the cache omits the times of replays, so that no quotation shows them."""
-    start_time = perf_counter()
-    report = verify(options)
-    cache.omits_times = True
-    withheld = {finding.check for one in report.traces for finding in one.findings if finding.kind == CACHED_TEST}
-    if not withheld or report.interrupted:
-        return report
-    timeout = options.timeout and max(options.timeout - (perf_counter() - start_time), 1e-9)
-    again = verify(replace(options, timeout=timeout))
+def needs_true_times(report: TraceReport) -> bool:
+    """Return whether a second reading should decide some findings."""
+    return bool(_withheld_checks(report)) and not report.interrupted
+
+
+def _withheld_checks(report: TraceReport) -> set[str]:
+    return {finding.check for one in report.traces for finding in one.findings if finding.kind == CACHED_TEST}
+
+
+def with_true_times(report: TraceReport, again: TraceReport) -> TraceReport:
+    """Complete a report with that of a second reading, which has omitted the times of replays."""
+    withheld = _withheld_checks(report)
     unmatched = list(again.traces)
     traces = []
     for first in report.traces:

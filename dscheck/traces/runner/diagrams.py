@@ -6,11 +6,13 @@ from itertools import islice
 from typing import TypeAlias
 
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind
+from dscheck.results.timeline import Timeline
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import in_causal_order
+from dscheck.traces.checks import mutual_exclusion, single_leader
 from dscheck.traces.event_descriptions import applying, shortened
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import ENTRY, Event, Place, Trace
+from dscheck.traces.events.event import ENTRY, Event, Fact, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import STUCK, TraceFinding, TraceOutcome, is_of_rule
@@ -26,30 +28,73 @@ _MAX_EVENTS_WITH_VARIABLES = 40  # Longer diagrams omit variables to fit on a pa
 _MAX_VARIABLES = 6  # variables per event
 _AROUND = 2  # events of the same node to show before and after each core event
 _KINDS: Mapping[str, EventKind] = {"send": "send", "recv": "receive"}
+_OF_EXCLUSION = (single_leader.CHECK, mutual_exclusion.CHECK)
+_MAY_BE_KILLED = ("silent leader", "unknown node")  # the kinds of the rejections that `reviewed_exclusion` withholds
+_IS_STUCK = "the run is stuck"
+_OVERVIEWS = {  # the start of the title, by the outcome of the run
+    TraceOutcome.ACCEPTED: "an accepted trace",
+    TraceOutcome.REJECTED: "a rejected trace",
+    TraceOutcome.UNKNOWN: "an undecided trace",
+}
 
 _Events: TypeAlias = Mapping[int, Event]  # by position, in ascending order; each is built from the columns only once
 
 
 def with_diagrams(result: TraceResult, trace: Trace, drawn_from: int | None) -> TraceResult:
-    """Attach a diagram to each rejection. Any other trace is drawn from the line `drawn_from`, unless that is None."""
+    """Attach a diagram to each rejection. Any other trace is drawn from the line `drawn_from`, unless that is None.
+
+    Later reviews may change the outcomes, after which `with_true_titles` must be applied.
+    """
     result = replace(result, findings=tuple(_with_timelines(finding, result.outcome) for finding in result.findings))
     trace = replace(trace, events=packed(trace.events).restored() or trace.events)  # Labels show the unread fields.
-    if result.outcome is not TraceOutcome.REJECTED:
+    if not any(_shows_violation(finding, trace) for finding in result.findings):
         return result if drawn_from is None else _with_overview(result, trace, drawn_from)
     findings = tuple(
         replace(finding, diagram=finding.diagram or diagram_of_finding(trace, finding))
-        if finding.outcome is result.outcome
+        if _shows_violation(finding, trace)
         else finding
         for finding in result.findings
     )
     return replace(result, findings=findings)
 
 
+def _shows_violation(finding: TraceFinding, trace: Trace) -> bool:
+    """Return whether a finding is a rejection, or an overlap of declared holders that only a kill may explain."""
+    may_be_killed = finding.check in _OF_EXCLUSION and finding.kind in _MAY_BE_KILLED
+    return finding.outcome is TraceOutcome.REJECTED or (may_be_killed and Fact.DECLARED in trace.edges.facts)
+
+
+def with_true_titles(result: TraceResult) -> TraceResult:
+    """Make the diagrams of a result state its final outcomes. The events are no longer at hand to draw them again."""
+    return replace(result, findings=tuple(_with_true_title(finding, result.outcome) for finding in result.findings))
+
+
+def _with_true_title(finding: TraceFinding, of_run: TraceOutcome) -> TraceFinding:
+    if finding.timelines and finding.outcome is not _outcome_in(finding.timelines):
+        finding = replace(finding, timelines=())
+    if finding.diagram is None:
+        return finding
+    corrections = dict.fromkeys(_OVERVIEWS.values(), _OVERVIEWS[of_run])
+    if finding.outcome is not TraceOutcome.REJECTED:
+        corrections[f"{finding.check} is rejected"] = f"{finding.check} is undecided"
+        corrections[_IS_STUCK] = "the run may be stuck"
+    title = finding.diagram.title
+    for drawn, true in corrections.items():
+        if title.startswith(drawn):
+            return replace(finding, diagram=replace(finding.diagram, title=true + title.removeprefix(drawn)))
+    return finding
+
+
+def _outcome_in(timelines: Sequence[Timeline]) -> TraceOutcome:
+    """Return the outcome that the timelines of a history show."""
+    return TraceOutcome.ACCEPTED if timelines[0].impossible is None else TraceOutcome.REJECTED
+
+
 def _with_timelines(finding: TraceFinding, verdict: TraceOutcome) -> TraceFinding:
     """Complete the timelines of a finding, or drop them if they would show something other than the verdict."""
     if not finding.timelines:
         return finding
-    shown = TraceOutcome.ACCEPTED if finding.timelines[0].impossible is None else TraceOutcome.REJECTED
+    shown = _outcome_in(finding.timelines)
     is_confirmed = finding.outcome is shown and verdict is shown
     return replace(finding, timelines=with_source_lines(finding.timelines) if is_confirmed else ())
 
@@ -75,7 +120,7 @@ def diagram_of_finding(trace: Trace, finding: TraceFinding) -> Diagram | None:
         quoted = {at: labels[places[at]].removeprefix(f"{chosen[at].node} ") for at in core}
         chosen = {at: replace(event, action=quoted.get(at, event.action)) for at, event in chosen.items()}
         notes = {at: f"{places[at]}: {roles[places[at]]}" for at in core} if trace.files else notes
-    title = "the run is stuck" if finding.kind == STUCK else f"{finding.check} is rejected"
+    title = _IS_STUCK if finding.kind == STUCK else f"{finding.check} is rejected"
     if len(chosen) < len(trace.events):
         title += f"; showing {len(chosen)} of {len(trace.events):,} events"
         drawn_nodes = len({event.node for event in chosen.values()})
@@ -113,7 +158,7 @@ def _with_overview(result: TraceResult, trace: Trace, line: int) -> TraceResult:
     chosen = _unpacked(trace, islice(later, MAX_OVERVIEW_EVENTS))
     if not chosen:
         return result
-    title = "an accepted trace" if result.outcome is TraceOutcome.ACCEPTED else "an undecided trace"
+    title = _OVERVIEWS[result.outcome]
     if len(chosen) < len(trace.events):
         title += f": {len(chosen)} of {len(trace.events):,} events, from line {line}"
     messages = list(_messages(chosen)) or list(_inferred_messages(chosen))

@@ -8,9 +8,21 @@ from dscheck.traces.checks import single_leader
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.events.event import LineCounts, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, warned
+from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import WORST_FIRST, TraceResult
 
 _RANKS = (*WORST_FIRST, TraceOutcome.NOT_ASKED)
+
+
+def options_for_companions(given: VerifyOptions) -> VerifyOptions:
+    """Return the options for the elections of the known systems. Only those about logs and clocks apply to them."""
+    return VerifyOptions(
+        checks=(single_leader.CHECK,),
+        skew=given.skew,
+        drift_ppm=given.drift_ppm,
+        gaps=given.gaps,
+        complete=given.complete,
+    )
 
 
 def result_of_stack(traces: Sequence[Trace], results: Sequence[TraceResult]) -> TraceResult:

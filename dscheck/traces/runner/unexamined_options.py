@@ -6,19 +6,24 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import CONFORMANCE, replicated_log
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.finding import TraceOutcome, unknown, with_omissions
+from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.delimited_runs import IDLE
 from dscheck.traces.verdict import TraceResult
 
 _EXAMINE_THE_END = (CONFORMANCE, replicated_log.CHECK)
 
 
-def unless_warned(result: TraceResult) -> TraceResult:
-    """Make each acceptance that has a warning unknown."""
+def unless_warned(result: TraceResult, options: VerifyOptions) -> TraceResult:
+    """With --strict, make each acceptance that has a warning unknown."""
+    if not options.strict:
+        return result
     return replace(result, findings=tuple(with_omissions(finding, *finding.warnings) for finding in result.findings))
 
 
-def unless_end_is_unexamined(result: TraceResult) -> TraceResult:
-    """Make an accepted trace unknown if none of its checks looks at how the run ends."""
+def unless_end_is_unexamined(result: TraceResult, options: VerifyOptions) -> TraceResult:
+    """With --finished, make an accepted trace unknown if none of its checks looks at how the run ends."""
+    if not options.finished:
+        return result
     if result.outcome is not TraceOutcome.ACCEPTED or any(one.check in _EXAMINE_THE_END for one in result.answered):
         return result
     if any((one.check, one.reason) == (replicated_log.CHECK, IDLE) for one in result.findings):
@@ -29,8 +34,10 @@ def unless_end_is_unexamined(result: TraceResult) -> TraceResult:
     return replace(result, findings=(*result.findings, finding))
 
 
-def unless_time_is_unexamined(result: TraceResult) -> TraceResult:
-    """Make an accepted trace unknown if its steps were not compared with a spec."""
+def unless_time_is_unexamined(result: TraceResult, options: VerifyOptions) -> TraceResult:
+    """With --durations, make an accepted trace unknown if its steps were not compared with a spec."""
+    if not options.check_durations:
+        return result
     if result.outcome is not TraceOutcome.ACCEPTED or any(one.check == CONFORMANCE for one in result.answered):
         return result
     problem = "--durations compares timestamps with a spec, but the steps of this trace were compared with none."

@@ -8,7 +8,7 @@ import pytest
 import dscheck
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events import packed_events
-from dscheck.traces.runner import verification as trace_verification
+from dscheck.traces.runner import deciding
 
 A = [{"node": "a", "kind": "send", "msg": "m", "peer": "b"}, {"node": "a", "kind": "recv", "msg": "n"}]
 B = [{"node": "b", "kind": "recv", "msg": "m"}, {"node": "b", "kind": "send", "msg": "n", "peer": "a"}]
@@ -93,7 +93,7 @@ def test_packed_files_are_one_trace_too(written, monkeypatch):
     plain = dscheck.read_trace(names)
     merged = dscheck.verify(names)
     seen = []
-    monkeypatch.setattr(trace_verification, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
+    monkeypatch.setattr(deciding, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
     for limit in (1, 4, 9):
         monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", limit)
         packed = dscheck.verify(names)
@@ -134,7 +134,7 @@ RESTARTED = [{"node": "a", "kind": "recv", "msg": "n2", "vc": {"a": 1}}, {"node"
 def test_node_may_continue_in_another_file(files, numbers, limit, written, monkeypatch):
     monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", limit)
     seen = []
-    monkeypatch.setattr(trace_verification, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
+    monkeypatch.setattr(deciding, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
     report = dscheck.verify(written(**files), merge=True)
     assert not any(finding.outcome == "rejected" for finding in report.traces[0].findings), str(report)
     for node, places in numbers.items():

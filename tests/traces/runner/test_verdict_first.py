@@ -65,7 +65,7 @@ def test_the_verdict_survives_an_empty_budget(monkeypatch):
 
 
 @pytest.mark.parametrize(
-    "stage", ["histories.linearizability.rejection.shrink_refutation", "runner.verification.with_diagrams"]
+    "stage", ["histories.linearizability.rejection.shrink_refutation", "runner.deciding.with_diagrams"]
 )
 def test_the_verdict_survives_the_timeout(stage, monkeypatch):
     monkeypatch.setattr(f"dscheck.traces.{stage}", runs_out_of_time)
@@ -73,7 +73,7 @@ def test_the_verdict_survives_the_timeout(stage, monkeypatch):
 
 
 def test_the_timeout_covers_reading(monkeypatch):
-    monkeypatch.setattr("dscheck.traces.runner.verification.read_traces", never_returns)
+    monkeypatch.setattr("dscheck.traces.runner.inputs.read_traces", never_returns)
     report = dscheck.verify(["a.log", "b.log"], timeout=0.05)
     assert [trace.findings[0].kind for trace in report.traces] == ["timeout", "timeout"]
     assert report.exit_code() == 3

@@ -20,8 +20,12 @@ def explained_by_gaps(rejection: TraceFinding) -> TraceFinding:
     return unconfirmed(rejection, "gaps", _MISSING_LINES)
 
 
+def may_be_explained_by_gaps(finding: TraceFinding, trace: Trace) -> bool:
+    """Return whether a finding is an overlap of holders or leaders in a log that lacks lines."""
+    is_overlap = finding.outcome is TraceOutcome.REJECTED and finding.kind in _OVERLAPS
+    return is_overlap and trace.header.gaps and is_service_log(trace)
+
+
 def unless_section_has_gap(finding: TraceFinding, trace: Trace) -> TraceFinding:
     """Doubt an overlap of holders or leaders. Without a release and the next acquire, two sections look like one."""
-    is_overlap = finding.outcome is TraceOutcome.REJECTED and finding.kind in _OVERLAPS
-    may_lack_lines = trace.header.gaps and is_service_log(trace)
-    return explained_by_gaps(finding) if is_overlap and may_lack_lines else finding
+    return explained_by_gaps(finding) if may_be_explained_by_gaps(finding, trace) else finding

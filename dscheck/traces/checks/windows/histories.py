@@ -49,9 +49,8 @@ class _Halves:
     keys: dict[Hashable, object] = field(default_factory=dict)
 
 
-def check_collected(decide: Decide, trace: Trace, options: VerifyOptions) -> TraceFinding:
-    """Run a check of histories on a service log, whose events are in real-time order."""
-    finding = decide(trace)
+def with_missing_halves(finding: TraceFinding, decide: Decide, trace: Trace, options: VerifyOptions) -> TraceFinding:
+    """Revise the finding of `decide` on the history of a service log, whose events are in real-time order."""
     if finding.kind != MALFORMED and finding.outcome is not TraceOutcome.REJECTED:
         return finding
     halves = _halves_in(trace) if finding.kind == MALFORMED else _Halves()
