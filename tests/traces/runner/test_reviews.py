@@ -1,0 +1,262 @@
+"""Each row of the tables of reviews has an input whose result changes without it."""
+
+import json
+import re
+from typing import NamedTuple
+
+import pytest
+
+import dscheck
+from dscheck.traces.runner import reviews
+
+TABLES = [name for name in vars(reviews) if name.startswith("OF_")]
+ROWS = [row.name for table in TABLES for row in getattr(reviews, table)]
+
+
+class Input(NamedTuple):
+    """A log whose lines are separated by ` ; `, and in which `@7` or `@7.25` stands for a timestamp at that second."""
+
+    log: str
+    rules: str = ""
+    spec: str = ""
+    options: dict = {}  # noqa: RUF012
+
+
+def verified(folder, given):
+    def timestamp(found):
+        return f"2025-04-02T08:00:{int(found[1]):02}{found[2] or '.001'}Z"
+
+    (folder / "app.log").write_text(re.sub(r"@(\d+)(\.\d+)?", timestamp, given.log).replace(" ; ", "\n") + "\n", "utf-8")
+    options = dict(given.options)
+    for name, text in (("rules", given.rules), ("spec", given.spec)):
+        if text:
+            options[name] = folder / f"{name}.dsc"
+            options[name].write_text(text, "utf-8")
+    report = dscheck.verify(folder / "app.log", **options)
+    assert not report.errors, str(report)
+    (result,) = report.traces
+    return result
+
+
+def summary(result):
+    """Return the outcome of a run, and the kind of the finding that decides it."""
+    kinds = [one.kind for one in result.findings if one.outcome is result.outcome and one.outcome != "accepted"]
+    warnings = [f"warning of {warning.kind}" for one in result.findings for warning in one.warnings]
+    return ": ".join((result.outcome, *(kinds or warnings)[:1]))
+
+
+def remove(monkeypatch, name):
+    for table in TABLES:
+        monkeypatch.setattr(reviews, table, [row for row in getattr(reviews, table) if row.name != name])
+
+
+def go_json(*lines):
+    """Return the output of `go test -json`, with a microsecond between the lines, as in a replay."""
+    records = (
+        {"Time": f"2026-03-04T10:45:00.000{at:03}001Z", "Action": "output", "Package": "shop", "Output": f"{line}\n"}
+        for at, line in enumerate(lines)
+    )
+    return " ; ".join(map(json.dumps, records))
+
+
+TOTAL = {"order": "total"}
+LEADS = 'event leads = "{node} leads" as "role=leader"\n'
+WINS = 'event wins = "{node} wins {t}" as "role=leader term={t}"\n'
+HOLDS = 'event holds = "{node} holds {it}" as "lock=L hold={it}"\n'
+APPLIES = 'event applies = "{node} applies {i} {entry}" as "index={i} entry={entry}"\n'
+MESSAGES = (
+    'event sends = "{node} tells {to}" as "kind=send peer={to} message=Ok"\n'
+    'event hears = "{node} hears {by}" as "kind=recv peer={by} message=Ok"\n'
+)
+SILENT_LEADER = "@1 n1 leads ; @2 n1 wrote ; @9 n2 leads ; @10 n2 wrote"
+TWO_LEADERS = f"{SILENT_LEADER} ; @11 n1 wrote"
+HANDOVER = "@1 a holds true ; @2 a holds false ; @3 b holds true ; @4 b holds false"
+TRACEBACK = Input(
+    '@1 INFO export begins ; Traceback (most recent call last): ;   File "job.py", line 9, in main ; KeyError: 3',
+    'rule calm: forall e in events: e.level != "ERROR"\n',
+)
+STEPS = """protocol Steps
+process Worker:
+    var phase: 0..3 = 0
+    action begin when phase == 0:
+        phase = 1
+    action flush when phase == 1:
+        phase = 2
+    action finish when phase == 2:
+        phase = 3
+"""
+TAKEOVER = """protocol Takeover
+faults: crash-stop, at most 1
+process Node[2]:
+    var is_in_charge: bool = false
+    action join:
+        pass
+    action take_over when all(other == self or crashed(other) for other in Node):
+        is_in_charge = true
+"""
+JOBS = """protocol Jobs
+process Worker:
+    timer done = 500ms
+    action started:
+        start done
+    on timeout done:
+        pass
+"""
+
+# By row: an input, its result, and its result without the row.
+VERDICTS = {
+    "killed holders": (Input(SILENT_LEADER, LEADS), "unknown: silent leader", "rejected: overlap seen"),
+    "cut operations": (
+        Input(
+            "@1 node=a kind=ok f=write value=1 ; @2 node=b kind=invoke f=write value=2 ; "
+            "@3 node=b kind=ok f=write value=2 ; @4 node=a kind=invoke f=read ; @5 node=a kind=ok f=read value=2"
+        ),
+        "accepted",
+        "unknown: malformed",
+    ),
+    "late sends": (
+        Input("@1.005 node=a kind=send msg_id=m1 ; @1.001 node=b kind=recv msg_id=m1", options={"skew": "1ms"}),
+        "unknown: clocks",
+        "rejected",
+    ),
+    "cached test": (
+        Input(
+            go_json("=== RUN   A", "a holds true", "a holds false", "b holds true", "b holds false", "ok  \tshop\t(cached)"),
+            HOLDS,
+            options={"lease": "1s"},
+        ),
+        "unknown: cached test",
+        "accepted",
+    ),
+    "gaps": (Input(TWO_LEADERS, LEADS, options={"gaps": True}), "unknown: gaps", "rejected: overlap seen"),
+    "confused values": (
+        Input(
+            '{"node": "a", "kind": "invoke", "f": "write", "value": 1, "confused_values": "Ok(1) and Err(1) differ."} ; '
+            '{"node": "a", "kind": "ok", "f": "write"} ; {"node": "b", "kind": "invoke", "f": "read"} ; '
+            '{"node": "b", "kind": "ok", "f": "read", "value": 1}',
+            options=TOTAL,
+        ),
+        "unknown: confused values",
+        "accepted",
+    ),
+    "evidence": (Input("@1 node=a lock=L hold=true ; @2 node=a lock=L hold=false"), "unknown: one node", "accepted"),
+    "misspelled keys": (
+        Input(
+            '{"format": "dscheck-trace/1", "leaseMs": 5} ; '
+            '{"node": "a", "kind": "send", "msg": "m"} ; {"node": "b", "kind": "recv", "msg": "m"}'
+        ),
+        "unknown: misspelled key",
+        "accepted",
+    ),
+    "counted messages": (
+        Input(
+            "@1 a holds true ; @1 a holds false ; @1 a tells b ; @1 b hears a ; @1 b holds true ; @1 b holds false",
+            HOLDS + MESSAGES,
+        ),
+        "accepted",
+        "unknown: overlap possible",
+    ),
+    "one node": (
+        Input("@1 applies 1 x ; @2 applies 1 y", APPLIES.replace("{node} ", "")),
+        "unknown: one node",
+        "rejected",
+    ),
+    "unlinked clocks": (
+        Input(
+            "@1 a sends at 5 ; @2 b receives at 1",
+            'event s = "{node} sends at {c}" as "kind=send lc={c}"\n'
+            'event r = "{node} receives at {c}" as "kind=recv lc={c}"\n',
+        ),
+        "unknown: missing field",
+        "accepted",
+    ),
+    "silent replicas": (
+        Input(
+            "@1 c boots ; @2 a applies 1 x ; @3 b applies 1 x ; @4 c boots",
+            APPLIES + 'event boots = "{node} boots"\n',
+            options={"finished": True},
+        ),
+        "rejected",
+        "accepted",
+    ),
+    "cut entries": (
+        Input("@1 a applies 1 SET x 1 ; @2 b applies 1 SET x 2", APPLIES),
+        "unknown: part of an entry",
+        "accepted",
+    ),
+    "unprinted steps": (
+        Input("@1 w does begin ; @2 w does finish", 'event does = "{node} does {it}" as "action={it}"\n', STEPS),
+        "unknown: unprinted step",
+        "accepted",
+    ),
+    "live nodes": (
+        Input(
+            "@1 n1 joins ; @2 n2 joins ; @3 n1 takes over ; @9 n2 is idle",
+            'event j = "{node} joins" as "action=join"\nevent t = "{node} takes over" as "action=take_over"\n',
+            TAKEOVER,
+        ),
+        "unknown: live node",
+        "accepted",
+    ),
+    "uncaught exception": (TRACEBACK, "accepted: warning of uncaught exception", "accepted"),
+    "nothing declared": (
+        Input("@1 a steps ; @2 b steps", 'event steps = "{node} steps" as "action=step"\n'),
+        "unknown: missing field",
+        "unknown",
+    ),
+    "guessed vectors": (
+        Input(
+            "@1 Server ticks [1 0] ; @2 Server ticks [2 0] ; @3 Client ticks [0 1] ; @4 Client ticks [1 2] ; @5 Client ticks [1 3]",
+            'event ticks = "{node} ticks [{v}]" as "vc=[{v}]"\n',
+        ),
+        "unknown: assumption",
+        "rejected",
+    ),
+    "misread declarations": (
+        Input(HANDOVER, HOLDS + 'event steals = "{node} steals it" as "lock=L hold=true"\n'),
+        "unknown: declarations",
+        "accepted",
+    ),
+    "parallel tests": (
+        Input(
+            "=== RUN   A ; === PAUSE A ; === RUN   B ; === PAUSE B ; === CONT  A ; n1 wins 1 ; === CONT  B ; n2 wins 1",
+            WINS,
+            options={**TOTAL, "delimiter": "^=== RUN"},
+        ),
+        "unknown: unclear run",
+        "rejected",
+    ),
+    "--finished": (Input(HANDOVER, HOLDS, options={"finished": True}), "unknown: end not checked", "accepted"),
+    "--durations": (Input(HANDOVER, HOLDS, options={"durations": True}), "unknown: durations not checked", "accepted"),
+    "--strict": (
+        TRACEBACK._replace(options={"strict": True}),
+        "unknown: uncaught exception",
+        "accepted: warning of uncaught exception",
+    ),
+}
+# The rows that change only the explanation of a rejection.
+EXPLANATIONS = {
+    "causal order": Input("node=a role=leader term=2 ; node=c role=leader term=3 ; node=b role=leader term=2"),
+    "hints": Input(TWO_LEADERS, LEADS),
+}
+
+
+def test_every_row_has_an_input():
+    assert sorted(ROWS) == sorted((*VERDICTS, *EXPLANATIONS))
+
+
+@pytest.mark.parametrize("row", VERDICTS)
+def test_verdict_changes_without_the_row(row, tmp_path, monkeypatch):
+    given, expected, without_row = VERDICTS[row]
+    assert summary(verified(tmp_path, given)) == expected
+    remove(monkeypatch, row)
+    assert summary(verified(tmp_path, given)) == without_row
+
+
+@pytest.mark.parametrize("row", EXPLANATIONS)
+def test_explanation_changes_without_the_row(row, tmp_path, monkeypatch):
+    with_row = verified(tmp_path, EXPLANATIONS[row])
+    remove(monkeypatch, row)
+    without_row = verified(tmp_path, EXPLANATIONS[row])
+    assert with_row.outcome == without_row.outcome == "rejected"
+    assert with_row.findings != without_row.findings
