@@ -129,6 +129,15 @@ def with_cut_operations(finding: TraceFinding, case: Case) -> TraceFinding:
     return with_missing_halves(finding, case.repeat, case.trace, case.options)
 
 
+def unless_seconds_are_whole(rejection: TraceFinding, case: Case) -> TraceFinding:
+    """With --durations, allow for the events that may have a resolution of a second."""
+    if not case.options.check_durations:
+        return rejection
+    from dscheck.traces.conformance.timed.coarse_times import unless_times_are_coarse
+
+    return unless_times_are_coarse(rejection, case.trace, case.repeat)
+
+
 def unless_test_is_cached(finding: TraceFinding, case: Case) -> TraceFinding:
     """Withhold a finding that rests on the times of a replay."""
     measures_durations = finding.check == CONFORMANCE and case.options.check_durations

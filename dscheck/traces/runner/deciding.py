@@ -17,6 +17,7 @@ from dscheck.traces.account import Cause
 from dscheck.traces.causality.broadcasts import with_one_clock_per_broadcast
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.late_sends import with_timely_sends
+from dscheck.traces.causality.whole_seconds import with_coarse_lines
 from dscheck.traces.checks import CONFORMANCE, checks_for, chosen_checks, replicated_log, single_leader
 from dscheck.traces.checks.claims import with_unchecked_claims
 from dscheck.traces.checks.definition import TraceCheck, words_of
@@ -198,7 +199,11 @@ class Decider:
             reason = "the spec is the sequential specification of this history, and linearizability checks it"
             return TraceFinding(CONFORMANCE, TraceOutcome.NOT_ASKED, reason)
         validate = partial(self._loaded_specs().check_conformance, file=case.file, log_spans=log_spans)
-        decide = partial(reviews.checked_and_reviewed, validate, reviews.OF_A_FINDING, case._replace(trace=run.lines))
+
+        def decide() -> TraceFinding:
+            lines = with_coarse_lines(run.lines) if self._options.check_durations else run.lines
+            return reviews.checked_and_reviewed(validate, reviews.OF_A_FINDING, case._replace(trace=lines))
+
         with_spec = partial(self._supervisor.using_spec, CONFORMANCE, run.spec, decide)
         return self._supervisor.supervised(run.history, CONFORMANCE, with_spec)
 

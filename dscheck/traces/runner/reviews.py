@@ -76,6 +76,8 @@ OF_A_FINDING: Sequence[Review[Case]] = (
     Review("killed holders", EXCLUSION, APPLIED, cases.with_killed_holders),
     # A service log may lack one half of an operation. With that supplied, the history may be accepted.
     Review("cut operations", HISTORIES, (*REJECTED, *UNKNOWN), cases.with_cut_operations),
+    # A time in whole seconds, beside finer ones, may be up to a second too early.
+    Review("whole seconds", (CONFORMANCE,), REJECTED, cases.unless_seconds_are_whole),
     # A send may have been logged after its delivery.
     Review("late sends", EVERY_CHECK, REJECTED, lambda found, case: unless_logged_late(found, case.trace, case.repeat)),
     # The times may be those at which Go has replayed a cached test.
@@ -107,7 +109,7 @@ OF_DECLARED_EVENTS: "Table[DeclaredCase]" = (
     Review("hints", EVERY_CHECK, NOT_ACCEPTED, lambda found, case: case.with_hint(found)),
     # No clock was compared with that of a sender.
     JointReview("unlinked clocks", lambda result, case: case.unless_only_unlinked_clocks(result)),
-    # A replica without any event may have fallen behind. This can give a rejection.
+    # A replica without any event may have fallen behind.
     Review("silent replicas", REPLICAS, ACCEPTED, lambda found, case: case.with_silent_replicas(found)),
     # The replicas may agree only on the captured part of each entry.
     Review("cut entries", REPLICAS, ACCEPTED, lambda found, case: case.unless_entries_are_cut(found)),

@@ -2,12 +2,15 @@
 
 import json
 import re
+from dataclasses import replace
 from typing import NamedTuple
 
 import pytest
 
 import dscheck
+from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.runner import reviews
+from dscheck.traces.runner.cases import Case
 
 TABLES = [name for name in vars(reviews) if name.startswith("OF_")]
 ROWS = [row.name for table in TABLES for row in getattr(reviews, table)]
@@ -26,7 +29,9 @@ def verified(folder, given):
     def timestamp(found):
         return f"2025-04-02T08:00:{int(found[1]):02}{found[2] or '.001'}Z"
 
-    (folder / "app.log").write_text(re.sub(r"@(\d+)(\.\d+)?", timestamp, given.log).replace(" ; ", "\n") + "\n", "utf-8")
+    (folder / "app.log").write_text(
+        re.sub(r"@(\d+)(\.\d+)?", timestamp, given.log).replace(" ; ", "\n") + "\n", "utf-8"
+    )
     options = dict(given.options)
     for name, text in (("rules", given.rules), ("spec", given.spec)):
         if text:
@@ -71,8 +76,10 @@ MESSAGES = (
 SILENT_LEADER = "@1 n1 leads ; @2 n1 wrote ; @9 n2 leads ; @10 n2 wrote"
 TWO_LEADERS = f"{SILENT_LEADER} ; @11 n1 wrote"
 HANDOVER = "@1 a holds true ; @2 a holds false ; @3 b holds true ; @4 b holds false"
+OVERLAP = "@1 a holds true ; @2 b holds true ; @3 b holds false ; @4 a holds false"
 TRACEBACK = Input(
-    '@1 INFO export begins ; Traceback (most recent call last): ;   File "job.py", line 9, in main ; KeyError: 3',
+    "@1 INFO export begins ; Traceback (most recent call last): ; "
+    '  File "job.py", line 9, in <module> ;     step() ; KeyError: 3',
     'rule calm: forall e in events: e.level != "ERROR"\n',
 )
 STEPS = """protocol Steps
@@ -86,13 +93,14 @@ process Worker:
         phase = 3
 """
 TAKEOVER = """protocol Takeover
-faults: crash-stop, at most 1
 process Node[2]:
     var is_in_charge: bool = false
     action join:
         pass
     action take_over when all(other == self or crashed(other) for other in Node):
         is_in_charge = true
+faults:
+    crash up to 1 of Node
 """
 JOBS = """protocol Jobs
 process Worker:
@@ -112,26 +120,38 @@ VERDICTS = {
             "@3 node=b kind=ok f=write value=2 ; @4 node=a kind=invoke f=read ; @5 node=a kind=ok f=read value=2"
         ),
         "accepted",
-        "unknown: malformed",
+        "unknown: malformed history",
+    ),
+    "whole seconds": (
+        Input(
+            "2025-04-02T08:00:01Z w started ; @1.900 w done ; 2025-04-02T08:00:03Z w started ; @3.900 w done",
+            'event s = "{node} started" as "action=started"\nevent d = "{node} done" as "action=done"\n',
+            JOBS,
+            {"durations": True},
+        ),
+        "unknown: whole seconds",
+        "rejected: durations",
     ),
     "late sends": (
         Input("@1.005 node=a kind=send msg_id=m1 ; @1.001 node=b kind=recv msg_id=m1", options={"skew": "1ms"}),
         "unknown: clocks",
-        "rejected",
+        "rejected: effect before cause",
     ),
     "cached test": (
         Input(
-            go_json("=== RUN   A", "a holds true", "a holds false", "b holds true", "b holds false", "ok  \tshop\t(cached)"),
+            go_json(
+                "=== RUN   A", "a holds true", "a holds false", "b holds true", "b holds false", "ok  \tshop\t(cached)"
+            ),
             HOLDS,
             options={"lease": "1s"},
         ),
         "unknown: cached test",
         "accepted",
     ),
-    "gaps": (Input(TWO_LEADERS, LEADS, options={"gaps": True}), "unknown: gaps", "rejected: overlap seen"),
+    "gaps": (Input(OVERLAP, HOLDS, options={"gaps": True}), "unknown: gaps", "rejected: overlap seen"),
     "confused values": (
         Input(
-            '{"node": "a", "kind": "invoke", "f": "write", "value": 1, "confused_values": "Ok(1) and Err(1) differ."} ; '
+            '{"node": "a", "kind": "invoke", "f": "write", "value": 1, "confused_values": "Ok and Err differ."} ; '
             '{"node": "a", "kind": "ok", "f": "write"} ; {"node": "b", "kind": "invoke", "f": "read"} ; '
             '{"node": "b", "kind": "ok", "f": "read", "value": 1}',
             options=TOTAL,
@@ -145,13 +165,14 @@ VERDICTS = {
             '{"format": "dscheck-trace/1", "leaseMs": 5} ; '
             '{"node": "a", "kind": "send", "msg": "m"} ; {"node": "b", "kind": "recv", "msg": "m"}'
         ),
-        "unknown: misspelled key",
+        "unknown: header",
         "accepted",
     ),
     "counted messages": (
         Input(
             "@1 a holds true ; @1 a holds false ; @1 a tells b ; @1 b hears a ; @1 b holds true ; @1 b holds false",
             HOLDS + MESSAGES,
+            options={"skew": "1s"},
         ),
         "accepted",
         "unknown: overlap possible",
@@ -159,7 +180,7 @@ VERDICTS = {
     "one node": (
         Input("@1 applies 1 x ; @2 applies 1 y", APPLIES.replace("{node} ", "")),
         "unknown: one node",
-        "rejected",
+        "rejected: index does not increase",
     ),
     "unlinked clocks": (
         Input(
@@ -172,11 +193,11 @@ VERDICTS = {
     ),
     "silent replicas": (
         Input(
-            "@1 c boots ; @2 a applies 1 x ; @3 b applies 1 x ; @4 c boots",
-            APPLIES + 'event boots = "{node} boots"\n',
+            "@1 n3 boots ; @2 n1 applies 1 x ; @3 n2 applies 1 x ; @4 n3 is idle",
+            APPLIES,
             options={"finished": True},
         ),
-        "rejected",
+        "unknown: replica behind",
         "accepted",
     ),
     "cut entries": (
@@ -206,11 +227,12 @@ VERDICTS = {
     ),
     "guessed vectors": (
         Input(
-            "@1 Server ticks [1 0] ; @2 Server ticks [2 0] ; @3 Client ticks [0 1] ; @4 Client ticks [1 2] ; @5 Client ticks [1 3]",
+            "@1 Server ticks [1 0] ; @2 Server ticks [2 0] ; @3 Client ticks [0 1] ; "
+            "@4 Client ticks [1 2] ; @5 Client ticks [1 3]",
             'event ticks = "{node} ticks [{v}]" as "vc=[{v}]"\n',
         ),
         "unknown: assumption",
-        "rejected",
+        "rejected: gap",
     ),
     "misread declarations": (
         Input(HANDOVER, HOLDS + 'event steals = "{node} steals it" as "lock=L hold=true"\n'),
@@ -224,7 +246,7 @@ VERDICTS = {
             options={**TOTAL, "delimiter": "^=== RUN"},
         ),
         "unknown: unclear run",
-        "rejected",
+        "rejected: two leaders of a term",
     ),
     "--finished": (Input(HANDOVER, HOLDS, options={"finished": True}), "unknown: end not checked", "accepted"),
     "--durations": (Input(HANDOVER, HOLDS, options={"durations": True}), "unknown: durations not checked", "accepted"),
@@ -260,3 +282,71 @@ def test_explanation_changes_without_the_row(row, tmp_path, monkeypatch):
     without_row = verified(tmp_path, EXPLANATIONS[row])
     assert with_row.outcome == without_row.outcome == "rejected"
     assert with_row.findings != without_row.findings
+
+
+def test_repeated_check_has_exactly_the_rows_above():
+    def check(trace):
+        return TraceFinding("delivery", TraceOutcome.REJECTED, f"check({trace})")
+
+    def row(name, *, repeats):
+        def revise(finding, case):
+            again = f", {case.repeat(name).reason}" if repeats else ""
+            return replace(finding, reason=f"{name}({finding.reason}{again})")
+
+        return reviews.Review(name, ["delivery"], reviews.REJECTED, revise)
+
+    table = [row("a", repeats=False), row("b", repeats=True), row("c", repeats=False)]
+    finding = reviews.checked_and_reviewed(check, table, Case("log", "", None, has_own_model=False, lines=None))
+    assert finding.reason == "c(b(a(check(log)), a(check(b))))"
+
+
+def test_same_row_reviews_the_holders_of_a_log_with_fields(tmp_path, monkeypatch):
+    given = Input("@1 node=n1 role=leader ; @2 node=n1 action=crash ; @9 node=n2 role=leader")
+    assert summary(verified(tmp_path, given)) == "accepted"
+    remove(monkeypatch, "killed holders")
+    assert summary(verified(tmp_path, given)) == "rejected: overlap seen"
+
+
+@pytest.mark.parametrize(("has_gaps", "expected"), [(False, "unknown: silent leader"), (True, "unknown: gaps")])
+def test_gaps_give_the_reason_where_a_kill_could_too(has_gaps, expected, tmp_path):
+    log = "@1 n1 Starting server ; @2 n1 leads ; @10 n2 leads ; @20 n1 Starting server ; @21 n1 follows"
+    rules = LEADS + 'event follows = "{node} follows" as "role=follower"\n'
+    assert summary(verified(tmp_path, Input(log, rules, options={"gaps": has_gaps}))) == expected
+
+
+def test_counted_messages_order_holders_whose_times_cannot_be_compared(tmp_path):
+    log = "@1 a holds true ; @2 a holds false ; @3 a tells b"
+    log += " ; 2025-04-02 08:00:04.001 b hears a ; 2025-04-02 08:00:05.001 b holds true"
+    assert summary(verified(tmp_path, Input(log, HOLDS + MESSAGES))) == "accepted"
+
+
+STALE_READ = (
+    "@1 node=a kind=invoke f=write value=1 ; @2 node=a kind=ok f=write value=1 ; "
+    "@3 node=a kind=invoke f=write value=2 ; @4 node=a kind=ok f=write value=2 ; "
+    "@5 node=b kind=invoke f=read ; @6 node=b kind=ok f=read value=1"
+)
+DRAWN = {"draw_from": 1}
+TITLES = {
+    "rejection": (Input(TWO_LEADERS, LEADS), ["single-leader is rejected"]),
+    "killed leader": (Input(SILENT_LEADER, LEADS, options=DRAWN), ["single-leader is undecided"]),
+    "withdrawn after drawing": (VERDICTS["parallel tests"][0], ["single-leader is undecided"]),
+    "acceptance": (Input(HANDOVER, HOLDS, options=DRAWN), ["an accepted trace"]),
+    "withdrawn acceptance": (Input(HANDOVER, HOLDS, options={**DRAWN, "finished": True}), ["an undecided trace"]),
+    "rejected by a rule": (
+        Input(HANDOVER, HOLDS + 'rule only_a: forall e in holds: e.node == "a"\n', options=DRAWN),
+        ["only_a is rejected", "a rejected trace"],
+    ),
+}
+
+
+@pytest.mark.parametrize(("given", "expected"), TITLES.values(), ids=TITLES)
+def test_diagram_has_the_final_outcome_in_its_title(given, expected, tmp_path):
+    findings = verified(tmp_path, given).findings
+    assert [one.diagram.title.partition(";")[0] for one in findings if one.diagram] == expected
+
+
+def test_withdrawn_rejection_of_a_history_has_no_impossible_operation(tmp_path):
+    parallel = f"=== RUN   A ; === PAUSE A ; === RUN   B ; === PAUSE B ; === CONT  A ; === CONT  B ; {STALE_READ}"
+    for log, options, outcome in ((STALE_READ, {}, "rejected"), (parallel, {"delimiter": "^=== RUN"}, "unknown")):
+        (finding,) = verified(tmp_path, Input(log, options=options)).answered
+        assert (finding.outcome, bool(finding.timelines)) == (outcome, outcome == "rejected")

@@ -8,7 +8,6 @@ from dscheck.traces.causality.whole_seconds import (
     coarse_reading,
     doubt_at,
     needing_fine_reading,
-    with_coarse_lines,
 )
 from dscheck.traces.conformance.timed.execution import Execution
 from dscheck.traces.events.arrays import np
@@ -19,16 +18,17 @@ from dscheck.traces.finding import DURATIONS, TraceFinding, TraceOutcome
 _SECOND = UNITS["s"]
 
 
-def unless_times_are_coarse(validate: Callable[[Trace], TraceFinding], trace: Trace) -> TraceFinding:
-    """Validate a trace. A rejection stands only if the coarse reading is rejected too."""
-    trace = with_coarse_lines(trace)
-    finding = validate(trace)
-    if finding.outcome is not TraceOutcome.REJECTED or (coarse := coarse_reading(trace)) is None:
-        return finding
+def unless_times_are_coarse(
+    rejection: TraceFinding, trace: Trace, validate: Callable[[Trace], TraceFinding]
+) -> TraceFinding:
+    """Make a rejection unknown unless the coarse reading is rejected too. `with_coarse_lines` has made the trace."""
+    coarse = coarse_reading(trace)
+    if coarse is None:
+        return rejection
     certain = validate(coarse)
     if certain.outcome is TraceOutcome.REJECTED:
         return certain
-    return needing_fine_reading(finding, doubt_at(trace, (witness.place for witness in finding.core)))
+    return needing_fine_reading(rejection, doubt_at(trace, (witness.place for witness in rejection.core)))
 
 
 def with_coarse_warning(accepted: TraceFinding, execution: Execution) -> TraceFinding:
