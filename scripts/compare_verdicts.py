@@ -11,6 +11,7 @@ import argparse
 import hashlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -182,6 +183,7 @@ def replay_all(cases: Sequence[Path], tree: Path, results: Path) -> None:
         except Exception as error:  # noqa: BLE001 - an invalid or a newer option is a result too
             result = {"code": type(error).__name__, "report": {"error": str(error)}}
         text = json.dumps(result).replace(tree.as_posix(), "<root>").replace(ROOT.as_posix(), "<root>")
+        text = re.sub(r" at 0x[0-9a-f]+", " at 0x", text)  # The default `repr` of an object shows its address.
         unfinished = results / f"{os.getpid()}.part"
         unfinished.write_text(text, encoding="utf-8")
         unfinished.replace(results / f"{case.name}.json")

@@ -1,4 +1,4 @@
-"""What a review may consult, and the rows of `reviews` that need more than one call to pass it on."""
+"""What a review of the checks may consult, and the rows of `reviews` that need more than one call to pass it on."""
 
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -17,14 +17,11 @@ from dscheck.traces.declared.crashes import has_claims_as_fields, may_depend_on_
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.runner.delimited_runs import among_parallel_tests
 from dscheck.traces.runner.validation import misspelled_key_findings
 from dscheck.traces.verdict import TraceResult
 
 if TYPE_CHECKING:
-    from dscheck.traces.runner.declared_runs import Declarations
     from dscheck.traces.runner.logged_fields import LoggedFields
-    from dscheck.traces.runner.rule_runs import RuleRun
 
 Check = Callable[[Trace], TraceFinding]
 
@@ -56,20 +53,6 @@ class Case(NamedTuple):
     has_own_model: bool
     lines: NodeLines
     repeat: Check = _cannot_repeat
-
-
-class RunCase(NamedTuple):
-    """What a review of a whole run may consult.
-
-    Attributes:
-        trace: the events as they were read.
-        declarations: None unless the rule file has an `as`.
-    """
-
-    trace: Trace
-    file: str
-    rules: "RuleRun | None"
-    declarations: "Declarations | None"
 
 
 class LoggedLines:
@@ -152,38 +135,3 @@ def unless_values_are_confused(finding: TraceFinding, case: Case) -> TraceFindin
 def with_misspelled_keys(result: TraceResult, case: Case) -> TraceResult:
     """Add an unknown finding if a key of the header looks like a misspelled one."""
     return replace(result, findings=(*result.findings, *misspelled_key_findings(case.trace, case.file)))
-
-
-def with_uncaught_exception(result: TraceResult, case: RunCase) -> TraceResult:
-    """Warn of a traceback that the rules cannot see."""
-    if case.rules is None:
-        return result
-    return case.rules.with_traceback_warnings(result, case.trace)
-
-
-def unless_nothing_is_declared(result: TraceResult, case: RunCase) -> TraceResult:
-    """Add an unknown finding if no check applies to the declared events."""
-    if case.declarations is None:
-        return result
-    return case.declarations.unless_no_check_applies(result)
-
-
-def unless_vectors_are_guessed(result: TraceResult, case: RunCase) -> TraceResult:
-    """Make the rejections unknown that rest on a guess about declared vector clocks."""
-    if case.declarations is None:
-        return result
-    return case.declarations.unless_vectors_are_guessed(result)
-
-
-def unless_declarations_are_misread(result: TraceResult, case: RunCase) -> TraceResult:
-    """Make every finding unknown if the events were not read as declared."""
-    if case.declarations is None:
-        return result
-    return case.declarations.unless_misread(result)
-
-
-def unless_tests_are_parallel(result: TraceResult, case: RunCase) -> TraceResult:
-    """Make the rejections unknown that the lines of another test may have caused."""
-    if not case.trace.edges.has_parallel_tests:
-        return result
-    return among_parallel_tests(result)

@@ -34,9 +34,10 @@ from dscheck.traces.formats.header_fields import REPLICATED_LOG, header_value, h
 from dscheck.traces.options import VerifyOptions, names_a_spec
 from dscheck.traces.reading.summary import node_notes
 from dscheck.traces.runner import reviews
-from dscheck.traces.runner.cases import Case, LoggedLines, NodeLines, RunCase
+from dscheck.traces.runner.cases import Case, LoggedLines, NodeLines
 from dscheck.traces.runner.diagrams import with_diagrams
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
+from dscheck.traces.runner.run_cases import RunCase
 from dscheck.traces.runner.stacks import options_for_companions, result_of_stack
 from dscheck.traces.runner.supervision import Supervisor
 from dscheck.traces.runner.validation import require_valid_header
@@ -123,7 +124,7 @@ class Decider:
             result, declarations = self._by_declarations(self._rules, trace, file)
         else:
             result = self._by_rules(self._rules, trace, file)
-        result = reviews.reviewed(result, reviews.OF_A_RUN, RunCase(trace, file, self._rules, declarations))
+        result = reviews.reviewed(result, reviews.OF_A_RUN, RunCase(trace, self._rules, declarations))
         return replace(result, seconds=perf_counter() - start_time)
 
     def _by_declarations(self, rules: "RuleRun", trace: Trace, file: str) -> tuple[TraceResult, "Declarations"]:

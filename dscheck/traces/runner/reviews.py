@@ -23,8 +23,9 @@ from dscheck.traces.checks.windows.gaps import unless_section_has_gap
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.runner import cases
-from dscheck.traces.runner.cases import Case, Check, RunCase
+from dscheck.traces.runner import cases, run_cases
+from dscheck.traces.runner.cases import Case, Check
+from dscheck.traces.runner.run_cases import RunCase
 from dscheck.traces.runner.unexamined_options import unless_end_is_unexamined, unless_time_is_unexamined, unless_warned
 from dscheck.traces.verdict import TraceResult
 
@@ -122,15 +123,15 @@ OF_DECLARED_EVENTS: "Table[DeclaredCase]" = (
 # Step 4. These rows see the findings of the rules too.
 OF_A_RUN: Table[RunCase] = (
     # A rule on the levels of lines cannot see a traceback. An acceptance gets a warning.
-    JointReview("uncaught exception", cases.with_uncaught_exception),
+    JointReview("uncaught exception", run_cases.with_uncaught_exception),
     # The declarations give no check anything to examine.
-    JointReview("nothing declared", cases.unless_nothing_is_declared),
+    JointReview("nothing declared", run_cases.unless_nothing_is_declared),
     # A rejection may rest on a guess at which node owns an entry of a vector clock.
-    JointReview("guessed vectors", cases.unless_vectors_are_guessed),
+    JointReview("guessed vectors", run_cases.unless_vectors_are_guessed),
     # Some lines were not read as declared, which can cause either verdict.
-    JointReview("misread declarations", cases.unless_declarations_are_misread),
+    JointReview("misread declarations", run_cases.unless_declarations_are_misread),
     # The lines of tests that ran at the same time may have been mixed.
-    JointReview("parallel tests", cases.unless_tests_are_parallel),
+    JointReview("parallel tests", run_cases.unless_tests_are_parallel),
 )
 
 # Step 11. These options do not pass what no check has examined.

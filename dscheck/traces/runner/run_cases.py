@@ -1,0 +1,59 @@
+"""What a review of a whole run may consult, and the rows of `reviews.OF_A_RUN`."""
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from dscheck.traces.events.event import Trace
+from dscheck.traces.runner.delimited_runs import among_parallel_tests
+from dscheck.traces.verdict import TraceResult
+
+if TYPE_CHECKING:
+    from dscheck.traces.runner.declared_runs import Declarations
+    from dscheck.traces.runner.rule_runs import RuleRun
+
+
+class RunCase(NamedTuple):
+    """A run, and the rule file with which it was read.
+
+    Attributes:
+        trace: the events as they were read.
+        declarations: None unless the rule file has an `as`.
+    """
+
+    trace: Trace
+    rules: "RuleRun | None"
+    declarations: "Declarations | None"
+
+
+def with_uncaught_exception(result: TraceResult, case: RunCase) -> TraceResult:
+    """Warn of a traceback that the rules cannot see."""
+    if case.rules is None:
+        return result
+    return case.rules.with_traceback_warnings(result, case.trace)
+
+
+def unless_nothing_is_declared(result: TraceResult, case: RunCase) -> TraceResult:
+    """Add an unknown finding if no check applies to the declared events."""
+    if case.declarations is None:
+        return result
+    return case.declarations.unless_no_check_applies(result)
+
+
+def unless_vectors_are_guessed(result: TraceResult, case: RunCase) -> TraceResult:
+    """Make the rejections unknown that rest on a guess about declared vector clocks."""
+    if case.declarations is None:
+        return result
+    return case.declarations.unless_vectors_are_guessed(result)
+
+
+def unless_declarations_are_misread(result: TraceResult, case: RunCase) -> TraceResult:
+    """Make every finding unknown if the events were not read as declared."""
+    if case.declarations is None:
+        return result
+    return case.declarations.unless_misread(result)
+
+
+def unless_tests_are_parallel(result: TraceResult, case: RunCase) -> TraceResult:
+    """Make the rejections unknown that the lines of another test may have caused."""
+    if not case.trace.edges.has_parallel_tests:
+        return result
+    return among_parallel_tests(result)
