@@ -54,8 +54,8 @@ class Order(Enum):
     # A line that matches several templates gives one event for each name. These events are twins.
     IDENTITY = auto()  # the position of the event's first twin, or its own
     LAST_TWIN = auto()  # the position of its last twin, or its own
-    FLOOR = auto()  # All events below this position are known to precede the event.
-    CEILING = auto()  # All events from this position on are known to follow it.
+    END_OF_PAST = auto()  # All events below this position are known to precede the event.
+    START_OF_FUTURE = auto()  # All events from this position on are known to follow it.
     BEGINS = auto()  # With ENDS, the interval by which the known order compares events.
     ENDS = auto()
 
@@ -395,10 +395,11 @@ class Log:
                 last = np.arange(self.size)
                 last[self.twins - 1] = self.size
                 return self._positions[_least_from(last)][self.index]
-            case Order.FLOOR:
-                return self._floor()
-            case Order.CEILING:
-                return np.searchsorted(_least_from(self.column(Order.FLOOR)), self.column(Order.POSITION), "right")
+            case Order.END_OF_PAST:
+                return self._end_of_past()
+            case Order.START_OF_FUTURE:
+                ends_of_past = _least_from(self.column(Order.END_OF_PAST))
+                return np.searchsorted(ends_of_past, self.column(Order.POSITION), "right")
             case Order.BEGINS:
                 assert self.order.times is not None
                 return self.order.times.earliest[self._rows]
@@ -423,20 +424,21 @@ class Log:
     @cached_property
     def is_total(self) -> bool:
         """Whether all events are ordered."""
-        return bool((self.column(Order.FLOOR) == self.column(Order.POSITION)).all())
+        return bool((self.column(Order.END_OF_PAST) == self.column(Order.POSITION)).all())
 
-    def _floor(self) -> Column:
+    def _end_of_past(self) -> Column:
         order = self.order
-        floor: Column = np.arange(self.size)
+        end_of_past: Column = np.arange(self.size)
         spans = order.columns.spans()
         if order.causal.matrix is None and order.times is not None and len(spans) > 1:
-            floor = np.searchsorted(np.maximum.accumulate(self.column(Order.ENDS)), self.column(Order.BEGINS))
+            ends = np.maximum.accumulate(self.column(Order.ENDS))
+            end_of_past = np.searchsorted(ends, self.column(Order.BEGINS))
         else:
             by_row = self._positions[order.columns.index]
             for node, start, end in spans:
                 first_unknown = np.append(by_row[start:end], [self.size])[order.known_of(node, self._rows)]
-                floor = np.minimum(floor, first_unknown)
-        return floor.astype(np.int32)
+                end_of_past = np.minimum(end_of_past, first_unknown)
+        return end_of_past.astype(np.int32)
 
     # --- Time ---
 

@@ -33,7 +33,7 @@ from dscheck.language.rules.terms import (
     subterms,
 )
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.rules.aggregates import Aggregate, Count, Distinct, Element, Exists, Maximum, Minimum, Sum
+from dscheck.traces.rules.aggregates import Aggregate, Count, Distinct, Element, Exists, Maximum, Members, Minimum, Sum
 from dscheck.traces.rules.bounds import UNBOUNDED, Bounds, Column, Truth, exactly
 from dscheck.traces.rules.columns import Containing, Log, OfField, Order, Ranked, Time, View
 from dscheck.traces.rules.levels import level_test
@@ -406,25 +406,26 @@ class Evaluation:
                 stack.append(batch.at(np.flatnonzero(is_split)).split())
             added = np.flatnonzero(is_added)
             if len(added):
-                aggregate.add(batch.rows[added], rows_of(inner, added), truth.sure[added])
+                inner = rows_of(inner, added)
+                aggregate.add(Members(batch.rows[added], inner[term.variable], truth.sure[added], inner))
 
     def _aggregate(self, term: Quantified, bindings: Bindings, size: int) -> Aggregate:
         match term.kind, term.element:
             case "exists", _:
-                return Exists(term.variable, size)
+                return Exists(size)
             case "count", _:
-                return Count(term.variable, size)
+                return Count(size)
             case "distinct", Field() as field:
-                return Distinct(field, size)
+                return Distinct(size, field)
         assert term.element is not None
-        element: Field | Element = partial(self.bounds, term.element)
+        element: Element = partial(self.bounds, term.element)
         if isinstance(term.element, Field) and term.element.variable == term.variable:
             element = term.element
         if term.kind == "sum":
-            return Sum(term.variable, size, element, self._decimals(term))
+            return Sum(size, element, self._decimals(term))
         default = None if term.default is None else self.bounds(term.default, bindings, size)
         extreme = Maximum if term.kind == "max" else Minimum
-        return extreme(term.variable, size, element, default)
+        return extreme(size, element, default)
 
     def _joined(self, plan: Plan, bindings: Bindings, size: int) -> _Joined:
         group = np.zeros(size, np.int64)
@@ -450,9 +451,9 @@ class Evaluation:
             return [groups]
         tree = groups.blocks.tree
         leaves = tree.leaves[found.positions]
-        is_member = (leaves >= 0) & (tree.groups[leaves] == groups.blocks.blocks[found.owners])
+        is_member = (leaves >= 0) & (tree.groups[leaves] == groups.blocks.blocks[found.anchor_indices])
         is_sure = found.is_sure & (adjacent.between.variable not in self.open)
-        events = _Batch(groups.rows[found.owners], Blocks(tree, 0, leaves), groups.condition)
+        events = _Batch(groups.rows[found.anchor_indices], Blocks(tree, 0, leaves), groups.condition)
         rest = conjunction(*(part for part in conjuncts(groups.condition) if part is not adjacent))
         sure = events.at(is_member & is_sure)._replace(condition=rest)
         return [groups.at(~found.is_narrowed), events.at(is_member & ~is_sure), sure]

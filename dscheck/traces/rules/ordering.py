@@ -4,8 +4,8 @@ A *block* is a node of a `trees.Tree`: one event at `level` 0, and a group of ev
 two blocks is `sure` if it holds for every pair of their events, and `possible` unless it fails for every pair.
 
 `columns.Order` defines the columns. An event's *position* is its place in one order that the log allows, and all events
-below its `FLOOR` are known to precede it. *Twins* are the events of a line that matches several templates; neither
-precedes the other.
+below its `END_OF_PAST` are known to precede it. *Twins* are the events of a line that matches several templates;
+neither precedes the other.
 """
 
 from dscheck.traces.events.arrays import Marks, Numbers, np
@@ -56,7 +56,7 @@ def _precedes(log: Log, one: Blocks, other: Blocks, last: Numbers, first: Number
     """Return whether one block, which ends at `last`, is known to precede another, which begins at `first`."""
     if log.is_total:
         return last < first
-    before: Marks = last < other.least(Order.FLOOR)
+    before: Marks = last < other.least(Order.END_OF_PAST)
     rows = np.flatnonzero((last < first) & ~before)
     if not len(rows):
         return before

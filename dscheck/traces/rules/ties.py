@@ -83,7 +83,7 @@ class Ties:
     def _unordered_with(self, position: int) -> Numbers:
         """Return the other events of an event's join group that the log does not order with it."""
         log = self._run.log
-        window = log.column(Order.FLOOR)[position], log.column(Order.CEILING)[position]
+        window = log.column(Order.END_OF_PAST)[position], log.column(Order.START_OF_FUTURE)[position]
         found = [np.zeros(0, np.int64)]
         for members, joins in self._sets:
             events = members[slice(*np.searchsorted(members, window))]
