@@ -18,7 +18,8 @@ from dscheck.report.text.columns import printable
 from dscheck.report.text.traces_as_text import unreadable_as_text
 from dscheck.results.verdict import EXIT_INVALID_INPUT, EXIT_MET
 from dscheck.traces.declared.fields import read_rule_file
-from dscheck.traces.declared.translation import ORIGIN, Translator
+from dscheck.traces.declared.origins import ORIGIN
+from dscheck.traces.declared.translation import Translator
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Place, TimeBase, Trace

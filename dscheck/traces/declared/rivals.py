@@ -11,9 +11,9 @@ from dscheck.traces.checks.other_readings import OtherReading, unless_readings_d
 from dscheck.traces.declared.crashes import with_crash_effects
 from dscheck.traces.declared.killed_processes import KilledProcesses, Survivor
 from dscheck.traces.declared.node_output import NodeOutput
+from dscheck.traces.declared.origins import origins_of
 from dscheck.traces.declared.restarts import Line, successions
 from dscheck.traces.declared.silences import crash_after, with_presumed_crashes
-from dscheck.traces.declared.translation import origins_of
 from dscheck.traces.events.event import Fact, Place, Trace
 from dscheck.traces.events.packed_events import at_nodes, nodes_in, packed
 from dscheck.traces.events.role_names import is_leader

@@ -8,7 +8,7 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.declared.node_names import nodes_by_folder, nodes_by_number, possible_nodes
 from dscheck.traces.declared.node_output import is_later, is_report
-from dscheck.traces.declared.translation import origins_of
+from dscheck.traces.declared.origins import origins_of
 from dscheck.traces.events.event import CRASH, Event, Fact, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.reported_faults import writers_by_fields

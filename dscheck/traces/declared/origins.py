@@ -1,0 +1,51 @@
+"""Links an event that was declared with `as` to the template match from which it was translated."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+from dscheck.language.rules.matches import Match
+from dscheck.traces.events.event import ENTRY, Trace
+from dscheck.traces.events.packed_events import packed
+
+ORIGIN = "@origin"  # the entry of `Event.other` that holds an `Origin` until the views are made
+
+
+class Origin(NamedTuple):
+    """Where a translated event comes from.
+
+    Attributes:
+        declared: the text of each field after `as`. Empty if there is none, or if one could not be filled.
+        logged: the fields of the record. In a long log, they may be only those that a rule reads.
+        listed_clock: a vector clock that is a list. Only the whole run shows whose entries these are.
+    """
+
+    match: Match
+    declared: tuple[str, ...]
+    logged: Mapping[str, Any]
+    listed_clock: Sequence[int] | None
+
+    @property
+    def declared_by_key(self) -> dict[str, str]:
+        """The `declared` texts with their keys."""
+        return {field.key: text for field, text in zip(self.match.template.fields, self.declared, strict=False)}
+
+    @property
+    def names_node(self) -> bool:
+        """Whether the template captures the node, or the declaration gives it."""
+        return "node" in self.match.template.exact.groupindex or "node" in self.declared_by_key
+
+    @property
+    def after_entry(self) -> str:
+        """The next words of the line, if the template ends with a capture that is part of `entry`."""
+        rest = self.match.texts[-1]
+        if not (rest and self.declared):
+            return ""
+        template = self.match.template
+        holes = (hole for field in template.fields if field.key == ENTRY for hole in field.holes)
+        return rest if any(template.text.endswith(f"{{{hole}}}") for hole in holes) else ""
+
+
+def origins_of(trace: Trace) -> list[Origin]:
+    """Return the origin of each translated event."""
+    origins: list[Origin] = packed(trace.events).field_values(ORIGIN).tolist()
+    return origins
