@@ -15,7 +15,6 @@ from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.compatibility import with_derived_attributes
 from dscheck.traces.durations import Duration
 from dscheck.traces.events.event import OrderKind, Trace
-from dscheck.traces.formats.readers import read_traces as read_files
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import keeping_pipes
 from dscheck.traces.formats.timestamps import TimeDefaults, TimeUnit
@@ -27,7 +26,8 @@ from dscheck.traces.input_files import (
     working_directory,
 )
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
-from dscheck.traces.reading.go_cache import GoCache
+from dscheck.traces.readers import read_traces as read_files
+from dscheck.traces.readers.go_cache import GoCache
 from dscheck.traces.reading.mapping.named_mappings import mapping_names
 from dscheck.traces.runner.verification import verify as verify_traces
 from dscheck.traces.runs.grouping import Runs, raised, with_repeat_doubts

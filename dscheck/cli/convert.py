@@ -21,7 +21,6 @@ from dscheck.traces.causality.vector_clocks import with_vector_clocks
 from dscheck.traces.checks import mutual_exclusion, single_leader
 from dscheck.traces.checks.histories import guesses_types, may_start_with_data
 from dscheck.traces.checks.replayed_times import logged_times_suffice
-from dscheck.traces.declared.crashes import may_depend_on_other_lines
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.events.packed_events import kinds_of
@@ -35,15 +34,16 @@ from dscheck.traces.formats.header_fields import (
     resolve_spec_path,
     with_specs,
 )
-from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.saved_replays import with_saved_replays
 from dscheck.traces.formats.sources import keeping_pipes
 from dscheck.traces.formats.time_bases import header_with_time_bases
-from dscheck.traces.formats.writers import WRITERS, itf, json_lines, shiviz
 from dscheck.traces.input_files import skipped_files_notes, trace_files
+from dscheck.traces.lifetimes.crashes import may_depend_on_other_lines
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.reading.go_cache import GoCache
+from dscheck.traces.readers import read_traces
+from dscheck.traces.readers.go_cache import GoCache
+from dscheck.traces.readers.writers import WRITERS, itf, json_lines, shiviz
 from dscheck.traces.reading.node_logs import header_with_node_logs
 from dscheck.traces.reading.summary import node_notes
 from dscheck.traces.runner.supervision import unreadable

@@ -14,10 +14,10 @@ from dscheck.cli.console import os_error_text
 from dscheck.host.terminal import dscheck_command
 from dscheck.traces.events.event import ORDERS
 from dscheck.traces.formats.json_text import STRICT_RECORD_DECODER
-from dscheck.traces.formats.readers import READERS
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.tagged_values import decode
 from dscheck.traces.formats.timestamps import TIME_UNITS, TimeDefaults
+from dscheck.traces.readers import READERS
 from dscheck.traces.reading.mapping.named_mappings import mapping_names
 
 _FORMATS = ", ".join(reader.name for reader in READERS)

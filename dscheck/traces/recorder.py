@@ -45,11 +45,11 @@ from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.events.recorded_values import SCALAR_TYPES
 from dscheck.traces.events.snapshots import Snapshots
 from dscheck.traces.formats.fields import FIELDS, KINDS
-from dscheck.traces.formats.readers import read_traces
-from dscheck.traces.formats.readers.json_lines import FORMAT, header_in, with_unread_zeros
+from dscheck.traces.formats.signals import mentions_leader
 from dscheck.traces.formats.tagged_values import encode
-from dscheck.traces.formats.writers import json_lines
-from dscheck.traces.reading.signals import mentions_leader
+from dscheck.traces.readers import read_traces
+from dscheck.traces.readers.json_lines import FORMAT, header_in, with_unread_zeros
+from dscheck.traces.readers.writers import json_lines
 
 NodeId = str | int
 ExceptionTypes = type[BaseException] | tuple[type[BaseException], ...]

@@ -27,7 +27,7 @@ from dscheck.traces.conformance.constraints import Ends, ends_of
 from dscheck.traces.conformance.spec_text import SpecText, short_name
 from dscheck.traces.conformance.steps import Actor, Steps, channels_of, persistent_kinds
 from dscheck.traces.events.event import NETWORK, Event, EventKind, Place, Trace, TraceHeader
-from dscheck.traces.formats.writers.json_lines import event_record, header_record
+from dscheck.traces.readers.writers.json_lines import event_record, header_record
 
 _OBSERVABLE = {"variable", "timer", "clock", "up", "honest"}
 _FIRST_LINE = 2  # Line 1 is the header.

@@ -11,10 +11,10 @@ from dscheck.base.record import record
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.header_fields import resolve_spec_path, with_specs
 from dscheck.traces.formats.logging_records import as_json_lines
-from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import CAPTURED_LOG, NamedText
 from dscheck.traces.input_files import working_directory
+from dscheck.traces.readers.json_lines import read_records
 from dscheck.traces.recorder import TraceRecorder
 
 

@@ -9,10 +9,10 @@ from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import NETWORK, Trace
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.formats.readers import json_lines as reader
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.writers import json_lines as writer
+from dscheck.traces.readers import json_lines as reader
+from dscheck.traces.readers.writers import json_lines as writer
 from dscheck.traces.simulation import simulate
 from tests.support.fixtures.conformance_inputs import system_of, systems_of
 

@@ -22,10 +22,10 @@ from dscheck.traces.events.event import REPORTED_LEADER, Trace
 from dscheck.traces.events.snapshots import Snapshots
 from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
 from dscheck.traces.formats.header_fields import header_with_field
-from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.outgrown import OUTGROWN, PROMISED
+from dscheck.traces.readers.json_lines import read_records
 from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.verdict import TraceReport, TraceResult
 

@@ -33,12 +33,12 @@ from dscheck.traces.events.event import Place, TraceHeader
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.header_fields import resolve_spec_path
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
-from dscheck.traces.formats.readers import choose, itf, json_lines, read_source, shiviz
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import open_source
 from dscheck.traces.histories.models.catalogue import MODELS
 from dscheck.traces.input_files import trace_files
 from dscheck.traces.options import VerifyOptions
+from dscheck.traces.readers import choose, itf, json_lines, read_source, shiviz
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.reading.mapping.named_mappings import mapping_names
 from dscheck.traces.verdict import TraceReport, TraceResult

@@ -11,10 +11,10 @@ from dscheck.testing.pytest_support.selection import RECORDED, SIDECAR, sidecar_
 from dscheck.traces.account import Cause
 from dscheck.traces.errors import NothingRecognized, TraceError
 from dscheck.traces.formats.json_text import object_or_none
-from dscheck.traces.formats.readers import READERS, choose, json_lines, read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import open_source
-from dscheck.traces.formats.spans import jaeger, otlp
+from dscheck.traces.readers import READERS, choose, json_lines, read_source
+from dscheck.traces.readers.spans import jaeger, otlp
 from dscheck.traces.verdict import TraceReport
 
 _EVENT_KINDS = ("send", "recv", "invoke")

@@ -1,4 +1,4 @@
-"""Withholds the findings that rest on the times at which Go has replayed a cached test. See `reading.go_cache`."""
+"""Withholds the findings that rest on the times at which Go has replayed a cached test. See `readers.go_cache`."""
 
 from typing import NamedTuple
 
@@ -12,7 +12,7 @@ from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.reading.go_cache import REPLAYED, GoCache, noticed_cache
+from dscheck.traces.readers.go_cache import REPLAYED, GoCache, noticed_cache
 
 CACHED_TEST = "cached test"  # the kind of a withheld finding
 _OF_EXCLUSION = (mutual_exclusion.CHECK, single_leader.CHECK)

@@ -10,9 +10,9 @@ from typing import Any
 from dscheck.language.rules.event_fields import REST
 from dscheck.language.rules.matches import MATCH
 from dscheck.traces.declared.filled_fields import as_records
-from dscheck.traces.declared.origins import Origin
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.packed_events import PackedEvents
+from dscheck.traces.lifetimes.origins import Origin
 
 
 def set_rule_fields(events: PackedEvents, origins: Sequence[Origin]) -> None:

@@ -1,1 +1,1 @@
-"""Readers and writers for trace formats and service logs."""
+"""What the readers of all formats share: sources, options, and the syntax of lines, fields, clocks and times."""

@@ -11,9 +11,9 @@ from typing import Any
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
 from dscheck.traces.events.event import Naming, Place
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE
+from dscheck.traces.formats.signals import mentions_leader
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.reading.detection.log_fields import Entry
-from dscheck.traces.reading.signals import mentions_leader
-from dscheck.traces.reading.skipped_lines import SkippedLines
 
 ONLY_NAMES = "@only_names"  # marks an entry that is no event, but names the node of later ones
 _DIGITS = re.compile(r"\d+")

@@ -25,6 +25,8 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     has_own_fields,
 )
 from dscheck.traces.formats.service_logs.log_lines import LogRecord, TextRecord
+from dscheck.traces.formats.signals import may_hold_event, resembles_event
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.writer_labels import normalized
 from dscheck.traces.reading.detection.log_fields import (
     EVENT_FIELDS,
@@ -40,8 +42,6 @@ from dscheck.traces.reading.detection.log_fields import (
 from dscheck.traces.reading.detection.node_keys import IDENTIFYING_KEYS
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.mapping.log_pattern import SYNONYMS
-from dscheck.traces.reading.signals import may_hold_event, resembles_event
-from dscheck.traces.reading.skipped_lines import SkippedLines
 
 CONTRADICTED = "its message gives it another value"
 _OF_WRITER = frozenset({"", "node", "group", "src", "timestamp", "keep", "header"})  # shared by all lines of a message

@@ -11,13 +11,13 @@ from typing import Any
 
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.log_envelopes import SYSLOG_ESCAPE
+from dscheck.traces.formats.signals import LOSS_WORDS, reports_lost_lines
 from dscheck.traces.formats.sources import LineBlock
 from dscheck.traces.reading.detection.log_fields import has_nested_fields
 from dscheck.traces.reading.detection.writers import Writer, writer_of
 from dscheck.traces.reading.entries import Layout, layout_of_keys, level_in
 from dscheck.traces.reading.inner_lines import HOST_OBJECTS, PAYLOAD_KEYS
 from dscheck.traces.reading.node_logs import process_id
-from dscheck.traces.reading.signals import LOSS_WORDS, reports_lost_lines
 
 _MARKS = ("\0", "\x1b", SYSLOG_ESCAPE, "message repeated")  # These change the text of a line.
 _KEYS_OF_OBJECTS = HOST_OBJECTS.union(PAYLOAD_KEYS)

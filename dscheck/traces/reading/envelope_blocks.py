@@ -6,12 +6,12 @@ from typing import Any
 
 from dscheck.traces.formats.service_logs.log_envelopes import COLLECTED, time_of_writing, written_time
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import native_record
 from dscheck.traces.reading.detection.writers import Writer
 from dscheck.traces.reading.entry_blocks import EntryBlock
 from dscheck.traces.reading.go_output import GoOutput
-from dscheck.traces.reading.skipped_lines import SkippedLines
 
 _DIGITS_AS_ONES = bytes.maketrans(b"023456789", b"1" * 9)
 # Signs of a time outside the preamble: `10:00` later in the line, zap's `1.746522000e+09`, or a pair such as `ts=12`.

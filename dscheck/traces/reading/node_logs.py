@@ -30,6 +30,7 @@ from dscheck.traces.formats.service_logs.log_lines import (
     parse_prose,
     split_prefix,
 )
+from dscheck.traces.formats.signals import START_UP
 from dscheck.traces.formats.time_bases import has_plain_times
 from dscheck.traces.formats.timestamps import TimeDefaults, TimestampError, TimestampParser, parse_time, unix_unit
 from dscheck.traces.formats.writer_labels import normalized
@@ -37,7 +38,6 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import EVENT_FIELDS, Entry, message_text, resembles_time
 from dscheck.traces.reading.detection.node_keys import IDENTIFYING_KEYS, SHARED_KEYS
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
-from dscheck.traces.reading.signals import START_UP
 from dscheck.traces.services import service_of
 
 NODE_LOGS = "node_logs"  # the header field that keeps them in a converted trace

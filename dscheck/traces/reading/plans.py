@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.service_logs.log_lines import HOST, LOGGER, TEXT, TIME, LogRecord, TextRecord, parse_line
+from dscheck.traces.formats.signals import mentions_leader
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import (
     Mapped,
@@ -22,7 +23,6 @@ from dscheck.traces.reading.detection.log_fields import (
     has_fixed_aliases,
     native_record,
 )
-from dscheck.traces.reading.signals import mentions_leader
 from dscheck.traces.reading.thresholds import THRESHOLDS
 
 _DATA = lazy_pattern(

@@ -13,16 +13,16 @@ from string import ascii_letters, digits
 
 from dscheck.traces.formats.service_logs.log_envelopes import SYSLOG_ESCAPE
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, StackTraces, split_prefix
+from dscheck.traces.formats.signals import START_UP, repeats_previous_line
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import LineBlock
 from dscheck.traces.formats.time_columns import lines_with_extreme_times
+from dscheck.traces.formats.word_queries import Word, WordIndex, any_of
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import resembles_time
 from dscheck.traces.reading.node_logs import FirstLines
 from dscheck.traces.reading.relevance import Relevance
-from dscheck.traces.reading.signals import START_UP, repeats_previous_line
-from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.reading.thresholds import THRESHOLDS
-from dscheck.traces.reading.word_queries import Word, WordIndex, any_of
 
 # The text of a line with one of these may have other words than its bytes: escapes, colours, tagged values, and the
 # characters that equal a letter of ASCII if case is ignored.

@@ -7,10 +7,10 @@ from collections.abc import Callable
 
 from dscheck.traces.formats.service_logs.log_envelopes import is_part, may_have_second_prefix
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, split_prefix
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import LineBlock
 from dscheck.traces.reading.entry_blocks import EntryBlock, sample_lines
 from dscheck.traces.reading.envelope_blocks import UNUSUAL, EnvelopeBlock
-from dscheck.traces.reading.skipped_lines import SkippedLines
 
 
 def needs_stripping(block: LineBlock) -> bool:

@@ -14,10 +14,10 @@ from dscheck.traces.events.event import Event, Place, QuietSource, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.formats.file_names import service_of_file
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT
+from dscheck.traces.formats.signals import START_UP
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.reading.detection.log_fields import layout_of, message_text
 from dscheck.traces.reading.node_logs import NodeLogs
-from dscheck.traces.reading.signals import START_UP
-from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.services import service_of
 
 ONLY_START_UP = frozenset({"@start-up"})  # the layout of a log that has only start-up lines

@@ -14,6 +14,17 @@ from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import text_in_plain_envelope
 from dscheck.traces.formats.service_logs.log_lines import FILE, TRACEBACK_START, TextRecord, may_be_damaged, parse_line
+from dscheck.traces.formats.signals import ROLE_FIELD, SIGNALS
+from dscheck.traces.formats.word_queries import (
+    EVERY_LINE,
+    Query,
+    all_of,
+    any_of,
+    key_query,
+    pattern_query,
+    phrase_query,
+    within_words,
+)
 from dscheck.traces.reading.detection.log_fields import (
     ALIASES,
     DOTTED_FIELDS,
@@ -26,17 +37,6 @@ from dscheck.traces.reading.detection.log_fields import (
 from dscheck.traces.reading.mapping.expressions import pattern_and_value
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.mapping.rules import Rule
-from dscheck.traces.reading.signals import ROLE_FIELD, SIGNALS
-from dscheck.traces.reading.word_queries import (
-    EVERY_LINE,
-    Query,
-    all_of,
-    any_of,
-    key_query,
-    pattern_query,
-    phrase_query,
-    within_words,
-)
 
 _CHECKED_OTHERS = ("other", "other.observes", ENTRY, f"other.{REPORTED_LEADER}")
 

@@ -6,11 +6,11 @@ from typing import Any
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.service_logs.log_lines import STATED_TEXT, TEXT, TIME, LogRecord, leading_time
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.time_formats import time_pattern
 from dscheck.traces.reading.detection.log_fields import is_time_key, resembles_time
 from dscheck.traces.reading.mapping.expressions import as_text
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
-from dscheck.traces.reading.skipped_lines import SkippedLines
 
 
 def state_text(record: LogRecord, mapping: FieldMapping) -> dict[str, Any]:

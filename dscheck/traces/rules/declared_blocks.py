@@ -13,12 +13,12 @@ from dscheck.language.rules.matches import MATCH, Match, declared_time, logged_t
 from dscheck.language.rules.templates import Template
 from dscheck.language.rules.terms import ALL_EVENTS, ALL_LINES, TIMESTAMP, Field, RuleFile
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER
+from dscheck.traces.formats.signals import START_UP
 from dscheck.traces.formats.writer_labels import normalized
 from dscheck.traces.reading.detection.log_fields import message_text
 from dscheck.traces.reading.detection.node_keys import NODE_KEYS
 from dscheck.traces.reading.entries import layout_of_keys
 from dscheck.traces.reading.entry_blocks import EntryBlock
-from dscheck.traces.reading.signals import START_UP
 from dscheck.traces.rules.matching import Matches
 from dscheck.traces.rules.message_keys import keys_in, pair_pattern
 from dscheck.traces.rules.reports import action_of

@@ -10,17 +10,17 @@ from typing import NamedTuple
 from dscheck.base.record import record
 from dscheck.base.wording import closest
 from dscheck.language.rules.templates import HOLE
-from dscheck.traces.formats.readers import choose, read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import WRAPPER
 from dscheck.traces.formats.service_logs.log_lines import TEXT, TextRecord, syslog_header
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import open_source
+from dscheck.traces.readers import choose, read_source
+from dscheck.traces.readers.log_formats import LOG_FORMATS, entry_reader
+from dscheck.traces.readers.table_entries import entries_of, is_table_of_entries
 from dscheck.traces.reading.detection.log_fields import LEVEL_KEYS, TEXT_KEYS, is_time_key
 from dscheck.traces.reading.entries import EntryReader, LogEntry, all_lines, entry_of_text
-from dscheck.traces.reading.log_formats import LOG_FORMATS, entry_reader
-from dscheck.traces.reading.skipped_lines import SkippedLines
-from dscheck.traces.reading.table_entries import entries_of, is_table_of_entries
 from dscheck.traces.rules.preamble_ids import Bracket, brackets_in, with_ids
 from dscheck.traces.rules.template_mining import hidden_words, masked, merged
 

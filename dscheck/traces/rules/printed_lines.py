@@ -14,12 +14,12 @@ from dscheck.language.rules.matches import Match
 from dscheck.language.rules.templates import Template, problem_of, template_of
 from dscheck.traces.events.packed_events import Numbering
 from dscheck.traces.events.suites import LineNumbers
+from dscheck.traces.formats.signals import START_UP
 from dscheck.traces.reading.detection.log_fields import message_text
 from dscheck.traces.reading.detection.writers import Writer
 from dscheck.traces.reading.entries import LocatedMessage, LogEntry, Selection
 from dscheck.traces.reading.entry_blocks import EntryBlock
 from dscheck.traces.reading.node_logs import process_id
-from dscheck.traces.reading.signals import START_UP
 from dscheck.traces.rules.reports import action_of, node_holes, reported_actions
 
 _NAME = re.compile(r"\w(?:[\w.:@/-]*\w)?")  # `n1` or `10.0.0.7:80`, without final punctuation

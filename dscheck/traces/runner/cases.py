@@ -13,9 +13,9 @@ from dscheck.traces.checks.evidence import unless_confused
 from dscheck.traces.checks.replayed_times import unless_check_is_replayed
 from dscheck.traces.checks.windows.gaps import is_service_log, may_be_explained_by_gaps
 from dscheck.traces.checks.windows.histories import with_missing_halves
-from dscheck.traces.declared.crashes import has_claims_as_fields, may_depend_on_other_lines
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.lifetimes.crashes import has_claims_as_fields, may_depend_on_other_lines
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.validation import misspelled_key_findings
 from dscheck.traces.verdict import TraceResult

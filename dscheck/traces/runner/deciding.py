@@ -24,13 +24,13 @@ from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.evidence import skipped_field_notes, tied_operation_notes, untested_notes
 from dscheck.traces.checks.option_usage import checks_implied_by_options, unused_option_notes
 from dscheck.traces.checks.replayed_times import CACHED_TEST
-from dscheck.traces.declared.crashes import with_crash_effects
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, LogSpans, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.facts import with_facts
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import REPLICATED_LOG, header_value, header_with_field, resolve_spec_path
+from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.options import VerifyOptions, names_a_spec
 from dscheck.traces.reading.summary import node_notes
 from dscheck.traces.runner import reviews

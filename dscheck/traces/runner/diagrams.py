@@ -17,7 +17,7 @@ from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import STUCK, TraceFinding, TraceOutcome, is_of_rule
 from dscheck.traces.histories.models.object_type import format_value
-from dscheck.traces.reading.go_cache import has_replay_time
+from dscheck.traces.readers.go_cache import has_replay_time
 from dscheck.traces.runner.source_lines import with_source_lines
 from dscheck.traces.time_formatting import format_time_in
 from dscheck.traces.verdict import TraceResult
@@ -283,7 +283,7 @@ def _causes_first(chosen: _Events, messages: Sequence[tuple[int, int]]) -> list[
 
 def _drawn(event: Event, lanes: tuple[str, ...], note: str, *, clocks: bool, variables: bool) -> DiagramEvent:
     """Build a labelled event. Valid vector clocks can be omitted, because the arrows imply them."""
-    from dscheck.traces.formats.writers.shiviz import described
+    from dscheck.traces.readers.writers.shiviz import described
 
     values: dict[str, str] = {}
     if event.msg is None and event.kind in ("send", "recv"):

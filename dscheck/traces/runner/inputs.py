@@ -10,12 +10,12 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.events.suites import Suite
-from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import is_on_disk
 from dscheck.traces.input_files import is_directory
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.reading.go_cache import noticed_cache
+from dscheck.traces.readers import read_traces
+from dscheck.traces.readers.go_cache import noticed_cache
 from dscheck.traces.reading.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.runner.preparation import with_promoted_variables
 from dscheck.traces.runner.supervision import Supervisor

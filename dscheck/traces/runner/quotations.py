@@ -14,10 +14,10 @@ from dscheck.traces.finding import DURATIONS, TraceFinding, TraceOutcome, Witnes
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.traces.options import VerifyOptions
+from dscheck.traces.readers.excerpts import entries_at
+from dscheck.traces.readers.go_cache import has_replay_time
+from dscheck.traces.readers.log_formats import LOG_FORMATS
 from dscheck.traces.reading.entries import LogEntry
-from dscheck.traces.reading.excerpts import entries_at
-from dscheck.traces.reading.go_cache import has_replay_time
-from dscheck.traces.reading.log_formats import LOG_FORMATS
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.rules.values import as_text
 from dscheck.traces.runner.diagrams import with_labels

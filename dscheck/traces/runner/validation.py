@@ -26,9 +26,9 @@ from dscheck.traces.formats.header_fields import (
     OF_TRACE,
     expected,
 )
-from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.histories.models.catalogue import MODELS, object_named
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions, names_a_spec
+from dscheck.traces.readers import json_lines
 
 _CHOICES: dict[str, Collection[str]] = {
     "order": ORDERS,
@@ -142,7 +142,7 @@ def _header_place(trace: Trace, file: str) -> Place:
 def _unknown_keys(trace: Trace) -> Iterator[tuple[str, Any]]:
     metadata: Iterable[str] = ()
     if "itf" in trace.format:  # Its header keeps that format's metadata, unless it is restored from a converted trace.
-        from dscheck.traces.formats.readers import itf
+        from dscheck.traces.readers import itf
 
         metadata = itf.HEADER_KEYS if itf.FIRST in trace.header.other else ()
     if not metadata or trace.files:  # Another file may add a header of its own.

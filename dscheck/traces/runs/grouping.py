@@ -32,6 +32,7 @@ from dscheck.traces.events.packed_events import column_of, kinds_of, nodes_in, p
 from dscheck.traces.events.reported_faults import writers_by_fields
 from dscheck.traces.formats.clock_parsing import names_of_entries, renamed, with_names
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import STANDARD_INPUT, can_read_again, open_source
 from dscheck.traces.formats.time_bases import time_range
 from dscheck.traces.formats.timestamps import SECONDS
@@ -45,7 +46,6 @@ from dscheck.traces.input_files import (
 )
 from dscheck.traces.reading.mapping.mapped_headers import with_located_mapping
 from dscheck.traces.reading.mapping.mapping_parser import skips_unmatched
-from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.runs import Part
 from dscheck.traces.runs.folders import by_system, is_one_stack, is_restart
 from dscheck.traces.runs.namesakes import misnamed_writers, writers_in

@@ -32,12 +32,9 @@ from dscheck.traces.formats.header_fields import (
     resolve_spec_path,
     with_specs,
 )
-from dscheck.traces.formats.line_order import against_reversed, has_falling_times, with_oldest_first
 from dscheck.traces.formats.numbering import in_new_order
 from dscheck.traces.formats.reading import NO_OPTIONS
-from dscheck.traces.formats.spans.conversion import in_nanoseconds, trace_of_spans
-from dscheck.traces.formats.spans.record import SpanDoubt
-from dscheck.traces.formats.spans.states import AboutSpans
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.time_bases import (
     depends_on_unit,
     has_plain_times,
@@ -46,13 +43,16 @@ from dscheck.traces.formats.time_bases import (
     wrapping_nodes,
 )
 from dscheck.traces.input_files import is_same_file
+from dscheck.traces.readers.line_order import against_reversed, has_falling_times, with_oldest_first
+from dscheck.traces.readers.spans.conversion import in_nanoseconds, trace_of_spans
+from dscheck.traces.readers.spans.record import SpanDoubt
+from dscheck.traces.readers.spans.states import AboutSpans
 from dscheck.traces.reading.advice import joined_advice
 from dscheck.traces.reading.guards import Spellings
 from dscheck.traces.reading.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.reading.mapping.mapping_notes import notes_of_run
 from dscheck.traces.reading.node_logs import joined_node_logs
 from dscheck.traces.reading.quiet_sources import with_quiet_sources_settled
-from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.runs import Part
 from dscheck.traces.runs.namesakes import misnamed_writers
 from dscheck.traces.runs.node_order import resolve_restarts

@@ -7,9 +7,9 @@ from pathlib import Path
 from typing import Any
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
+from dscheck.traces.readers import read_source
 from dscheck.traces.reading.thresholds import Thresholds, fast_path
 
 

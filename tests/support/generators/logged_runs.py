@@ -4,7 +4,7 @@ import json
 from functools import cache
 
 import dscheck
-from dscheck.traces.formats.writers.json_lines import event_record
+from dscheck.traces.readers.writers.json_lines import event_record
 from dscheck.traces.simulation import simulate
 from tests.support.fixtures.conformance_inputs import SPECS, system_of
 

@@ -17,10 +17,10 @@ import pytest
 import dscheck
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import packed
-from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.input_files import group_rotations
+from dscheck.traces.readers import read_source
 from dscheck.traces.runs import node_order
 from dscheck.traces.runs.grouping import Runs
 from tests.support.oracles.file_layouts import Layout, possible_orders, random_layout, term_falls

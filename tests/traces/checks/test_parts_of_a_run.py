@@ -13,13 +13,13 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.clock_parsing import clock_in_text
 from dscheck.traces.formats.header_fields import KINDS
-from dscheck.traces.formats.readers import read_source
-from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import NO_OPTIONS
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.time_bases import time_bases_of
-from dscheck.traces.formats.writers import shiviz
-from dscheck.traces.reading.skipped_lines import SkippedLines
+from dscheck.traces.readers import read_source
+from dscheck.traces.readers.json_lines import read_records
+from dscheck.traces.readers.writers import shiviz
 from dscheck.traces.runs import Part
 from dscheck.traces.runs.joining import joined
 

@@ -10,9 +10,9 @@ import pytest
 import dscheck
 from dscheck.cli.commands import run
 from dscheck.traces.checks import replicated_log
-from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.options import VerifyOptions
+from dscheck.traces.readers.json_lines import read_records
 
 CHECK = replicated_log.CHECK
 

@@ -8,9 +8,9 @@ import pytest
 import dscheck
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
-from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
+from dscheck.traces.readers import json_lines
 from dscheck.traces.simulation import simulate
 from tests.support.fixtures.conformance_inputs import systems_of
 from tests.traces.conformance.test_properties_along_traces import FREE

@@ -6,9 +6,9 @@ import pytest
 
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.writers.json_lines import event_record
+from dscheck.traces.readers import json_lines
+from dscheck.traces.readers.writers.json_lines import event_record
 from dscheck.traces.simulation import simulate
 from tests.traces.conformance.test_conformance_cases import TOTAL, act, recv, send, steps_of, verdict
 from tests.traces.conformance.test_unread_data import VALUES

@@ -8,8 +8,8 @@ import pytest
 import dscheck
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.readers import json_lines
 from tests.support.fixtures.conformance_inputs import systems_of
 from tests.traces.conformance.test_conformance_cases import CRASH, PUTS, SPECS, TOTAL, act, recv, send, verdict
 

@@ -14,10 +14,10 @@ import pytest
 import dscheck
 from dscheck.base.source import SourceFile
 from dscheck.traces.declared.fields import read_rule_file
-from dscheck.traces.declared.node_output import NodeOutput
 from dscheck.traces.declared.translation import Translator
 from dscheck.traces.declared.views import DeclaredRun
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.lifetimes.node_output import NodeOutput
 from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, fast_path
 from dscheck.traces.rules.event_table import EventTable
 from dscheck.traces.rules.reading import RuleReader

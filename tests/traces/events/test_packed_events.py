@@ -22,10 +22,10 @@ from dscheck.traces.events.recorded_values import fast_decode
 from dscheck.traces.formats import bulk_reading
 from dscheck.traces.formats.fields import KINDS, EventBuilder
 from dscheck.traces.formats.json_text import DECODER
-from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.options import VerifyOptions
+from dscheck.traces.readers import read_source
 from dscheck.traces.runner.verification import verify
 from tests.support.fixtures.log_samples import NATIVE
 

@@ -9,9 +9,9 @@ import pytest
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.packed_events import PackedEvents, nodes_in
 from dscheck.traces.formats import bulk_reading
-from dscheck.traces.formats.readers import json_lines, read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
+from dscheck.traces.readers import json_lines, read_source
 
 UNREAD = frozenset({"arguments", "variables", "before", "other"})
 HEADERS = ['{"format":"dscheck-trace/1","order":"total"}', '{"format":"dscheck-trace/1","spec":"a.dsc"}']

@@ -9,8 +9,8 @@ import pytest
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.sources import open_source
+from dscheck.traces.readers import read_traces
 from tests.support.fixtures.log_reading import one, read, refused
 from tests.support.fixtures.log_samples import NATIVE
 

@@ -12,7 +12,7 @@ import pytest
 import dscheck
 from dscheck.cli.commands import run
 from dscheck.traces.checks.definition import WrongQuestion
-from dscheck.traces.formats.writers.json_lines import write
+from dscheck.traces.readers.writers.json_lines import write
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
 from tests.support.generators.simulated_histories import simulated_trace
 

@@ -15,13 +15,13 @@ from dscheck.base.source import SourceFile
 from dscheck.language.rules.lowering import read_rules
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.packed_events import packed
-from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import pairs_in, plain_pairs
 from dscheck.traces.formats.service_logs.log_lines import leading_time
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.time_layouts import LAYOUTS as TIME_LAYOUTS
 from dscheck.traces.formats.timestamps import DAY, SECOND, required_date
+from dscheck.traces.readers import read_traces
 from dscheck.traces.reading.entries import entry_of_text
 from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, fast_path
 from dscheck.traces.rules.reading import RuleReader

@@ -6,13 +6,13 @@ import re
 
 import pytest
 
-from dscheck.traces.formats.readers import read_source, service_log, text_log
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
+from dscheck.traces.formats.word_queries import WordIndex, pattern_query
 from dscheck.traces.long_runs import progress_to
+from dscheck.traces.readers import read_source, service_log, text_log
 from dscheck.traces.reading import plans
 from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, USUAL, fast_path
-from dscheck.traces.reading.word_queries import WordIndex, pattern_query
 from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.generators.fast_reading import LAYOUTS, MAPPINGS, PREFIXES, outcome, random_log, random_text_log
 

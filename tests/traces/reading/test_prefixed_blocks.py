@@ -12,7 +12,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import time_of_writing, w
 from dscheck.traces.formats.service_logs.log_lines import TIME
 from dscheck.traces.reading.entries import EntryReader
 from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, fast_path
-from tests.traces.reading.test_export_blocks import COUNT, LAYOUTS, RULES, START, generated, seen
+from tests.traces.readers.test_export_blocks import COUNT, LAYOUTS, RULES, START, generated, seen
 
 COLLECTED = "{at:%Y-%m-%dT%H:%M:%S.%f}007Z"
 PREFIXES = {

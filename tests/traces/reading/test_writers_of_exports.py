@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from dscheck.traces.formats.exports import collectors
-from dscheck.traces.formats.readers import read_traces
+from dscheck.traces.readers import read_traces
+from dscheck.traces.readers.exports import collectors
 
 SECOND = 1746522000
 OWNER = 'event ran = "ran job {id}"\nrule r: forall a, b in ran: a.id == b.id implies a.node == b.node\n'

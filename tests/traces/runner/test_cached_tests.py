@@ -302,7 +302,7 @@ def test_interrupted_second_reading_is_unknown(tmp_path, monkeypatch, capsys):
     def interrupt(*_):
         raise KeyboardInterrupt
 
-    monkeypatch.setattr("dscheck.traces.formats.go_replays.without_replay_times", interrupt)
+    monkeypatch.setattr("dscheck.traces.readers.go_replays.without_replay_times", interrupt)
     assert run(["verify", str(written(tmp_path, package(FIELDS))), "--lease", "1s"]) == 130
     assert "1 unknown" in capsys.readouterr().out
 

@@ -26,6 +26,8 @@ from dscheck.traces.formats.service_logs.log_lines import (
     leading_time,
     split_prefix,
 )
+from dscheck.traces.formats.signals import may_hold_event
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.formats.timestamps import (
     DAY,
@@ -41,8 +43,6 @@ from dscheck.traces.formats.timestamps import (
     parse_unix_time,
 )
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.traces.reading.signals import may_hold_event
-from dscheck.traces.reading.skipped_lines import SkippedLines
 
 LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of the envelope, and the text
 LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]

@@ -25,11 +25,11 @@ from dscheck.traces.formats.service_logs.key_values import (
     pairs_in,
     plain_pairs,
 )
+from dscheck.traces.formats.signals import may_hold_event, resembles_event
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.time_layouts import DATE_PATTERN, DAY_NEARBY
 from dscheck.traces.formats.timestamps import are_close, with_finer_time, with_plain_spaces
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.traces.reading.signals import may_hold_event, resembles_event
 
 FILE = "@file"
 CONTAINER = "@container"

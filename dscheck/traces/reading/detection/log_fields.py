@@ -28,12 +28,12 @@ from dscheck.traces.formats.service_logs.log_lines import (
     TextRecord,
     nested_object,
 )
+from dscheck.traces.formats.signals import ROLE_PREFIX, ROLE_WORDS
 from dscheck.traces.formats.timestamps import LOCAL, parse_date
 from dscheck.traces.formats.writer_labels import normalized
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.mapping.log_pattern import add_entries
 from dscheck.traces.reading.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
-from dscheck.traces.reading.signals import ROLE_PREFIX, ROLE_WORDS
 
 # A record with one of these fields gives some check something to examine.
 EVENT_FIELDS = frozenset(

@@ -10,9 +10,9 @@ from typing import Any
 
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.reading.detection.log_fields import Entry
 from dscheck.traces.reading.detection.node_keys import HOST_KEYS
-from dscheck.traces.reading.skipped_lines import SkippedLines
 
 _SOURCE_KEYS = (CONTAINER, PID, "pid", *HOST_KEYS)
 

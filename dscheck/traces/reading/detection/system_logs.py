@@ -9,12 +9,12 @@ from functools import cache, lru_cache
 from itertools import islice
 from typing import NamedTuple
 
+from dscheck.traces.formats.signals import ROLE_FIELD, STEP_KEY, leader_claim, resembles_event
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.mapping.expressions import ABSENT
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.mapping.mapping_parser import parse_mapping
 from dscheck.traces.reading.mapping.named_mappings import mapping_names, named_mapping_text
-from dscheck.traces.reading.signals import ROLE_FIELD, STEP_KEY, leader_claim, resembles_event
 from dscheck.traces.reading.thresholds import NEVER, THRESHOLDS
 
 LINE = "line"  # the group in which the pattern of a named mapping captures the whole line

@@ -7,8 +7,8 @@ import pytest
 
 from dscheck.traces.formats.timestamps import TimeDefaults
 from tests.support.fixtures.log_reading import one, refused
-from tests.traces.formats.test_joined_exports import COLUMNS, WITH_SPEC, WITHOUT_SPEC, entry, event, results
-from tests.traces.formats.test_log_exports import START, lines, table
+from tests.traces.readers.test_joined_exports import COLUMNS, WITH_SPEC, WITHOUT_SPEC, entry, event, results
+from tests.traces.readers.test_log_exports import START, lines, table
 
 DOCKER = '{"log":"x","stream":"stdout","role":"leader","term":"2"}'
 PATTERN = r"(?<node>\w+) is (?<role>\w+)"

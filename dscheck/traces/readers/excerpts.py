@@ -1,0 +1,102 @@
+"""Reads a few entries of a log again, by their line numbers."""
+
+import json
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator
+from contextlib import suppress
+from itertools import chain
+
+from dscheck.traces.errors import PipeNotKept, TraceError
+from dscheck.traces.formats.json_text import object_or_none, starts_array_of_objects
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.sources import LineBlock, Source, open_source, source_of
+from dscheck.traces.readers import EXPORTS, choose
+from dscheck.traces.readers.exports.documents import BATCH
+from dscheck.traces.readers.log_formats import LOG_FORMATS, entry_reader
+from dscheck.traces.reading.entries import LogEntry, all_lines
+
+_MAX_DOCUMENT_BYTES = 2 << 20
+_MAX_RECORD_LINES = 500
+_CONTEXT = 8  # lines before an entry, which may hold its timestamp or the first parts of a split line
+
+
+def entries_at(
+    file: str, lines: Collection[int], formats: Collection[str], options: ReadOptions
+) -> dict[int, LogEntry]:
+    """Return the entry at each line that has exactly one. There are none if the file is no longer readable.
+
+    Args:
+        formats: those of all files of its run.
+    """
+    try:
+        source = open_source(file)
+        form = min(formats) if len(formats) == 1 else choose(source, None, options)[0].name
+        if form not in LOG_FORMATS:
+            return {}
+        if _is_document(source, form):
+            return _entries_of_document(source, form, options, lines)
+        nearby = {near for line in lines for near in range(max(1, line - _CONTEXT), line + 1)}
+        excerpt = dict(_excerpt(source.line_blocks("backslashreplace"), nearby))
+        wanted = {at: line for at, line in enumerate(excerpt, 1) if line in lines}
+        entries = _entries(source_of("\n".join(excerpt.values()) + "\n", str(file)), form, options, wanted)
+        return {wanted[at]: entry for at, entry in entries.items()}
+    except (TraceError, PipeNotKept):
+        return {}
+
+
+def _is_document(source: Source, form: str) -> bool:
+    """Return whether a line cannot be read without the rest of its file."""
+    if form in EXPORTS:
+        return bool(BATCH.search(source.head)) or object_or_none(source.head.partition("\n")[0]) is None
+    return starts_array_of_objects(source.head)
+
+
+def _entries_of_document(
+    source: Source, form: str, options: ReadOptions, lines: Collection[int]
+) -> dict[int, LogEntry]:
+    """Parse a short document again. Of a long one, for which that is too slow, cut out the indented records."""
+    blocks = source.line_blocks("backslashreplace", limit_length=False)
+    start: list[LineBlock] = []
+    size = 0
+    while size <= _MAX_DOCUMENT_BYTES:
+        if (block := next(blocks, None)) is None:
+            return _entries(Source(source.name, (one.data for one in start)), form, options, lines)
+        start.append(block)
+        size += len(block.data)
+    spans = {line: range(line, line + _MAX_RECORD_LINES) for line in lines}
+    texts = dict(_excerpt(chain(start, blocks), {number for span in spans.values() for number in span}))
+    entries = {}
+    for line, span in spans.items():
+        if texts.get(line, "").strip() != "{":
+            continue
+        with suppress(ValueError, TraceError):  # The record is too long, or needs the objects around it.
+            record, _ = json.JSONDecoder().raw_decode("".join(texts.get(number, "") for number in span).lstrip())
+            if alone := _entries(source_of(json.dumps([record]), source.name), form, options, (1,)):
+                entries[line] = alone[1]
+    return entries
+
+
+def _excerpt(blocks: Iterable[LineBlock], lines: Collection[int]) -> Iterator[tuple[int, str]]:
+    """Yield some lines. Blocks without any are not split, and the rest of the file is not read."""
+    pending = sorted(lines, reverse=True)
+    for block in blocks:
+        end = block.first_line + block.line_count
+        if pending and pending[-1] < end:
+            texts = dict(block.lines())
+            while pending and pending[-1] < end:
+                number = pending.pop()
+                yield number, texts[number]
+        if not pending:
+            return
+
+
+def _entries(source: Source, form: str, options: ReadOptions, lines: Collection[int]) -> dict[int, LogEntry]:
+    reader = entry_reader(source, form, options, SkippedLines(source.name, permitted=True))
+    reader.go.expose(["Action"])  # A rule may cite a record of `go test -json` that prints nothing, such as `fail`.
+    found = defaultdict(list)
+    for line in reader.lines(all_lines):
+        if line[0] in lines:
+            found[line[0]].append(line)
+    entries = {number: reader.entry(own[0]) for number, own in found.items() if len(own) == 1}
+    return {number: entry for number, entry in entries.items() if entry is not None}
