@@ -85,7 +85,7 @@ CASES = {
     "order of the lines": (LATE_END, "s -> d", "accepted"),
     "step back by more than a second": (jobs((3.12, 6.21), -2, "logging", "print"), "s -> d", "unknown"),
     "undecided in both readings": (jobs((1.5, 3.5), 0.5, "logging", "print"), DEADLINE, "unknown"),
-    "single line": (LATE_END[:2], DEADLINE, "accepted"),
+    "single line": (jobs((1.75,), 1.2, "logging", "print"), DEADLINE, "accepted"),
     "one line has a fraction": ([*LATE_END, *jobs((5.1,), 0.1, "logging", "logging")], DEADLINE, "accepted"),
     "zeros are written": (jobs((1, 3), 0.9, "logging", "logging"), DEADLINE, "rejected"),
     "zeros beside a second logger": (
@@ -125,7 +125,7 @@ def test_events_that_only_the_finer_reading_orders(tmp_path, condition, expected
 @pytest.mark.parametrize(("spread", "expected"), [("a b", "accepted"), ("a a", "warned")])
 def test_lines_are_counted_at_each_node(tmp_path, spread, expected):
     nodes = [node for node in spread.split() for _ in range(2)]
-    lines = [f"{line} at {node}" for line, node in zip(LATE_END, nodes, strict=True)]
+    lines = [f"{line} at {node}" for line, node in zip(jobs((1.75, 3.75), 1.2, "logging", "print"), nodes, strict=True)]
     assert verdict(tmp_path, lines, EVENTS.replace('"\n', ' at {node}"\n') + PAIRS + DEADLINE) == expected
 
 
