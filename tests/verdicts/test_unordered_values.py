@@ -74,6 +74,15 @@ ORDER_MATTERS = [
     ("for j in jobs:;    if cost(j) > n:;        n += cost(j)", "alphabetical"),
     ("for j in jobs:;    if j == ack:;        event acked", "alphabetical"),
     ("for j in [t.job for t in tasks]:;    costs[j] = 1 - costs[j] * cost(j)", "fields"),
+    ("for j in jobs:;    if n < 1 and cost(j) > n:;        n = cost(j)", "alphabetical"),
+    ("for j in jobs:;    if not done:;        done = j == ack;    n += 1 if done else 0", "alphabetical"),
+    ("for j in jobs:;    n = n + cost(j) + n", "alphabetical"),
+    ("for j in jobs:;    maybe += {j}, maybe -= {ack}", "alphabetical"),
+    ("for j in jobs:;    if j not in maybe:;        maybe += {j}, maybe += {ack}, n += 1", "alphabetical"),
+    ("for j in jobs:;    costs = costs + {ack: cost(j)}", "alphabetical"),
+    ("for j in jobs:;    costs = costs + {j: len(costs)}", "alphabetical"),
+    ("for j in jobs:;    maybe = jobs - {j}", "alphabetical"),
+    ("for j in jobs:;    if ack in jobs:;        jobs = jobs - {j}", "alphabetical"),
     ("queue = [j for j in Job]", "(ack, write)"),
     ("queue = in_line(jobs)", "(ack, write)"),
     ("queue = [j for t in tasks for j in [t.job]]", "fields"),
@@ -86,6 +95,15 @@ COMMUTE = [
     "for j in jobs:;    n = cost(j) + n",
     "for j in jobs:;    if cost(j) > n:;        n = cost(j)",
     "for j in jobs:;    costs += {j: 1}",
+    "for j in jobs:;    costs = costs + {j: 1}",
+    "for j in jobs:;    if j in costs:;        costs = costs - {j}",
+    "for j in jobs:;    n = n + cost(j) + 1",
+    "for j in jobs:;    maybe += {j}, maybe += {ack}",
+    "for j in jobs:;    if j in costs and costs[j] > n:;        n = costs[j]",
+    "for j in jobs:;    if j in costs and not done:;        done = true",
+    "for j in jobs:;    if done and j in costs:;        done = false",
+    "for j in jobs:;    if n < 4:;        n += 1",
+    "for j in jobs:;    n = 0;    if FAST and cost(j) > n:;        n = cost(j)",
     "for j in jobs:;    table[0][j] = cost(j)",
     "for j in jobs:;    queue += [ack]",
     "for t in tasks:;    costs[t.job] = 1",
@@ -179,3 +197,35 @@ STATED = "for j in [{}]:;    if j in pending:;        last = j;pending = {{}}"
 def test_the_warning_fails_only_strict_and_its_advice_removes_it(body, exit_code, strict_exit_code):
     report = dscheck.check_text(DRAIN.format(body.replace(";", "\n        ")))
     assert (report.exit_code(), report.exit_code(strict=True)) == (exit_code, strict_exit_code)
+
+
+ABSTRACT = """protocol Abstract
+enum Job = write | ack
+process Node:
+    var last: Job? = none
+    action run:
+        for j in {write, ack}:
+            last = j
+"""
+CONCRETE = """protocol Concrete
+enum Job = write | ack
+process Node:
+    var last: Job? = none
+    action run when last == none:
+        last = write
+refines same "abstract.dsc":
+    Node.last = Node.last
+final: true
+check compared: expect holds
+check alone: only = {} expect holds
+"""
+
+
+def test_the_loops_of_a_refined_spec_count(tmp_path):
+    (tmp_path / "abstract.dsc").write_text(ABSTRACT, encoding="utf-8")
+    (tmp_path / "concrete.dsc").write_text(CONCRETE, encoding="utf-8")
+    compared, alone = dscheck.check(tmp_path / "concrete.dsc").checks
+    [warning] = compared.warnings
+    assert (warning.kind, warning.line) == ("vacuity", 7)
+    assert "line 6 of abstract.dsc" in warning.text
+    assert not alone.warnings

@@ -21,6 +21,7 @@ from dscheck.model.settings import Configuration
 _SENT = "messages to "  # Followed by a process set, this is the pseudo-variable that a `send` writes.
 _EXTREMES = {">": "max", ">=": "max", "<": "min", "<=": "min"}
 _OPPOSITES = {"max": "min", "min": "max"}
+_CHANGES = {"+": "adds", "-": "removes"}
 
 
 def order_dependence(
@@ -32,6 +33,7 @@ def order_dependence(
     effects = Effects(lambda node: checked.source.words(node.span), rules.collect)
     collect_block(loop.body, Frame(tables, frozenset({name} if is_distinct else ()), {name: None}), effects)
     rules.merge_single_iterations(effects)
+    _generalise_own_members(effects)
     for variable, writes in effects.writes.items():
         if variable.startswith(_SENT) and first_conflict(replace(effects, writes={variable: writes}), set()):
             network = "arrive in that order" if settings.order == "fifo" else "are dropped last when a channel is full"
@@ -106,11 +108,12 @@ class _Rules:
             effects.writes.setdefault(_SENT + receiver, []).append(Write("set", node.span, message))
 
     def _collect_branches(self, node: syntax.If, frame: Frame, effects: Effects) -> None:
-        if extreme := _as_extreme(node):
-            kind, assignment = extreme
-            _collect_update(kind, assignment, (assignment.value,), frame, effects)
+        branches = live_branches(node, self._settings)
+        if len(branches) > 1 and (accumulation := _as_accumulation(node)):
+            kind, assignment, operands = accumulation
+            _collect_update(kind, assignment, operands, frame, effects)
             return
-        for condition, block in live_branches(node, self._settings):
+        for condition, block in branches:
             own = effects
             for part in _conjuncts(condition) if condition else ():
                 collect_reads(part, frame, own)
@@ -120,9 +123,14 @@ class _Rules:
 
 
 def _conjuncts(condition: syntax.Expression) -> list[syntax.Expression]:
-    if isinstance(condition, syntax.Binary) and condition.operator == "and":
-        return [*_conjuncts(condition.left), *_conjuncts(condition.right)]
-    return [condition]
+    return list(_operands(condition, "and"))
+
+
+def _operands(value: syntax.Expression, operator: str) -> tuple[syntax.Expression, ...]:
+    """Return the `a`, `b` and `c` of `a + b + c`."""
+    if isinstance(value, syntax.Binary) and value.operator == operator:
+        return *_operands(value.left, operator), *_operands(value.right, operator)
+    return (value,)
 
 
 def _required_element(condition: syntax.Expression, frame: Frame) -> object:
@@ -135,30 +143,71 @@ def _required_element(condition: syntax.Expression, frame: Frame) -> object:
     return None
 
 
-def _as_extreme(node: syntax.If) -> tuple[str, syntax.Assign] | None:
-    """Recognise `if e > x: x = e` as `max`, and likewise `min`."""
+def _as_accumulation(node: syntax.If) -> tuple[str, syntax.Assign, tuple[syntax.Expression, ...]] | None:
+    """Recognise an `if` such as `if c and e > x: x = e`. Return its kind, its assignment, and what else it reads."""
     match node:
-        case syntax.If(((syntax.Comparison(operands, (sign,)), (syntax.Assignments((assignment,)),)),), None):
-            if sign not in _EXTREMES or assignment.operator != "=":
-                return None
-            if operands == (assignment.value, assignment.target):
-                return _EXTREMES[sign], assignment
-            if operands == (assignment.target, assignment.value):
-                return _OPPOSITES[_EXTREMES[sign]], assignment
+        case syntax.If(((condition, (syntax.Assignments((syntax.Assign(_, "=") as assignment,)),)),), None):
+            tests = _conjuncts(condition)
+            for test in tests:
+                if kind := _accumulated_by(test, assignment):
+                    return kind, assignment, (assignment.value, *(other for other in tests if other is not test))
     return None
+
+
+def _accumulated_by(test: syntax.Expression, assignment: syntax.Assign) -> str:
+    """Return the operator that `if test: x = e` applies to `x` and `e`, or else an empty string."""
+    target, value = assignment.target, assignment.value
+    match test:
+        case syntax.Comparison(operands, (sign,)) if sign in _EXTREMES and operands == (value, target):
+            return _EXTREMES[sign]
+        case syntax.Comparison(operands, (sign,)) if sign in _EXTREMES and operands == (target, value):
+            return _OPPOSITES[_EXTREMES[sign]]
+        case syntax.Unary("not", flag) if flag == target:
+            return "or"
+    return "and" if test == target else ""
+
+
+def _collect_own_key(node: syntax.Assign, frame: Frame, effects: Effects) -> bool:
+    """Collect `x += {s}`, `x = x - {s}` or `x += {s: e}`, for the loop variable `s`."""
+    sign, operand = node.operator[0], node.value
+    if sign == "=" and isinstance(operand, syntax.Binary) and operand.left == node.target:
+        sign, operand = operand.operator, operand.right
+    if sign not in _CHANGES or not isinstance(node.target, syntax.Name):
+        return False
+    match operand:
+        case syntax.SetOf((key,)) if frame.is_element(key):
+            general_kind = _CHANGES[sign]
+        case syntax.MapOf(((key, _),)) if frame.is_element(key):
+            general_kind = ""
+        case _:
+            return False
+    collect_reads(operand, frame, effects)
+    effects.writes.setdefault(node.target.name, []).append(Write("own", node.span, general_kind))
+    return True
+
+
+def _generalise_own_members(effects: Effects) -> None:
+    """Beside `x += other`, count `x += {s}` as an addition like any other, and likewise for removals."""
+    for writes in effects.writes.values():
+        kinds = {write.how for write in writes}
+        for position, write in enumerate(writes):
+            if write.how == "own" and write.value in kinds:
+                writes[position] = Write(str(write.value), write.span)
 
 
 def _collect_accumulation(node: syntax.Assign, frame: Frame, effects: Effects) -> bool:
     """Collect `x = x op e`, if the order of such updates does not matter."""
+    if _collect_own_key(node, frame, effects):
+        return True
     changed = plain(frame.tables.type_of.get(id(node.value), types.Unknown()))
     kind: str
     match node.operator, node.value:
         case "=", syntax.Call(syntax.Identifier("min" | "max" as kind), operands) if len(operands) > 1:
             pass
-        case "=", syntax.Binary("and" | "or" | "*" | "&" as kind, left, right):
-            operands = left, right
-        case "=", syntax.Binary("+", left, right) if isinstance(changed, types.Int | types.Set):
-            kind, operands = "adds", (left, right)
+        case "=", syntax.Binary("and" | "or" | "*" | "&" as kind):
+            operands = _operands(node.value, kind)
+        case "=", syntax.Binary("+") if isinstance(changed, types.Int | types.Set):
+            kind, operands = "adds", _operands(node.value, "+")
         case "=", syntax.Binary("-", left, right) if right != node.target:
             kind, operands = "removes", (left, right)
         case _:
@@ -174,10 +223,7 @@ def _collect_entry(node: syntax.Assign, frame: Frame, effects: Effects) -> bool:
     changed = plain(frame.tables.type_of.get(id(node.target), types.Unknown()))
     value = frame.invariant_value(node.value)
     _, indices = _path(node.target)
-    own_keys = isinstance(node.value, syntax.MapOf) and all(frame.is_element(key) for key, _ in node.value.items)
-    if node.operator == "+=" and own_keys and isinstance(node.target, syntax.Name):
-        kind = "own"
-    elif node.operator == "+=" and isinstance(changed, types.List) and value is not None:
+    if node.operator == "+=" and isinstance(changed, types.List) and value is not None:
         kind = f"appends {value}"
     elif node.operator == "=" and any(map(frame.is_element, indices[1:])):
         kind = f"own at {list(map(frame.is_element, indices))}"

@@ -6,12 +6,14 @@ Unordered process IDs are no concern here, because the type checker refuses all 
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import PurePath
 
 from dscheck.language import syntax, types
 from dscheck.language.checked import BuiltinMeaning, CheckedSpec, Expansion, RecordMeaning, Tables
 from dscheck.language.syntax.traversal import children, walk
 from dscheck.language.typechecking.type_rules import element_of, has_order, plain, process_within
-from dscheck.model.settings import Configuration
+from dscheck.model.settings import Configuration, referenced_configuration
 from dscheck.results.verdict import Caution
 
 _MAX_LISTED = 6
@@ -19,7 +21,19 @@ _IGNORE_ORDER = frozenset({"len", "sum", "min", "max"})
 
 
 def unordered_iterations(checked: CheckedSpec, settings: Configuration) -> list[Caution]:
-    """Return the warnings for the parts of a spec that a check uses."""
+    """Return the warnings for the parts of a spec that a check uses, and for the specs that it is compared with."""
+    warnings = _own_warnings(checked, settings)
+    for name, spec in checked.referenced.items():
+        item = checked.properties[name]
+        assert isinstance(item, syntax.Refines | syntax.Linearizable)
+        if settings.only is None or name in settings.only:
+            for warning in _own_warnings(spec, referenced_configuration(spec, item.settings, settings.constants)):
+                text = f"{name}: in line {warning.line} of {PurePath(spec.source.path).name}, {warning.text}"
+                warnings.append(replace(warning, text=text, line=checked.source.line_of(item.span)))
+    return warnings
+
+
+def _own_warnings(checked: CheckedSpec, settings: Configuration) -> list[Caution]:
     finder = _Finder(checked, settings)
     if not finder.may_apply():
         return []
@@ -82,6 +96,8 @@ class _Finder:
     def _of_loop(self, loop: syntax.For, tables: Tables) -> Iterator[Caution]:
         from dscheck.verdicts.vacuity.loop_order import order_dependence
 
+        if syntax.Name(loop.binder.name.name) not in walk(loop.body):  # All iterations do the same.
+            return
         over = loop.binder.over
         is_over_list = isinstance(over, syntax.Comprehension) and over.kind == "list"
         binders = [loop.binder]
