@@ -28,6 +28,8 @@ from dscheck.verdicts.check_results import replay_command, skipped_result
 from dscheck.verdicts.expectations import end_text
 from dscheck.verdicts.hidden_runs import without_hidden_runs
 from dscheck.verdicts.vacuity.detection import ambiguous_settings
+from dscheck.verdicts.vacuity.initial_goals import InitialGoals
+from dscheck.verdicts.vacuity.unordered_values import unordered_iterations
 
 _PASSES = {Outcome.HOLDS, Outcome.HOLDS_WITHIN}
 _FAILING_PART = r"`[^`]+`|.+?(?= would | is none )"  # The start of a run-time error's message.
@@ -107,9 +109,11 @@ def _search(check: RowCheck, names: Sequence[str], start_time: float) -> CheckRe
         spent = time.monotonic() - start_time
         with noting_explanation_errors() as notes:
             result = run_check(checked, plan, system, check.proofs, options, check.observer, spent)
+        trivial_goals = InitialGoals(checked, options, lower_plan).warnings(plan, system, result)
     except KeyboardInterrupt as interrupt:
         return skipped_result(checked, plan, options, end_text(end_of(interrupt), options.limits), interrupt)
-    return replace(result, notes=(*result.notes, *notes))
+    warnings = (*unordered_iterations(checked, plan.configuration), *trivial_goals, *result.warnings)
+    return replace(result, notes=(*result.notes, *notes), warnings=warnings)
 
 
 def _worth_another_search(result: CheckResult, names: Sequence[str]) -> list[str]:

@@ -146,3 +146,26 @@ check all: N = every expect holds
     assert outcomes(table.rows[0])["few"] == "violated"
     assert outcomes(table.rows[0])["known"] == "holds"
     assert set(table.rows[0].not_applicable) == {"lifted", "deadlock"}
+
+
+DRAIN = """protocol Drain
+const LEFT = 0
+enum Job = write | ack
+process Node:
+    var left: 0..2 = LEFT
+    var last: Job? = none
+    fair action run when last == none:
+        left = 0
+        for job in {write, ack}:
+            last = job
+eventually drained: Node.left == 0
+final: true
+"""
+
+
+def test_a_row_has_the_warnings_on_loops_and_goals_that_a_check_has(tmp_path):
+    rows = swept(tmp_path, DRAIN, vary={"LEFT": [0, 1]}).rows
+    assert [len(row.warnings) for row in rows] == [2, 1]
+    for left, row in enumerate(rows):
+        (check,) = dscheck.check_text(DRAIN.replace("LEFT = 0", f"LEFT = {left}")).checks
+        assert row.warnings == check.warnings
