@@ -8,6 +8,7 @@ from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.pipeline import check_text
+from dscheck.verdicts.unfinished import advice as advice_module
 from dscheck.verdicts.unfinished.obstacles import obstacle_notes
 from dscheck.verdicts.unfinished.rewrites import rewrites_of
 from dscheck.verdicts.unfinished.sender_sets import replaceable_sets
@@ -155,6 +156,7 @@ BOTH_VALUES = "action win when len(votes[true] + votes[false]) > 1: pass"
 ALL_VALUES = "action win when len(votes) > 1: pass"
 NO_GUARD = {" when t == term and not leads:": ":"}
 COUNT = "votes += {q}\n        if len(votes) >= QUORUM:\n            leads = true"
+ADD_IF_DUE = "if t == term: votes += {q}\n        if len(votes) >= QUORUM: "
 
 
 def with_member(text):
@@ -217,6 +219,15 @@ SETS = {
     "term in require": (COLLECTING, NO_GUARD | {COUNT: f"require term == t\n        {COUNT}"}, True),
     "term in if": (COLLECTING, NO_GUARD | {COUNT: f"if t != term: return\n        {COUNT}"}, True),
     "term tested too late": (COLLECTING, NO_GUARD | {">= QUORUM": ">= QUORUM and t == term"}, False),
+    "count outside the test of the term": (COLLECTING, NO_GUARD | {COUNT: f"{ADD_IF_DUE}leads = true"}, True),
+    "win with another term": (COLLECTING, NO_GUARD | {COUNT: f"{ADD_IF_DUE}leads = t > 1"}, False),
+    "announcement of another term": (COLLECTING, NO_GUARD | {COUNT: f"{ADD_IF_DUE}send Ask(t) to Voter"}, False),
+    "announcement of the term": (COLLECTING, {"    leads = true": "    send Ask(t) to Voter"}, True),
+    "newer term is adopted": (
+        COLLECTING,
+        NO_GUARD | {COUNT: f"if t > term: term = t, votes = {{}}\n        {ADD_IF_DUE}leads = true"},
+        True,
+    ),
     "term in a function": (
         COLLECTING,
         {"when t == term": "when is_due(t)"} | with_member("def is_due(n) = n == term"),
@@ -258,3 +269,21 @@ def test_rewrites_come_first_among_three_pieces_of_advice():
     assert first.startswith("line 11:")
     assert second.startswith("line 4:")
     assert "--search guided" in third
+
+
+def test_a_note_lists_only_the_first_of_many_messages():
+    kinds = [f"Vote{number}" for number in range(20)]
+    declarations = "".join(f"message {kind}\n" for kind in kinds)
+    handlers = "".join(f"    on 2 {kind}: pass\n" for kind in kinds)
+    sends = "".join(f"        send {kind} to Chair\n" for kind in kinds)
+    (note,) = notes_on(f"protocol P\n{declarations}process Chair:\n{handlers}process Voter[2]:\n    on start:\n{sends}")
+    assert "Vote19" not in note
+    assert note.count("and 12 more") == 2
+
+
+@pytest.mark.parametrize(("timeout", "expected"), [(None, 2), (600, 2), (4, 1)])
+def test_a_short_timeout_also_shortens_the_advice(monkeypatch, timeout, expected):
+    budgets = []
+    monkeypatch.setattr(advice_module, "growth_of", lambda _system, seconds: budgets.append(seconds))
+    check_text(TOKEN, CheckOptions(limits=Limits(max_states=2, timeout=timeout)))
+    assert budgets == [expected]

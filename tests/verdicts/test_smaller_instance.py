@@ -131,6 +131,7 @@ def named(note):
         ({"threshold": "2 * N / 3 + 1"}, []),
         ({"quorum": "3"}, ["QUORUM = 3"]),
         ({"quorum": "N - F"}, ["F = 2"]),
+        ({"quorum": "N - 2"}, ["QUORUM = 1"]),
         ({"quorum": "2 if F == 2 else N / 2 + 1"}, ["QUORUM = 2"]),
         ({"quorum": "2 if F == 1 else N / 2 + 1"}, []),
         ({"settings": "QUORUM = 4"}, ["QUORUM = 4"]),

@@ -23,6 +23,7 @@ _MIN_STATES = 1_000  # A lower limit says nothing about the size of the state sp
 # The CPU time for each of the four analyses that may be slow. A user who has pressed Ctrl-C is waiting.
 _SECONDS = 2.0
 _SECONDS_AFTER_INTERRUPT = 0.15
+_SHARE_OF_TIMEOUT = 0.25
 
 
 def with_advice(
@@ -45,7 +46,7 @@ def _advice(
 ) -> tuple[list[str], str]:
     """Return the notes and the next step, which is empty if that is to repeat or resume the check."""
     statistics = result.statistics
-    seconds = _SECONDS_AFTER_INTERRUPT if end is SearchEnd.INTERRUPTED else _SECONDS
+    seconds = _seconds_per_analysis(options, end)
     smaller = smaller_instance(checked, plan, options)
     # Nothing else may list the initial states if they are the cause, and guided search would not get past them.
     if statistics.depth == 0 and (choices := initial_choices_note(checked, system, options.limits, seconds)):
@@ -64,6 +65,15 @@ def _advice(
     if options.native.checkpoint is not None:
         return [*notes, f"{for_bugs} without a checkpoint; {smaller.note}. Next: {smaller.step}"], ""
     return [*notes, f"{for_bugs}; {smaller.note}"], smaller.step
+
+
+def _seconds_per_analysis(options: CheckOptions, end: SearchEnd) -> float:
+    """Return the CPU time for one analysis. After a short `--timeout`, all together take no longer than the search."""
+    if end is SearchEnd.INTERRUPTED:
+        return _SECONDS_AFTER_INTERRUPT
+    if options.limits.timeout is None:
+        return _SECONDS
+    return min(_SECONDS, max(_SECONDS_AFTER_INTERRUPT, _SHARE_OF_TIMEOUT * options.limits.timeout))
 
 
 def _remedies(checked: CheckedSpec, plan: Plan, system: System, general: str, seconds: float) -> Iterator[str]:

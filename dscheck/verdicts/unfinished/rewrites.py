@@ -6,6 +6,7 @@ from dataclasses import replace
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.limits import for_at_most
 from dscheck.base.record import record
+from dscheck.base.wording import listed
 from dscheck.language import syntax, types
 from dscheck.language.checked import CheckedSpec, walk_with_callees
 from dscheck.language.formatting.expressions import format_expression
@@ -17,6 +18,8 @@ from dscheck.model.settings import Configuration
 from dscheck.model.system import System
 from dscheck.verdicts.unfinished.sender_sets import replaceable_sets
 from dscheck.verdicts.unfinished.syntax_queries import negation, variable_of, variables_in
+
+_MAX_LISTED = 8  # lines or names in one note
 
 
 @record
@@ -30,7 +33,7 @@ class Rewrite:
     def note(self) -> str:
         """The text after its lines."""
         noun = "line" if len(self.lines) == 1 else "lines"
-        return f"{noun} {', '.join(map(str, self.lines))}: {self.text}"
+        return f"{noun} {listed(self.lines, _MAX_LISTED)}: {self.text}"
 
 
 def rewrites_of(checked: CheckedSpec, plan: Plan, system: System, seconds: float) -> Iterator[Rewrite]:
@@ -50,6 +53,11 @@ def rewrites_of(checked: CheckedSpec, plan: Plan, system: System, seconds: float
 
 def _rewrite(checked: CheckedSpec, nodes: Iterable[syntax.Node], text: str) -> Rewrite:
     return Rewrite(tuple(sorted({checked.source.line_of(node.span) for node in nodes})), text)
+
+
+def _names(names: Iterable[str]) -> str:
+    quoted = [f"`{name}`" for name in dict.fromkeys(names)]
+    return " and ".join(quoted) if len(quoted) <= _MAX_LISTED else listed(quoted, _MAX_LISTED)
 
 
 # `P implies eventually Q`
@@ -117,7 +125,7 @@ def _quorums_for_sets(checked: CheckedSpec, settings: Configuration) -> Iterator
         return
     first = found[0][0]
     fields = f"({', '.join(field.name for field in first.parameters)})" if first.parameters else ""
-    variables = " and ".join(dict.fromkeys(f"`{variable}`" for _, variable in found))
+    variables = _names(variable for _, variable in found)
     text = (
         f"count the senders with a quorum handler, as in `on QUORUM {first.message.name}{fields}`, instead of in "
         f"{variables}, so that one step stands for all deliveries. It counts every vote ever sent with equal fields, "
@@ -142,7 +150,7 @@ def _kept_votes(
     except SpecError:
         return
     text = (
-        f"add `kept` to the declaration of {' and '.join(f'`{kind}`' for kind in votes)}, so that one step stands for "
+        f"add `kept` to the declaration of {_names(votes)}, so that one step stands for "
         "all deliveries of a quorum. That adds runs: the handler may run later, and again unless its guard prevents "
         "that"
     )

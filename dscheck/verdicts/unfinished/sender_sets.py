@@ -49,6 +49,7 @@ class _Scope:
 
 
 _Guard = tuple[tuple[syntax.Expression, _Scope], ...]
+_Effect = tuple[syntax.Assign | syntax.Send, _Scope, _Guard]
 
 
 def replaceable_sets(checked: CheckedSpec, info: ProcessInfo, handler: syntax.Handler) -> Iterator[str]:
@@ -57,7 +58,10 @@ def replaceable_sets(checked: CheckedSpec, info: ProcessInfo, handler: syntax.Ha
         return
     scope = _Scope(checked.tables, {name.name: name.name for name in (*handler.parameters, handler.sender)})
     when: _Guard = () if handler.when is None else ((handler.when, scope),)
-    for assignment, own_scope, guard in _guarded_assignments(handler.body, scope, when):
+    effects = list(_guarded_effects(handler.body, scope, when))
+    for assignment, own_scope, guard in effects:
+        if not isinstance(assignment, syntax.Assign):
+            continue
         name = variable_of(assignment.target)
         addition = _addition(assignment)
         if addition is None or name not in info.variables or info.variables[name].kind == "ghost":
@@ -75,19 +79,29 @@ def replaceable_sets(checked: CheckedSpec, info: ProcessInfo, handler: syntax.Ha
         }
         if others and not any(fixed.values()):  # A quorum handler never forgets, so only a round can part the votes.
             continue
-        separated = {*fixed, *(own_scope.parameter(key) for key in _keys(place))} - {"", "_"}
+        keys = {own_scope.parameter(key) for key in _keys(place)}
+        if any(_acts_on_another_vote(effect, name, fixed.keys() - keys) for effect in effects):
+            continue
+        separated = {*fixed, *keys} - {"", "_"}
         fields = checked.messages[handler.message.name].fields
         if sum(field.name in separated for field in handler.parameters) == len(fields):
             yield name
 
 
-def _guarded_assignments(
-    block: syntax.Block, scope: _Scope, guard: _Guard
-) -> Iterator[tuple[syntax.Assign, _Scope, _Guard]]:
-    """Yield the assignments of a block and its helpers, outside loops, each with conditions that hold before it."""
+def _acts_on_another_vote(effect: _Effect, tally: str, fields: set[str]) -> bool:
+    """Return whether a full set leads to a use of one of these fields where it may differ from that of the set."""
+    statement, scope, guard = effect
+    if not any(tally in variables_in(condition, own_scope.tables) for condition, own_scope in guard):
+        return False
+    used = fields.intersection(map(scope.parameter, walk(statement)))
+    return not used <= {field for field, _ in _fixed_fields(guard)}
+
+
+def _guarded_effects(block: syntax.Block, scope: _Scope, guard: _Guard) -> Iterator[_Effect]:
+    """Yield the assignments and sends of a block and its helpers, outside loops, each with conditions that hold."""
     for statement in _statements(block):
         match statement:
-            case syntax.Assign():
+            case syntax.Assign() | syntax.Send():
                 yield statement, scope, guard
             case syntax.Require(condition):
                 guard = (*guard, (condition, scope))
@@ -96,12 +110,12 @@ def _guarded_assignments(
             case syntax.If(branches, otherwise):
                 refuted = guard
                 for test, body in branches:
-                    yield from _guarded_assignments(body, scope, (*refuted, (test, scope)))
+                    yield from _guarded_effects(body, scope, (*refuted, (test, scope)))
                     refuted = (*refuted, (negation(test), scope))
-                yield from _guarded_assignments(otherwise or (), scope, refuted)
+                yield from _guarded_effects(otherwise or (), scope, refuted)
             case syntax.CallHelper() if isinstance(callee := scope.tables.call.get(id(statement)), Expansion):
                 assert isinstance(callee.declaration, syntax.Helper)
-                yield from _guarded_assignments(callee.declaration.body, scope.entered(statement, callee), guard)
+                yield from _guarded_effects(callee.declaration.body, scope.entered(statement, callee), guard)
 
 
 def _statements(block: syntax.Block) -> Iterator[object]:

@@ -62,7 +62,7 @@ def smaller_instance(checked: CheckedSpec, plan: Plan, options: CheckOptions) ->
         f"a smaller instance, {sets}, shows most bugs quickly, but both a pass and a violation there may be due to "
         "the new values"
     )
-    unsettled = [threshold for threshold in thresholds if threshold.constant not in settled]
+    unsettled = [threshold for threshold in thresholds if threshold.constant not in {*settled, *instance.changes}]
     note += _note_on_budgets(plan.configuration, instance.configuration, before, shrunk)
     note += _note_on_thresholds(unsettled, plan.configuration, instance.configuration)
     return SmallerInstance(note, step)
@@ -82,13 +82,13 @@ def _note_on_budgets(
 
 
 def _note_on_thresholds(thresholds: Sequence[Threshold], old: Configuration, new: Configuration) -> str:
-    """Name the thresholds that have not followed the size."""
+    """Name the thresholds that have a fixed number, such as `3` or `N - 2`, with their values in the new instance."""
     places: dict[str | int, str] = {}
     for threshold in thresholds:
         name = threshold.constant
         if not name:
             places[threshold.line] = f"the number in line {threshold.line}"
-        elif new.constants[name] != 0 and new.constants[name] == old.constants[name]:
+        elif old.constants[name] != 0:
             places.setdefault(name, f"`{name} = {new.constants[name]}` (used in line {threshold.line})")
     if not places:
         return ""
