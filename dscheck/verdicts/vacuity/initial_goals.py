@@ -25,7 +25,10 @@ from dscheck.semantics.step import initial_sample
 _SAMPLE_SIZES = (1, 1_000, 1_000_000)  # Nearly every goal is false in the first initial state.
 _CONSEQUENCES = {"mean": "no step is counted", "chance": "the probability is 1 whatever happens"}
 _REMEDY = "make the goal say that the work has begun, as in `started and …`"
-_LIVENESS_REMEDY = "say when the goal is due, as in `progress NAME: started ~> …`, or write `always eventually`"
+_LIVENESS_REMEDY = (
+    "say when the goal is due, as in `progress NAME: started ~> …`; "
+    "or write `always eventually` if it must become true again in every run, even under constant load"
+)
 _QUIET_REMEDY = (
     "`quiet` does not wait for an action that is not `fair`. Make the first action `fair`, "
     "which liveness properties then assume too, or "
