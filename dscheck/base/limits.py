@@ -41,6 +41,7 @@ class SearchEnd(StrEnum):
     FOUND = "found"  # A violation selected by `stop_at` was found.
     SAMPLED = "sampled"  # All random executions have finished.
     GUIDED = "guided"  # Guided search ended without deciding the check.
+    CUTOFF = "cutoff"  # Guided search has a counterexample, and the time to look for a shorter one is over.
     MAX_STATES = "max states"
     MAX_DEPTH = "max depth"
     LONG_CHANNEL = "long channel"
@@ -48,6 +49,11 @@ class SearchEnd(StrEnum):
     MAX_MEMORY = "max memory"
     FULL_DISK = "full disk"
     INTERRUPTED = "interrupted"
+
+    @property
+    def forbids_restart(self) -> bool:
+        """Whether every further search for the same result would end for this reason too."""
+        return self in {SearchEnd.CUTOFF, SearchEnd.TIMEOUT, SearchEnd.INTERRUPTED}
 
 
 class LimitReached(KeyboardInterrupt):

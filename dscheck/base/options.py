@@ -106,14 +106,16 @@ class SearchMode:
     """The order in which states are explored.
 
     Attributes:
-        kind: `bfs`, `guided`, or `auto`, which runs guided search beside a large breadth-first search.
+        kind: `bfs`, `guided`, or `auto`, which runs both side by side.
         seed: the seed of guided search.
         needs_shortest: whether the expectation depends on the length of the shortest counterexample.
+        expects_violation: whether a counterexample would meet the expectation.
     """
 
     kind: str = "auto"
     seed: int = 0
     needs_shortest: bool = False
+    expects_violation: bool = False
 
     def __post_init__(self) -> None:
         if self.kind not in SEARCHES:

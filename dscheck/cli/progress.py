@@ -79,16 +79,18 @@ def _live_line() -> Iterator[Observer]:
     from rich.text import Text
 
     last = 0.0
+    was_violated = False
     console = Console(file=sys.stderr)
     with Live(console=console, auto_refresh=False, transient=True) as live:
 
         def observe(progress: Progress) -> None:
-            nonlocal last
+            nonlocal last, was_violated
             now = monotonic()
             if progress.warning:
                 console.print(Text(_warning_line(progress)))
-            if now - last >= SECONDS_BETWEEN_REDRAWS:
+            if now - last >= SECONDS_BETWEEN_REDRAWS or progress.has_counterexample != was_violated:
                 last = now
+                was_violated = progress.has_counterexample
                 live.update(Text(progress_line(progress), style="dim", no_wrap=True, overflow="ellipsis"), refresh=True)
 
         yield observe

@@ -90,6 +90,16 @@ def with_notices_of(result: Exploration, *earlier: Exploration) -> Exploration:
     return with_notes(result, *(notice for notice in notices if notice not in result.notes))
 
 
+def only_runs(guided: Exploration) -> Exploration:
+    """Return the result of a guided search without any claim that its runs do not show."""
+    outcomes = dict.fromkeys(guided.outcomes, Outcome.UNKNOWN)
+    outcomes |= dict.fromkeys(guided.witnesses, Outcome.HOLDS)
+    outcomes |= dict.fromkeys(guided.violations, Outcome.VIOLATED)
+    end = SearchEnd.GUIDED if guided.end in {SearchEnd.EXHAUSTED, SearchEnd.MAX_DEPTH} else guided.end
+    statistics = replace(guided.statistics, complete=False)
+    return replace(guided, end=end, statistics=statistics, outcomes=outcomes, depths={})
+
+
 def with_findings(breadth_first: Exploration, guided: Exploration) -> Exploration:
     """Add the counterexamples and witnesses of a guided search to an unfinished breadth-first search."""
     return replace(

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import end_of, guarded
+from dscheck.base.progress import Progress
 from dscheck.engines.errors import CheckpointError, InterpreterLimit
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.merging import merge, with_notes
@@ -111,8 +112,17 @@ def run_search(request: Request) -> Exploration:
     Raises:
         CheckpointError: the search cannot be saved or resumed.
         KeyboardInterrupt: the user or a limit ended it before it began.
-        Refused: the engine cannot check the properties under the requested symmetry, or cannot attempt a proof.
+        Refused: the engine cannot check the properties under the requested symmetry, or cannot attempt a proof or
+            run guided search.
     """
+    result = _search_on_any_engine(request)
+    if request.log is not None:
+        resumable = request.turn.at_level if request.turn is not None and request.is_abstract else None
+        request.log.add(result, resumable)
+    return result
+
+
+def _search_on_any_engine(request: Request) -> Exploration:
     if request.engine not in {"auto", "native"}:
         return _search_in_python(request)
     from dscheck.engines.native.explore import explore_natively
@@ -120,7 +130,7 @@ def run_search(request: Request) -> Exploration:
     try:
         return explore_natively(request)
     except Refused as refusal:
-        if request.is_abstract:
+        if request.is_abstract or request.guide is not None:
             raise
         reason = str(refusal)
         partial = refusal.partial if isinstance(refusal, InterpreterLimit) else None
@@ -147,7 +157,13 @@ def _search_in_python(request: Request) -> Exploration:
         stepper = stepper_of(engine_named(request.engine), request.system, queries.formulas)
     if request.symmetry is not None:
         stepper = ReducedStepper(stepper, request.system, request.symmetry, request.precedences)
-    result = explore(stepper, queries, request.remaining_limits(), request.stop_at, request.observer)
+
+    def observe(progress: Progress) -> None:
+        request.poll_watch()
+        if request.observer is not None:
+            request.observer(progress)
+
+    result = explore(stepper, queries, request.remaining_limits(), request.stop_at, observe)
     if isinstance(stepper, ReducedStepper):
         result = stepper.with_real_processes(result)
     return replace(result, engine=request.engine)

@@ -2,26 +2,29 @@
 
 import time
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
-from dscheck.base.options import Limits, NativeOptions, SearchMode
+from dscheck.base.limits import LimitReached, SearchEnd
+from dscheck.base.options import Limits, NativeOptions
 from dscheck.base.progress import Observer
-from dscheck.base.record import record
+from dscheck.base.record import mutable, record
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.ranking import is_ranked
-from dscheck.engines.thresholds import SHORTEST_SECONDS, SHORTEST_STATES, TIMED_STATE_COST
+from dscheck.engines.search_log import SearchLog
 from dscheck.engines.turns import Turn
 from dscheck.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.model.layout import State
 from dscheck.model.system import System
-from dscheck.search.exploration import Exploration
-from dscheck.search.queries import Queries, queries_of
+from dscheck.search.queries import Queries
 
 if TYPE_CHECKING:
     from dscheck.engines.native.bytecode.compiler import Compiled
     from dscheck.engines.native.library import NativeSearch
     from dscheck.engines.reductions.permutations import Symmetry
+
+Watch = Callable[[], SearchEnd | None]
 
 
 class Level(NamedTuple):
@@ -53,68 +56,40 @@ class Pacer(Protocol):
         """Do the remaining work, before the search restarts in the compact store."""
 
 
+@mutable
 class Guide:
-    """The state of guided search across the restarts of one check.
+    """Makes the native engine run guided search instead of breadth-first search, and receives what only that reports.
 
     Attributes:
-        is_alone: whether guided search currently runs instead of breadth-first search.
-        is_exhausted: whether it has run alone and reached every state.
-        has_found: whether it has decided the check.
-        has_unread_run: whether it has a counterexample that the current breadth-first search will take when it ends.
-        cutoff: the states of all breadth-first searches together at which they stop after that, if any.
-        earlier_states: the states of those that have ended or are suspended, including attempted proofs.
-        notes: sentences for the report.
+        seed: that of the first search.
+        max_bytes: the memory of a search beside another. None if it runs alone, and may take what is free.
+        is_exhausted: whether the latest search has reached every state.
+        helper_seconds: the CPU time of the threads that have worked for the searching thread.
+        halt: ends the step that the runtime is computing, however long that is. Any thread may call it.
     """
 
-    def __init__(self, mode: SearchMode, system: System, limits: Limits, stop_at: Callable[[str], bool]) -> None:
-        self.mode = mode
-        self.is_alone = False
-        self.is_exhausted = False
-        self.has_found = False
-        self.has_unread_run = False
-        is_limited = limits.max_depth is not None or limits.max_states is not None
-        states = SHORTEST_STATES if system.timing is None else SHORTEST_STATES // TIMED_STATE_COST
-        self.cutoff = None if mode.needs_shortest or is_limited else states
-        self.earlier_states = 0
-        self.notes: list[str] = []
-        self._system = system
-        self._stop_at = stop_at
-        self._searches = 0
-        self._start_time = time.monotonic()
-        self._cpu_start = time.process_time()
-
-    @property
-    def is_over(self) -> bool:
-        """Whether the check has its counterexample, and no further search should look for a shorter one."""
-        return self.has_found and self.is_past_cutoff(self.earlier_states)
-
-    def is_past_cutoff(self, states: int) -> bool:
-        """Return whether a check with so many states in all its searches has looked long enough for a shorter run."""
-        if self.cutoff is None or states < self.cutoff:
-            return False
-        # Many threads use up CPU time quickly, and a busy machine uses up real time.
-        return min(time.monotonic() - self._start_time, time.process_time() - self._cpu_start) >= SHORTEST_SECONDS
-
-    def decisive_properties(self) -> set[str]:
-        """Return the properties whose violation decides the check. Those that reductions add never do."""
-        return set(filter(self._stop_at, queries_of(self._system).kinds))
-
-    def refutes_reduction(self, result: Exploration) -> bool:
-        """Return whether a property that a reduction has added fails, so that the reduction may discard the result."""
-        added = result.kinds.keys() - queries_of(self._system).kinds.keys()
-        return not added.isdisjoint({*result.violations, *result.unevaluated})
+    seed: int
+    max_bytes: int | None = None
+    is_exhausted: bool = False
+    helper_seconds: float = 0.0
+    halt: Callable[[], None] | None = None
+    _searches: int = 0
 
     def next_seed(self) -> int:
-        """Return the seed of the next guided search, so that a restart does not repeat the previous one."""
+        """Return the seed of the next search, so that it does not repeat the previous one."""
         self._searches += 1
-        return (self.mode.seed + (self._searches - 1) * 2**32) % 2**64
+        return (self.seed + (self._searches - 1) * 2**32) % 2**64
 
-    def record_guided(self, result: Exploration) -> None:
-        """Take note of a guided search whose findings are reported."""
-        if names := sorted(self.decisive_properties() & result.violations.keys()):
-            self.has_found = True
-            effort = f"{result.statistics.states:,} states, with seed {self.mode.seed}"
-            self.notes = [f"guided search found a counterexample to {', '.join(names)} after {effort}"]
+    @contextmanager
+    def waiting_for_helper(self) -> Iterator[None]:
+        """Add the time of a thread that works during the block, and whose own clock cannot be read."""
+        real_start = time.monotonic()
+        others_start = time.process_time() - time.thread_time()
+        try:
+            yield
+        finally:
+            others = time.process_time() - time.thread_time() - others_start
+            self.helper_seconds += max(0.0, min(others, time.monotonic() - real_start))  # Each is an upper bound.
 
 
 class GraphRecorder(Protocol):
@@ -138,13 +113,15 @@ class Request:
         symmetry: the permutations for symmetry reduction.
         precedences: the tables for partial-order reduction.
         pacer: used by the native engine only.
-        guide: likewise; None if there is no guided search.
+        guide: likewise; None for breadth-first search.
         recorder: likewise; None if nobody needs the state graph afterwards.
         merging: likewise. Other engines merge only equal zones, which is exact.
         confirmation: likewise.
         turn: likewise; None unless the search takes turns with another.
         is_abstract: whether the search is an attempt at a proof, which only the native engine makes.
         is_strict: whether a warning of vacuity would make the check unknown.
+        watch: a further limit, which is polled often, also during analyses. It may wait, or return a reason to stop.
+        log: lists the search when it has ended; None if nobody reads that.
     """
 
     system: System
@@ -164,6 +141,8 @@ class Request:
     turn: Turn | None = None
     is_abstract: bool = False
     is_strict: bool = False
+    watch: Watch | None = None
+    log: SearchLog | None = None
 
     @property
     def has_plain_store(self) -> bool:
@@ -189,6 +168,15 @@ class Request:
             return self
         states = max(states, self.saved_states())
         return replace(self, limits=replace(self.limits, max_states=min(states, self.limits.max_states or states)))
+
+    def for_purpose(self, purpose: str) -> "Request":
+        """Return the request whose searches are listed under this purpose."""
+        return replace(self, log=self.log and self.log.about(purpose))
+
+    def poll_watch(self) -> None:
+        """Raise `LimitReached` if `watch` has a reason to stop."""
+        if self.watch is not None and (end := self.watch()):
+            raise LimitReached(end)
 
     def elapsed(self) -> float:
         """Return the seconds since the check began."""

@@ -2,8 +2,10 @@
 
 They decide how soon a result comes and whether its run is a shortest one, but never whether a property holds. Unless
 a comment names another unit, each is a number of states. `bench/versions.py` and `bench/deep_bugs.py` measure their
-effect. The turns of the searches that only prove are listed with their order, in `reductions/proof_order.py`.
+effect.
 """
+
+from dscheck.engines.turns import TurnSizes
 
 # --- the first search, without reductions (`strategy/restarts.py`) ----------------------------------------------------
 
@@ -12,6 +14,8 @@ SMALL_IF_TIMED = 10_000  # Merging zones often saves more than 99% of the states
 SMALL_IF_RANKED = 50_000  # Ranks save about 90% of so few states, and more of more.
 SMALL_IF_SYMMETRIC = 5_000  # Liveness is costly for each state, and `MANY_PERMUTATIONS` save nearly all of them.
 SMALL_IF_RECORDED = 5_000_000  # Probabilities need the graph without reductions anyway.
+SOLO_STATES = 200_000  # One thread shows the same counterexample each time, and small searches gain little from more.
+SMALL_SEARCH = 50_000  # If the unreduced search has no more, `--reduce all` gives up a long analysis.
 
 # --- symmetry ---------------------------------------------------------------------------------------------------------
 
@@ -36,24 +40,73 @@ SYMMETRIC_TRANSITIONS_PER_TRY = 80  # Likewise, if each successor is permuted.
 STATES_BEFORE_SAFETY = 1_000_000  # Most liveness checks end sooner, and need no second search.
 MAX_SAFETY_STATES = 30_000_000  # The search for safety alone may be endless, so liveness then has its turn again.
 
+# --- proofs with ranks (`reductions/proof_order.py`) ------------------------------------------------------------------
+
+RANK_TURNS = TurnSizes(trial=50_000, first=500_000, growth=16)  # Where processes seldom communicate, exact clocks win.
+RANK_BUDGETS = (5_000, 5_000_000)
+REDUCED_RANK_TURNS = TurnSizes(trial=50_000, first=250_000, growth=16)
+EAGER_BUDGETS = (5_000, 50_000)  # The last one lets the next attempt have its first turn.
+STATES_BEFORE_ANALYSIS = 15_000  # of an attempt; if it still grows steeply, it will cost more than an analysis
+STEEP_LEVEL = 1 / 4  # of all states so far
+STATES_IF_GRADUAL = 150_000  # They take about as long as an analysis.
+FIRST_RANKED_ROUND = 2_000_000  # states of a reduced attempt, before ranks alone resume
+RANKED_ROUND_GROWTH = 8
+
+# --- proofs with hulls and pruning (`reductions/proof_order.py`) ------------------------------------------------------
+
+TIMED_TURNS = TurnSizes(first=125_000, growth=8)  # Merging shortens runs, so depths are not compared.
+# A hull mostly fails at a real bug, which a pruned search that is nearly as large as the exact one would only delay.
+TURNS_WITHOUT_HULLS = TurnSizes(first=4_000, growth=4, min_gain=2)
+TIMED_BUDGETS = (5_000, 100_000)
+HULL_TRIAL = 20_000  # states of the hull, before `--reduce auto` first tries the analyses of pruning
+EXACT_TRIAL = 15_000  # likewise, of the exact search after the hull has failed; most bugs lie within them
+TRIES_PER_STATE = 2  # that those analyses may spend; if they need more, the trial grows
+TRIAL_GROWTH = 4
+FIRST_TIMED_ROUND = 200_000  # states of a pruned hull, before the plain one resumes
+TIMED_ROUND_GROWTH = 4
+
+# --- the exact search beside and after a proof (`reductions/race.py` and `proofs.py`) ---------------------------------
+
+LEADING_DEPTH = 4 / 3  # of the exact search over the abstract one, with as many states; then the former goes first
+LEADING_SHARE = 16  # exact states per abstract state from then on; one with ranks takes two to three times as long
+WIDE_LEVEL = 1 / 6  # of all states so far
+WALK_LENGTH = 4  # times the depth of the abstraction, whose merging shortens the runs
+IMMEDIATE_STATES = 1_000_000  # the budget of the search for witnesses that delays no message
+
+# --- timed liveness (`pipeline/timed_liveness.py`) --------------------------------------------------------------------
+
+STATES_BEFORE_DRIFT_FREE = 1_000  # with drift before any attempt at drift 0, and of the first attempt
+DRIFT_FREE_STATES = 20_000  # of the second attempt, which precedes a larger search with drift
+MAX_SHORT_LASSO = 30  # steps. A longer lasso with drift is worth an attempt.
+STATES_BEFORE_DEADLINES = 20_000  # of the search for cycles
+UNCONFIRMED_STATES_BEFORE_DEADLINES = (
+    2_000  # likewise, if only the further searches of `clock_searches.py` would decide
+)
+DEADLINE_STATES = 20_000  # of each attempt to prove deadlines
+
+# --- the warning that a search may never end (`pipeline/check.py`) ----------------------------------------------------
+
+SUSPICIOUS_STATES = 1_000_000  # A search that gets this large, or takes this long, is examined for growth.
+SUSPICIOUS_SECONDS = 5
+
 # --- guided search (`native/guided/`) ---------------------------------------------------------------------------------
 
-# It starts beside breadth-first search at these sizes. A smaller check ends within about a second without it.
-LARGE = 400_000  # All searches of a check count, so that restarts do not postpone it.
-LARGE_IF_TIMED = 15_000  # One search counts, so that a series of short proofs does not pay for it.
-LARGE_IF_INCLUDED = 1_000  # Under zone inclusion, most of the work goes into states that are dropped.
-FIRST_ROUND = 4_096  # Each round ranks states in another way, and a ranking that suits a bug finds it early.
-UNPACED_STATES = 32_768  # Most bugs that it finds lie within them, so they do not wait for `CPU_SHARE`.
-CPU_SHARE = 0.09  # Of the process. This is what a check that holds pays for the later states.
-STATES_PER_GUIDED_STATE = 150  # Replaces both under a limit on states, where the result must be repeatable.
-TIMED_STATES_PER_GUIDED_STATE = 12  # Likewise; both searches spend most of their time on zones.
-STATES_PER_DEEP_STATE = 64  # Likewise, for each attempt to find a lasso.
+FIRST_GUIDED_ROUND = 4_096  # Each round ranks states in another way, and a ranking that suits a bug finds it early.
+MAX_DEEP_STATES = 2**17  # of one attempt to find a lasso
+GUIDED_STATES = 100_000_000  # under `--search guided`, if the user sets no limit on states or time
+GUIDED_BYTES = 2**30  # under `--search guided`
+SCOUT_BYTES = 2**28  # beside or after breadth-first search, and for each attempt to find a lasso
+SCOUT_MEMORY_FRACTION = 10  # It also takes at most one part in so many of the memory limit.
 SMALL_TABLE_STATES = 65_536  # Until then its memo tables are small. Full ones add up to a third to a check's memory.
 
-# --- the cutoff of the search for a shorter counterexample (`request.Guide`) ------------------------------------------
+# --- the two lanes (`strategy/scout.py` and `shares.py`) --------------------------------------------------------------
 
-# Once guided search has found a bug, every further state delays the report. All searches of the check count.
-SHORTEST_STATES = 1_000_000
-TIMED_STATE_COST = 20  # The untimed states that typically take as long as one with a zone.
-# Cheap states reach that count within a fraction of a second, and a shortest run is worth so short a wait.
-SHORTEST_SECONDS = 2.0
+SCOUT_DELAY = 0.5  # CPU seconds of the breadth-first lane. Most checks have ended by then, and pay nothing.
+SCOUT_SHARE = 1 / 8  # Its seconds for each of those, unless a violation is expected or known. A proof pays this.
+SHORTEST_SECONDS = 2.0  # Of that lane, before the cutoff. A shortest run is worth so short a wait.
+SCOUT_RETRY_STATES = 3  # For each state up to its first counterexample, so many more look for a shorter one.
+# Under a limit on states or depth, the result must be repeatable, so the scout gets a quota instead of a share.
+STATES_PER_GUIDED_STATE = 150
+STATES_PER_DEEP_STATE = 64  # Likewise, if a lasso would decide the check.
+TIMED_STATES_PER_GUIDED_STATE = 12  # Likewise; both searches spend most of their time on zones.
+MIN_SCOUT_QUOTA = 500  # Fewer states are not worth compiling the system again.

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import NamedTuple, Protocol
 
-from dscheck.base.record import mutable
+from dscheck.base.record import mutable, record
 
 
 class Extent(NamedTuple):
@@ -17,6 +17,22 @@ class Extent(NamedTuple):
     def expected_states(self) -> int:
         """The states after the next level, if it multiplies them as the last one did."""
         return self.states**2 // (self.states - self.queue or self.states or 1)
+
+
+@record
+class TurnSizes:
+    """The numbers of states at which an attempt waits for the exact search to catch up.
+
+    Attributes:
+        growth: the ratio of each later size to the one before.
+        trial: a size before the `first`. If there is one, the depths of the searches are compared at both.
+        min_gain: if given, the attempt gets only a small share while it divides the states at one depth by less.
+    """
+
+    first: int
+    growth: int
+    trial: int | None = None
+    min_gain: float | None = None
 
 
 class TurnOver(Exception):

@@ -24,16 +24,17 @@ _MAX_REPLAYED_STEPS = 200_000  # Maximum number of steps replayed while shrinkin
 _MIN_SECONDS = 2.0  # Shortening gets this long even if the search has used up the time limit.
 
 
-def with_shortened_runs(system: System, exploration: Exploration, limits: Limits) -> Exploration:
+def with_shortened_runs(
+    shorter_runs: Callable[[Violation], Iterator[Violation]], exploration: Exploration, limits: Limits
+) -> Exploration:
     """Shorten the counterexamples that are not proven shortest, and add a note for each that still is not."""
     violations = dict(exploration.violations)
     end = exploration.end
     try:
         with guarded(Limits(timeout=None if limits.timeout is None else max(limits.timeout, _MIN_SECONDS))):
-            shrinker = Shrinker(system)
             for name, violation in exploration.violations.items():
-                if exploration.lower_bound(name) is not None and shrinker.evaluates(violation):
-                    for shorter in _shorter_violations(shrinker, violation):
+                if exploration.lower_bound(name) is not None:
+                    for shorter in shorter_runs(violation):
                         violations[name] = shorter
     except LimitReached:
         pass  # The shortest runs so far are reported.
@@ -51,17 +52,20 @@ def with_shortened_runs(system: System, exploration: Exploration, limits: Limits
 
 def _note_about_length(name: str, bound: int) -> str:
     known = f"none has fewer than {bound} steps, and " if bound > 1 else ""
-    advice = "`--search bfs` without a limit finds a shortest one"
+    advice = "`--search bfs` without a limit finds a shortest one, and `in n steps` proves a length"
     return f"the counterexample to {name} may not be the shortest; {known}{advice}"
 
 
-def _shorter_violations(shrinker: "Shrinker", violation: Violation) -> Iterator[Violation]:
+def shorter_violations(
+    shrinker: "Shrinker", violation: Violation, poll: Callable[[], None] = lambda: None
+) -> Iterator[Violation]:
+    """Yield ever shorter runs, if the violation is of a kind that can be shortened. `poll` may raise to end that."""
     start = violation.schedule.initial
-    if start is None:
+    if start is None or not shrinker.evaluates(violation):
         return
     states = [start, *(step.successor for step in violation.schedule.steps if step.successor is not None)]
     kind = (violation.formula, violation.property) if violation.failed else (violation.property, "")
-    for finding in shrinker.shrink(states, kind):
+    for finding in shrinker.shrink(states, kind, poll):
         steps = tuple(
             ScheduledStep(step.rule, step.successor and shrinker.stepper.normalise(step.successor), None, step.failed)
             for step in finding.steps
@@ -131,7 +135,9 @@ class Shrinker:
         *_, shortest = self.shrink(states, new[0].kind)
         return shortest
 
-    def shrink(self, states: Sequence[State], kind: tuple[str, str]) -> Iterator[Finding]:
+    def shrink(
+        self, states: Sequence[State], kind: tuple[str, str], poll: Callable[[], None] = lambda: None
+    ) -> Iterator[Finding]:
         """Yield ever shorter runs to a finding of this kind, by deleting chunks of steps of decreasing size."""
         labels = [self._label(before, after) for before, after in pairwise(states)]
         best = self._replay(states[0], labels, kind)
@@ -143,6 +149,7 @@ class Shrinker:
         while size and left > 0:
             labels = [step for step in best.steps if step.bindings]
             for at in range(0, len(labels), size):
+                poll()
                 left -= len(labels)
                 if shorter := self._replay(states[0], labels[:at] + labels[at + size :], best.kind):
                     best = shorter

@@ -29,7 +29,8 @@ from dscheck.language.inputs import find_specs, overrides_of, sources
 from dscheck.model.plans import Plan, plans_of, unused_override_warnings
 from dscheck.model.selected_properties import for_one_property
 from dscheck.model.system import System
-from dscheck.pipeline.check import lower_plan, run_check
+from dscheck.pipeline.check import run_check
+from dscheck.pipeline.lowering import lower_plan
 from dscheck.results.graph import GraphTooLarge
 from dscheck.results.verdict import CheckResult, FileResult, Report, strictly
 from dscheck.verdicts.block_results import (

@@ -2,81 +2,71 @@
 
 `P ~> Q within D` implies `P ~> Q`, and `not Q ~> Q within D` implies `eventually Q` and `always eventually Q`. A
 deadline is a safety property, so its search can merge zones, which a search for cycles cannot. A failed attempt
-shows nothing, and leaves no trace in the result.
+shows nothing.
 """
 
 import time
 from collections import defaultdict
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
-from math import ceil, inf
+from math import ceil
 
 from dscheck.base.diagnostics import SpecError
-from dscheck.base.limits import SearchEnd, end_of
+from dscheck.base.limits import LimitReached, SearchEnd
 from dscheck.base.time_units import time_text
-from dscheck.engines.merging import FINISHED, with_notes
+from dscheck.engines.merging import FINISHED
 from dscheck.engines.request import Request
 from dscheck.engines.strategy.reduced import search_hull_once
+from dscheck.engines.thresholds import DEADLINE_STATES, UNCONFIRMED_STATES_BEFORE_DEADLINES
 from dscheck.language import syntax
-from dscheck.language.checked import CheckedSpec
 from dscheck.model.plain_liveness import plain_properties
-from dscheck.model.plans import Plan
 from dscheck.model.system import System
+from dscheck.pipeline.lowering import lower_plan
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.verdicts.running_check import RunningCheck
 
-LARGE = 20_000  # states of the search for cycles, before the attempt
-LARGE_IF_UNCONFIRMED = 2_000  # likewise, if only the further searches of `clock_searches.py` would decide
-BUDGET = 20_000  # states of the attempt
 # D as a multiple of the longest duration. With clocks it is part of the horizon, so a larger one costs states.
 _FACTOR = 1_000
 _FACTOR_WITH_CLOCKS = 20
 _IMPLIED_KINDS = frozenset({"progress", "eventually", "always eventually"})
 
 
-def search_trying_deadlines(
-    check: RunningCheck, search: Callable[[RunningCheck], Exploration], lower: Callable[[CheckedSpec, Plan], System]
-) -> tuple[RunningCheck, Exploration]:
-    """Search a timed check. Return the result, and the check without what deadlines have proved."""
-    if not _may_try(check):
-        return check, search(check)
-    is_limited = (check.limits.max_states or inf) <= LARGE
-    small = search(check.limited_to(LARGE))
-    is_large = small.end is SearchEnd.MAX_STATES
-    if not is_large and not _needs_larger_searches(check, small):
-        return check, small
-    names = [prop.name for prop in check.system.properties if prop.instances]
+def proved_deadline(check: RunningCheck) -> str | None:
+    """Return a deadline by which all goals are met, such as `within 20s`, or None if the attempts prove none.
+
+    Raises:
+        LimitReached: The user or the cutoff has ended the check.
+    """
     timing = check.system.timing
     assert timing is not None
     limit = ceil(timing.longest) * (_FACTOR_WITH_CLOCKS if timing.clocks else _FACTOR)
-    try:
-        if all(_hold_within(check, goals, limit, lower) for goals in _goals(check)):
-            check = replace(check, system=check.system.without_checking(names))
-            stronger = f"`within {time_text(limit, timing.durations.unit)}`"
-            result = with_notes(search(check), f"{', '.join(names)}: proved {stronger} in a separate search")
-        else:
-            result = search(check) if is_large and not is_limited else small
-    except KeyboardInterrupt as interrupt:
-        return check, replace(small, end=end_of(interrupt))
-    seconds = time.monotonic() - check.start_time - check.lowering_seconds
-    return check, replace(result, statistics=replace(result.statistics, seconds=seconds))
+    if all(_hold_within(check, goals, limit) for goals in _goals(check)):
+        return f"within {time_text(limit, timing.durations.unit)}"
+    return None
 
 
-def _may_try(check: RunningCheck) -> bool:
-    """Zones can be merged only if no liveness property remains. A checkpoint holds the search of one system."""
+def may_try_deadlines(check: RunningCheck) -> bool:
+    """Return whether deadlines can replace all liveness properties, and let zones merge.
+
+    A checkpoint holds the search of one system, and so rules them out.
+    """
     options = check.options
     kinds = {syntax.kind_of(item) for goals in _goals(check) for item in goals.values()}
     has_durations = check.plan.configuration.durations.restricts_runs
-    is_automatic = options.reduce == "auto" and options.search.kind != "guided" and options.native.checkpoint is None
+    is_automatic = options.reduce == "auto" and options.native.checkpoint is None
     is_whole = check.limits.max_depth is None and check.system.constraint is None
     can_merge = _request(check, check.system).has_plain_store
     return kinds <= _IMPLIED_KINDS and has_durations and is_automatic and is_whole and can_merge
 
 
-def _needs_larger_searches(check: RunningCheck, found: Exploration) -> bool:
+def needs_larger_searches(check: RunningCheck, found: Exploration) -> bool:
     """Return whether a search of some size has found only lassos without times, as of retries that take no time."""
-    if found.end not in FINISHED or not found.violations or found.statistics.states < LARGE_IF_UNCONFIRMED:
+    if (
+        found.end not in FINISHED
+        or not found.violations
+        or found.statistics.states < UNCONFIRMED_STATES_BEFORE_DEADLINES
+    ):
         return False
     from dscheck.verdicts.timed_runs import has_times
 
@@ -84,9 +74,7 @@ def _needs_larger_searches(check: RunningCheck, found: Exploration) -> bool:
         return all(one.loop is not None and not has_times(check.system, one) for one in found.violations.values())
 
 
-def _hold_within(
-    check: RunningCheck, goals: dict[str, syntax.Property], limit: int, lower: Callable[[CheckedSpec, Plan], System]
-) -> bool:
+def _hold_within(check: RunningCheck, goals: dict[str, syntax.Property], limit: int) -> bool:
     """Return whether one hull search proves that these properties hold within `limit`, in the unit of the spec."""
     deadline = syntax.Number(limit)
     checked = replace(check.checked, properties={name: _with_deadline(item, deadline) for name, item in goals.items()})
@@ -97,12 +85,12 @@ def _hold_within(
     durations = replace(configuration.durations, within=dict.fromkeys(goals, limit), written=written)
     plan = replace(check.plan, configuration=replace(configuration, durations=durations, deadlock=False))
     try:
-        system = lower(checked, plan)
+        system = lower_plan(checked, plan)
     except SpecError:  # The scenario from which the check starts may name another property.
         return False
-    found = search_hull_once(_request(check, system), BUDGET)
-    if found.end is SearchEnd.INTERRUPTED:
-        raise KeyboardInterrupt
+    found = search_hull_once(_request(check.for_purpose("liveness as deadlines"), system), DEADLINE_STATES)
+    if found.end in {SearchEnd.INTERRUPTED, SearchEnd.CUTOFF}:
+        raise LimitReached(found.end)
     return found.end is SearchEnd.EXHAUSTED and all(outcome is Outcome.HOLDS for outcome in found.outcomes.values())
 
 
@@ -133,4 +121,5 @@ def _with_deadline(item: syntax.Property, deadline: syntax.Number) -> syntax.Pro
 def _request(check: RunningCheck, system: System) -> Request:
     options = check.options
     limits = replace(check.remaining_limits(), max_states=None)
-    return Request(system, options.engine, limits, lambda _: True, check.observer, options.native, time.monotonic())
+    request = Request(system, options.engine, limits, lambda _: True, check.observer, options.native, time.monotonic())
+    return replace(request, watch=check.scout and check.scout.watch, log=check.log)

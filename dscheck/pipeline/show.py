@@ -13,7 +13,7 @@ from dscheck.language.order_of_ids import why_ordered
 from dscheck.model.constraints import constrained
 from dscheck.model.plans import plans_of
 from dscheck.model.system import System
-from dscheck.pipeline.check import lower_plan
+from dscheck.pipeline.lowering import lower_plan
 from dscheck.results.graph import StateGraph
 
 

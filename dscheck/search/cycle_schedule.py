@@ -36,6 +36,8 @@ class CycleSchedule:
 
 def grace_seconds(end: SearchEnd, timeout: float | None) -> float | None:
     """Return the time for a last liveness check if a search has ended for lack of time, and otherwise None."""
+    if end is SearchEnd.CUTOFF:  # A lasso in this graph tends to be much shorter than that of guided search.
+        return _MIN_GRACE_SECONDS
     if end is SearchEnd.TIMEOUT:
         return max(_MIN_GRACE_SECONDS, _GRACE_PER_TIMEOUT * (timeout or 0))
     return _INTERRUPT_GRACE_SECONDS if end is SearchEnd.INTERRUPTED else None

@@ -123,7 +123,7 @@ class _Searches:
     def look_beyond_lassos(self) -> None:
         """If an unconfirmed lasso has ended the search early, look for runs of the other properties."""
         lassos = set(filter(self._is_lasso, self._missing()))
-        if lassos and self._latest.end is SearchEnd.FOUND:
+        if lassos and self._latest.end in {SearchEnd.FOUND, SearchEnd.CUTOFF}:
             self.take_runs_from(self._system.without_checking(lassos))
 
     def result(self) -> Exploration:

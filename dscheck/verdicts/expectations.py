@@ -178,7 +178,7 @@ def _property(name: str, exploration: Exploration, stop_reason: str, within: int
             note = "no run that was found could be confirmed in real time"
         elif exploration.statistics.pruned and KINDS[kind].claim is not Claim.SAFETY:
             note = "the constraint pruned states"
-        elif exploration.end is SearchEnd.FOUND:
+        elif exploration.end in {SearchEnd.FOUND, SearchEnd.CUTOFF}:
             note = f"{SEARCH_STOPPED} {stop_reason}"
     elif outcome is Outcome.VIOLATED and kind == "reachable":
         note = "no reachable state satisfies it"
@@ -299,7 +299,7 @@ def end_text(end: SearchEnd, limits: Limits, max_channel_length: int = MAX_CHANN
             return "random runs found no violation, but they are not exhaustive"
         case SearchEnd.GUIDED:
             return "guided search did not decide the check, and it is not exhaustive"
-        case SearchEnd.FOUND:
+        case SearchEnd.FOUND | SearchEnd.CUTOFF:
             return "stopped at a violation"
         case _:
             return "interrupted"

@@ -6,17 +6,19 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 
 from dscheck.base.limits import SearchEnd, guarded, with_headroom
-from dscheck.base.options import CheckOptions, Limits
+from dscheck.base.options import CheckOptions, Limits, SearchMode
 from dscheck.base.progress import Observer
 from dscheck.base.record import record
+from dscheck.engines.search_log import SearchLog
 from dscheck.engines.strategy import explore_system
+from dscheck.engines.strategy.scout import Scout
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.constraints import constrained
 from dscheck.model.plans import Plan
 from dscheck.model.system import System
 from dscheck.results.verdict import BlockResult
 from dscheck.search.exploration import Exploration
-from dscheck.verdicts.expectations import awaited, expected_steps
+from dscheck.verdicts.expectations import awaited, expected_property, expected_steps
 
 _MIN_SECONDS_FOR_TIMES = 3.0  # Lets a run that was found just before the timeout be confirmed.
 
@@ -30,6 +32,8 @@ class RunningCheck:
         observer: Receives progress reports, and adds the names of the file and the check.
         proofs: The results of the timing blocks that prove its assumptions.
         start_time: By `time.monotonic`, moved back by `lowering_seconds`. The timeout counts from then.
+        log: Lists its searches for `--verbose`, or is None.
+        scout: The guided search that runs beside its searches, if they are the breadth-first lane.
     """
 
     checked: CheckedSpec
@@ -41,6 +45,8 @@ class RunningCheck:
     proofs: Mapping[str, BlockResult]
     lowering_seconds: float
     start_time: float
+    log: SearchLog | None = None
+    scout: Scout | None = None
 
     def remaining_limits(self) -> Limits:
         """Return the limits, less the time that the check has used."""
@@ -50,6 +56,18 @@ class RunningCheck:
         """Return the check whose searches store at most this many states."""
         limits = replace(self.limits, max_states=min(max_states, self.limits.max_states or max_states))
         return replace(self, limits=limits)
+
+    def for_purpose(self, purpose: str) -> "RunningCheck":
+        """Return the check whose searches are listed under this purpose."""
+        return replace(self, log=self.log and self.log.about(purpose))
+
+    def search_mode(self) -> SearchMode:
+        """Return the use of guided search, with what the expectation implies for it."""
+        return replace(
+            self.options.search,
+            needs_shortest=expected_steps(self.plan.expectation) is not None,
+            expects_violation=expected_property(self.plan.expectation) is not None,
+        )
 
     def stops_at(self) -> Callable[[str], bool]:
         """Return whether a violation of the named property decides the check."""
@@ -73,8 +91,10 @@ class RunningCheck:
             self.observer,
             replace(self.options.native, checkpoint=None),
             self.options.reduce if has_clocks else "none",
-            search=replace(self.options.search, needs_shortest=expected_steps(self.plan.expectation) is not None),
+            search=self.search_mode(),
             is_strict=self.options.strict,
+            scout=self.scout,
+            log=self.log,
         )
 
     def follow_up(self, variant: System, goal: str | None = None) -> Exploration:
@@ -88,6 +108,7 @@ class RunningCheck:
             self.observer,
             replace(self.options.native, checkpoint=None),
             self.options.reduce,
+            log=self.log and self.log.about("follow-up" if goal is None else f"follow-up for {goal}"),
         )
 
     def inquire(self, variant: System, goal: str | None = None) -> Exploration:

@@ -5,7 +5,7 @@ import pytest
 from dscheck.base.options import CheckOptions, NativeOptions
 from dscheck.cli import commands
 from dscheck.engines.strategy import restarts
-from dscheck.pipeline import check_text, generous_deadlines
+from dscheck.pipeline import check_text, timed_liveness
 from tests.support.oracles.interpreter import verdicts
 from tests.support.oracles.unreduced_polls import with_automata
 from tests.support.oracles.unreduced_search import systems
@@ -120,7 +120,7 @@ process Node[2]:
 progress f: forall p in Node: ({formula})
 check c: expect holds
 """
-    monkeypatch.setattr(generous_deadlines, "LARGE", 2)
+    monkeypatch.setattr(timed_liveness, "STATES_BEFORE_DEADLINES", 2)
     check = checked(text, "auto")
     assert check.met == holds
     assert any("proved `within" in note for note in check.notes) == holds

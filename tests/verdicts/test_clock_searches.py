@@ -11,7 +11,7 @@ from dscheck.base.options import CheckOptions, Limits
 from dscheck.engines.strategy import explore_system
 from dscheck.explorer.position import is_lasso
 from dscheck.model.clock_variants import more_precise
-from dscheck.pipeline import check_text, generous_deadlines
+from dscheck.pipeline import check_text, generous_deadlines, timed_liveness
 from dscheck.results.verdict import Outcome
 from dscheck.semantics.replay import replay
 from dscheck.verdicts import clock_searches
@@ -228,8 +228,8 @@ process Node:
     ],
 )
 def test_generous_deadline_keeps_the_verdict(claims, outcome, budget, monkeypatch):
-    monkeypatch.setattr(generous_deadlines, "LARGE", 2)
-    monkeypatch.setattr(generous_deadlines, "BUDGET", budget)
+    monkeypatch.setattr(timed_liveness, "STATES_BEFORE_DEADLINES", 2)
+    monkeypatch.setattr(generous_deadlines, "DEADLINE_STATES", budget)
     assert first_check(LATE_BUG + claims).outcome is outcome
 
 
@@ -241,7 +241,7 @@ def test_generous_deadline_keeps_the_verdict(claims, outcome, budget, monkeypatc
 def test_generous_deadline_keeps_the_warnings(claim, is_vacuous, monkeypatch):
     text = LATE_BUG + claim
     warnings = first_check(text).warnings
-    monkeypatch.setattr(generous_deadlines, "LARGE", 2)
+    monkeypatch.setattr(timed_liveness, "STATES_BEFORE_DEADLINES", 2)
     assert any(warning.kind == "vacuity" for warning in warnings) == is_vacuous
     assert first_check(text).warnings == warnings
 
@@ -261,5 +261,5 @@ def test_engines_and_generous_deadlines_agree_on_liveness(seed, monkeypatch):
     protocol, claims = cyclic_protocol(seed)
     text = spec_with(protocol, {"live": claims["live"]})
     outcome = first_check(text, engine="reference").outcome
-    monkeypatch.setattr(generous_deadlines, "LARGE", 1)
+    monkeypatch.setattr(timed_liveness, "STATES_BEFORE_DEADLINES", 1)
     assert first_check(text).outcome is outcome

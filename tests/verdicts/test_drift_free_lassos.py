@@ -5,6 +5,7 @@ import pytest
 from dscheck.base.limits import OutOfTime
 from dscheck.base.options import CheckOptions, Limits
 from dscheck.base.source import SourceFile
+from dscheck.engines.thresholds import DRIFT_FREE_STATES
 from dscheck.explorer.formulas import values_along
 from dscheck.explorer.position import Position, is_lasso
 from dscheck.pipeline import check_paths, check_text, drift_free_lassos
@@ -93,7 +94,7 @@ process Counter:
 invariant deep: Counter.n + Counter.m < 150
 """
     result = checked(counters + STUCK)
-    assert result.statistics.states > drift_free_lassos.LARGE
+    assert result.statistics.states > DRIFT_FREE_STATES
     assert {run.property for run in result.counterexamples} == {"live", "deep"}
 
 

@@ -13,7 +13,7 @@ from dscheck.language import syntax
 from dscheck.language.analysis import read_spec
 from dscheck.model.plans import plans_of
 from dscheck.pipeline import check_text
-from dscheck.pipeline.check import lower_plan
+from dscheck.pipeline.lowering import lower_plan
 from dscheck.verdicts.running_check import RunningCheck
 from dscheck.verdicts.vacuity import reused_votes
 from tests.support.fixtures.manual import ROOT

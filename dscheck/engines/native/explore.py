@@ -1,8 +1,6 @@
 """The entry points of the native engine. Its results are those of `search.breadth_first`."""
 
-from collections.abc import Callable
 from dataclasses import replace
-from functools import partial
 from typing import cast
 
 from dscheck.base.diagnostics import Refused
@@ -10,7 +8,6 @@ from dscheck.base.limits import guarded
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.merging import with_notes
 from dscheck.engines.native.bytecode.compiler import compile_system
-from dscheck.engines.native.guided.scheduling import Companion, search_alone
 from dscheck.engines.native.job import NAME, RunningSearch, SearchJob
 from dscheck.engines.native.library import runtime_library
 from dscheck.engines.native.queries import separate_formulas
@@ -34,12 +31,13 @@ def explore_natively(request: Request) -> Exploration:
         NotConfirmed: the reference semantics does not confirm a result.
     """
     if suspended := _take_suspended(request):
-        return _with_guide(suspended.job, suspended.supervisor, partial(_resume, suspended))
+        return _with_remark(suspended.prove(), suspended.checkpoints)
     supervisor = Supervisor(request)
     runtime = runtime_library(supervisor.seconds_left)
     queries = queries_of(request.system)
     stepper = InterpreterStepper(request.system, queries.formulas)
     with guarded(request.remaining_limits()):
+        request.poll_watch()
         initial, failures = stepper.initial()
         if not initial or any(request.stop_at(failed.failure.property) for failed in failures):
             from dscheck.search.breadth_first import explore  # there is nothing to expand
@@ -47,22 +45,18 @@ def explore_natively(request: Request) -> Exploration:
             return replace(explore(stepper, queries, request.limits, request.stop_at, request.observer), engine=NAME)
         if is_ranked(request.system):
             initial = as_stored(request.system, initial)
+        request.poll_watch()
         queries = separate_formulas(queries)
         if request.recorder is None:
             compiled = compile_system(request.system, queries, initial, request.symmetry, request.precedences)
         else:
             compiled = request.recorder.compile(request.system, queries, initial)
     job = SearchJob(request, compiled, runtime, failures)
-    return _with_guide(job, supervisor, partial(_search_breadth_first, job, supervisor))
+    if request.guide is None:
+        return _search_breadth_first(job, supervisor)
+    from dscheck.engines.native.guided.exploration import explore_guided
 
-
-def _with_guide(job: SearchJob, supervisor: Supervisor, breadth_first: Callable[[], Exploration]) -> Exploration:
-    guide = job.request.guide
-    if guide is None:
-        return breadth_first()
-    if guide.is_alone:
-        return search_alone(job, supervisor, guide)
-    return Companion(job, supervisor, guide).run(breadth_first)
+    return explore_guided(job, supervisor, request.guide)
 
 
 def _take_suspended(request: Request) -> RunningSearch | None:
@@ -75,10 +69,6 @@ def _take_suspended(request: Request) -> RunningSearch | None:
         suspended.close()
         return None
     return suspended
-
-
-def _resume(suspended: RunningSearch) -> Exploration:
-    return _with_remark(suspended.prove(), suspended.checkpoints)
 
 
 def _with_remark(result: Exploration, checkpoints: Checkpoints | None) -> Exploration:

@@ -24,7 +24,7 @@ from dscheck.engines.native.queries import native_queries
 from dscheck.engines.native.reconstruction import PartitionedFindings, ScheduleBuilder
 from dscheck.engines.native.supervisor import Checkpoints, Supervisor
 from dscheck.engines.request import Request
-from dscheck.engines.thresholds import MIN_PACED_LEVEL
+from dscheck.engines.thresholds import MIN_PACED_LEVEL, SOLO_STATES
 from dscheck.engines.turns import Extent, TurnOver
 from dscheck.host.memory import peak_resident_bytes, resident_bytes
 from dscheck.model.layout import State
@@ -37,7 +37,6 @@ if TYPE_CHECKING:
     from dscheck.engines.reduced_stepper import ReducedStepper
 
 NAME = "native"
-_SOLO_STATES = 200_000  # one thread shows the same counterexample each time, and small searches gain little from more
 _LIMITS = {
     Overflow.INTEGER: "an integer needs more than 64 bits, or a step adds more than 32 bits to a counter",
     Overflow.SIZE: "one step has too many choices, or builds too large a collection",
@@ -143,7 +142,7 @@ class SearchJob:
             workers=workers,
             store=Store.FINGERPRINT if request.options.store == "fingerprint" else Store.PLAIN,
             pause_from=1 if request.options.checkpoint or request.confirmation else paced_level,
-            solo_states=_SOLO_STATES if request.engine == "auto" else 0,
+            solo_states=SOLO_STATES if request.engine == "auto" else 0,
             max_states=request.limits.max_states,
             max_depth=request.limits.max_depth,
             max_bytes=max_bytes,
@@ -274,8 +273,7 @@ class RunningSearch:
             raise LimitReached(SearchEnd.FOUND)
         turn = self.job.request.turn
         if turn is not None and report.states >= self._turn_due:
-            if not self.supervisor.has_counterexample:  # Otherwise every proof would fail.
-                turn.at_level(Extent(report.states, report.queue, report.depth))
+            turn.at_level(Extent(report.states, report.queue, report.depth))
             self._turn_due = report.states + report.states // 8 + 1
             search.pause_at(self._turn_due, "turn")
 

@@ -230,7 +230,6 @@ class CycleWatch:
         self._decisive = decisive_cycles(checker.model.queries, request.stop_at)
         self._found = PartialResults()
         self._schedule = CycleSchedule()
-        self._checks = 0
         if self._decisive:
             checker.search.pause_at(self._schedule.due)
 
@@ -245,7 +244,7 @@ class CycleWatch:
         report = self._checker.search.report()
         if self._schedule.is_due(report.states, report.queue, report.depth):
             try:
-                self._look(report.states)
+                self._look()
             except LimitReached as limit:
                 if limit.end is not SearchEnd.MAX_MEMORY:  # The search itself may still fit, and notices if not.
                     raise
@@ -253,19 +252,13 @@ class CycleWatch:
                 raise LimitReached(SearchEnd.FOUND)
         self._checker.search.pause_at(self._schedule.due)
 
-    def _look(self, states: int) -> None:
+    def _look(self) -> None:
         checker = self._checker
         names = self._decisive - checker.undefined()
         if checker.has_lasso(names):
             if self._only_proves:
                 raise LimitReached(SearchEnd.FOUND)
             checker.check(names, self._found)
-        # The first check leaves time for a restart with reductions, which tends to give a shorter lasso.
-        elif checker.supervisor.deep_runs is not None and self._checks > 0:
-            deep = PartialResults()
-            checker.supervisor.deep_runs(states, deep)
-            self._found.violations = {name: lasso for name, lasso in deep.violations.items() if name in names}
-        self._checks += 1
 
     def finish_proof(self) -> SearchEnd:
         """Check the complete graph of an abstraction. Return `EXHAUSTED` only if it has no lasso."""

@@ -17,7 +17,6 @@ from dscheck.engines.native.library import NativeSearch, Program
 from dscheck.engines.request import Level, Request
 from dscheck.host.cores import usable_cores
 from dscheck.host.memory import resident_bytes
-from dscheck.search.exploration import PartialResults
 
 _SLICE = 50  # Milliseconds per wait. This bounds the delay in noticing Ctrl-C or a timeout.
 _REPORT_INTERVAL = 0.2  # Seconds between memory checks and progress reports.
@@ -34,12 +33,16 @@ _ENDS = {
 }
 
 
-class Supervised(Protocol):
+class Counted(Protocol):
+    """The part of a search that is needed to report its progress."""
+
+    def report(self) -> ReportStruct: ...  # noqa: D102
+
+
+class Supervised(Counted, Protocol):
     """The part of a search that is needed to supervise a long call."""
 
     in_use: threading.Lock
-
-    def report(self) -> ReportStruct: ...  # noqa: D102
 
 
 @record
@@ -98,10 +101,6 @@ class Supervisor:
         memory: returns the bytes in use.
         is_compact: whether the search uses the compact store.
         seconds_before: the search time before the checkpoint from which it resumed.
-        companion: called often with the number of states; it may return a reason to stop.
-        deep_runs: adds the lassos that guided search finds with an effort that suits the number of states.
-        has_counterexample: whether guided search has decided the check.
-        counted_states: those that `Guide.earlier_states` includes, so that a resumed proof counts only once.
     """
 
     def __init__(self, request: Request) -> None:
@@ -118,10 +117,8 @@ class Supervisor:
         self.memory: Callable[[], int] = resident_bytes
         self.is_compact = False
         self.seconds_before = 0.0
-        self.companion: Callable[[int], SearchEnd | None] | None = None
-        self.deep_runs: Callable[[int, PartialResults], None] | None = None
-        self.has_counterexample = False
-        self.counted_states = 0
+        self._watch = request.watch
+        self._guide = request.guide
 
     @property
     def seconds(self) -> float:
@@ -136,14 +133,15 @@ class Supervisor:
 
     @contextmanager
     def overtime(self, seconds: float | None) -> Iterator[None]:
-        """Replace the timeout by this many seconds from now, inside the block. None keeps it."""
-        limits = self.limits
+        """Replace the timeout and the watch by this many seconds from now, inside the block. None keeps them."""
+        limits, watch = self.limits, self._watch
         if seconds is not None:
+            self._watch = None
             self.limits = replace(limits, timeout=time.monotonic() - self._started + seconds)
         try:
             yield
         finally:
-            self.limits = limits
+            self.limits, self._watch = limits, watch
 
     def run(self, search: NativeSearch, at_pause: Callable[[], None] | None) -> SearchEnd:
         """Run a search to its end and return why it ended. `at_pause` may end it by raising `LimitReached`."""
@@ -213,19 +211,23 @@ class Supervisor:
             except Exception as problem:  # noqa: BLE001  (raised again where it is waited for)
                 problems.append(problem)
             finally:
+                if self._guide is not None:
+                    self._guide.helper_seconds += time.thread_time()
                 done.set()
 
-        threading.Thread(target=work, daemon=True).start()
+        thread = threading.Thread(target=work, daemon=True)
+        thread.start()
         end: SearchEnd | None = None
         # Keep waiting after repeated interrupts, because the C code still uses the search's memory.
         while not done.is_set():
             try:
                 if not done.wait(_SLICE / 1000):
                     end = end or self.check_limits(search)
-            except KeyboardInterrupt:
-                end = SearchEnd.INTERRUPTED
+            except KeyboardInterrupt as interrupt:
+                end = end_of(interrupt)
             if end is not None:
                 cancel()
+        thread.join()
         if problems:
             raise problems[0]
         return end
@@ -238,19 +240,13 @@ class Supervisor:
             status = search.wait(_SLICE)
         return end if status in {Status.STOPPED, Status.OVERFLOW} else self.end_of(status)
 
-    def announce_counterexample(self, search: Supervised) -> None:
-        """Report immediately that guided search has decided the check."""
-        self.has_counterexample = True
-        self._last_report = float("-inf")
-        self.check_limits(search)
-
-    def check_limits(self, search: Supervised) -> SearchEnd | None:
+    def check_limits(self, search: Counted) -> SearchEnd | None:
         """Report progress, and return the limit that was reached, or None."""
-        now = time.monotonic()
         if self.seconds_left == 0:
             return SearchEnd.TIMEOUT
-        if self.companion is not None and (end := self.companion(search.report().states)):
+        if self._watch is not None and (end := self._watch()):
             return end
+        now = time.monotonic()
         if now - self._last_report < _REPORT_INTERVAL:
             return None
         self._last_report = now
@@ -267,7 +263,6 @@ class Supervisor:
                     memory_bytes=max(memory, report.bytes),
                     is_compact=self.is_compact,
                     is_analysing=self.is_analysing,
-                    has_counterexample=self.has_counterexample,
                 )
             )
         return SearchEnd.MAX_MEMORY if memory > self.max_memory else None

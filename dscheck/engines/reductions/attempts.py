@@ -9,24 +9,8 @@ from collections.abc import Callable, Iterator, Sequence
 from dscheck.base.limits import SearchEnd
 from dscheck.base.record import mutable, record
 from dscheck.engines.reductions.interface import ReductionContext, SearchProblem
-from dscheck.engines.turns import Extent
+from dscheck.engines.turns import Extent, TurnSizes
 from dscheck.search.exploration import Exploration
-
-
-@record
-class TurnSizes:
-    """The numbers of states at which an attempt waits for the exact search to catch up.
-
-    Attributes:
-        growth: the ratio of each later size to the one before.
-        trial: a size before the `first`. If there is one, the depths of the searches are compared at both.
-        min_gain: if given, the attempt gets only a small share while it divides the states at one depth by less.
-    """
-
-    first: int
-    growth: int
-    trial: int | None = None
-    min_gain: float | None = None
 
 
 @mutable

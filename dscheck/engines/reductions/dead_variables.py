@@ -384,7 +384,7 @@ class DeadVariableReduction:
         """See `Reduction`."""
         system = problem.system
         require_unlimited_depth(system, context.limits())
-        dead = context.cache.get((cls.name, system), partial(find_dead_variables, system), context.limits())
+        dead = context.cache.shared.get((cls.name, system), partial(find_dead_variables, system), context.limits())
         return cls(problem, dead, with_resets(system, dead))
 
     def apply(self) -> SearchProblem:

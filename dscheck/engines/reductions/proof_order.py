@@ -14,9 +14,29 @@ from dscheck.base.limits import OutOfMemory, SearchEnd, guarded
 from dscheck.base.options import PRUNING_REDUCTIONS
 from dscheck.engines.effort import TooMuchEffort, limited_effort
 from dscheck.engines.reductions.applicability import require_lamport_clocks, require_mergeable_zones
-from dscheck.engines.reductions.attempts import Attempt, HeadStart, Order, TurnSizes
+from dscheck.engines.reductions.attempts import Attempt, HeadStart, Order
 from dscheck.engines.reductions.interface import ReductionContext, SearchProblem
 from dscheck.engines.reductions.ranked_assumptions import GUESSES, UNBROKEN_TIE, refuted_by
+from dscheck.engines.thresholds import (
+    EAGER_BUDGETS,
+    EXACT_TRIAL,
+    FIRST_RANKED_ROUND,
+    FIRST_TIMED_ROUND,
+    HULL_TRIAL,
+    RANK_BUDGETS,
+    RANK_TURNS,
+    RANKED_ROUND_GROWTH,
+    REDUCED_RANK_TURNS,
+    STATES_BEFORE_ANALYSIS,
+    STATES_IF_GRADUAL,
+    STEEP_LEVEL,
+    TIMED_BUDGETS,
+    TIMED_ROUND_GROWTH,
+    TIMED_TURNS,
+    TRIAL_GROWTH,
+    TRIES_PER_STATE,
+    TURNS_WITHOUT_HULLS,
+)
 from dscheck.engines.zone_merging import ZoneMerging
 from dscheck.search.exploration import Coverage, Exploration
 
@@ -51,15 +71,6 @@ def _in_rounds(attempt: Attempt, basic: Attempt, states: int, growth: int) -> Or
 
 # --- Lamport clocks ---------------------------------------------------------------------------------------------------
 
-RANK_TURNS = TurnSizes(trial=50_000, first=500_000, growth=16)  # Where processes seldom communicate, exact clocks win.
-RANK_BUDGETS = (5_000, 5_000_000)
-REDUCED_RANK_TURNS = TurnSizes(trial=50_000, first=250_000, growth=16)
-EAGER_BUDGETS = (5_000, 50_000)  # The last one lets the next attempt have its first turn.
-STATES_BEFORE_ANALYSIS = 15_000  # of an attempt; if it still grows steeply, it will cost more than an analysis
-STEEP_LEVEL = 1 / 4  # of all states so far
-STATES_IF_GRADUAL = 150_000  # They take about as long as an analysis.
-FIRST_ROUND = 2_000_000  # states of a reduced attempt, before ranks alone resume
-ROUND_GROWTH = 8
 _RANKS = "timestamp ranks: one state stands for all whose Lamport timestamps are in the same order"
 
 
@@ -88,10 +99,10 @@ def _ranked_attempts(basic: Attempt, problem: SearchProblem, context: ReductionC
         symmetric is None or reduced.drop_refuted(symmetric) or not (symmetric.has_proved or symmetric.has_violation)
     )
     while needs_eager and (eager := reduced.eager()):
-        yield from _in_rounds(eager, basic, FIRST_ROUND, ROUND_GROWTH)
+        yield from _in_rounds(eager, basic, FIRST_RANKED_ROUND, RANKED_ROUND_GROWTH)
         needs_eager = reduced.drop_refuted(eager)
     if symmetric is not None and symmetric.is_paused:
-        yield from _in_rounds(symmetric, basic, FIRST_ROUND, ROUND_GROWTH)
+        yield from _in_rounds(symmetric, basic, FIRST_RANKED_ROUND, RANKED_ROUND_GROWTH)
     if basic.is_paused:
         yield from _continued(basic, None)
 
@@ -195,16 +206,6 @@ def _require_unlimited_depth(context: ReductionContext) -> None:
 
 # --- real time --------------------------------------------------------------------------------------------------------
 
-TIMED_TURNS = TurnSizes(first=125_000, growth=8)  # Merging shortens runs, so depths are not compared.
-# A hull mostly fails at a real bug, which a pruned search that is nearly as large as the exact one would only delay.
-TURNS_WITHOUT_HULLS = TurnSizes(first=4_000, growth=4, min_gain=2)
-TIMED_BUDGETS = (5_000, 100_000)
-HULL_TRIAL = 20_000  # states of the hull, before `--reduce auto` first tries the analyses of pruning
-EXACT_TRIAL = 15_000  # likewise, of the exact search after the hull has failed; most bugs lie within them
-TRIES_PER_STATE = 2  # that those analyses may spend; if they need more, the trial grows
-TRIAL_GROWTH = 4
-FIRST_TIMED_ROUND = 200_000  # states of a pruned hull, before the plain one resumes
-TIMED_ROUND_GROWTH = 4
 _HULL = "convex hull: one state stands for all that differ only in their times"
 _PRUNED = "the states are those of a proof without dead variables or messages"
 

@@ -20,14 +20,12 @@ from dscheck.engines.precedence import immediate_delivery
 from dscheck.engines.reductions.attempts import Attempt, Order
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
 from dscheck.engines.reductions.race import Race
+from dscheck.engines.thresholds import IMMEDIATE_STATES, WALK_LENGTH
 from dscheck.engines.zone_merging import Confirmation
 from dscheck.model.system import System
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Coverage, Exploration
 from dscheck.semantics.replay import Schedule
-
-WALK_LENGTH = 4  # times the depth of the abstraction, whose merging shortens the runs
-IMMEDIATE_STATES = 1_000_000  # the budget of the search for witnesses that delays no message
 
 
 def prove_or_search(order: Order, problem: SearchProblem, context: ReductionContext, explore: Explore) -> Exploration:
@@ -55,7 +53,7 @@ def prove_or_search(order: Order, problem: SearchProblem, context: ReductionCont
 def _with_possible_violation(exact: Exploration, attempts: Sequence[Attempt]) -> Exploration:
     violated = (attempt for attempt in attempts if attempt.has_violation)
     failed = next((attempt for attempt in violated if attempt.is_basic or attempt.suggests_bug), None)
-    if failed is None or exact.end in FINISHED or exact.violations:
+    if failed is None or exact.end in {*FINISHED, SearchEnd.CUTOFF} or exact.violations:
         return exact
     return with_notes(
         exact,
@@ -136,7 +134,7 @@ class _ExactRuns:
 
     def needs_more(self) -> bool:
         """Return whether the remaining attempts continue."""
-        if self._decided is not None or self._limit in {SearchEnd.INTERRUPTED, SearchEnd.TIMEOUT}:
+        if self._decided is not None or (self._limit is not None and self._limit.forbids_restart):
             return False
         if self._attempt.omits_orders:
             return bool(self._missing())

@@ -14,12 +14,9 @@ from dscheck.base.limits import LimitReached, SearchEnd, end_of
 from dscheck.engines.merging import merge, not_searched
 from dscheck.engines.reductions.attempts import Attempt, HeadStart, Order
 from dscheck.engines.reductions.interface import Explore, ProofLog, SearchProblem
+from dscheck.engines.thresholds import LEADING_DEPTH, LEADING_SHARE, WIDE_LEVEL
 from dscheck.engines.turns import Extent, Turn, TurnOver
 from dscheck.search.exploration import Exploration
-
-LEADING_DEPTH = 4 / 3  # of the exact search over the abstract one, with as many states; then the former goes first
-LEADING_SHARE = 16  # exact states per abstract state from then on; one with ranks takes two to three times as long
-WIDE_LEVEL = 1 / 6  # of all states so far
 
 
 class Race:
@@ -145,7 +142,7 @@ class Race:
         self._log.decisions.append(f"{title} {_progress_of(attempt)} after {result.statistics.states:,} states")
         if attempt.has_proved:
             self._proof = attempt
-        if result.end in {SearchEnd.INTERRUPTED, SearchEnd.TIMEOUT}:
+        if result.end.forbids_restart:
             raise LimitReached(result.end)
         may_fit_alone = result.end is SearchEnd.MAX_MEMORY and self._exact_turn.shares_memory
         if may_fit_alone and not search.exact_leads:
@@ -173,7 +170,10 @@ class _AbstractSearch:
         self.attempt = attempt
         self.turn = Turn(self._at_level)
         folder = None if attempt.is_basic else f"proof-{number}"
-        self.problem = replace(attempt.problem, stop_at=lambda _: True, turn=self.turn, is_abstract=True, folder=folder)
+        abstract = replace(
+            attempt.problem, is_abstract=True, reductions=(*attempt.problem.reductions, *attempt.reductions)
+        )
+        self.problem = replace(abstract, stop_at=lambda _: True, turn=self.turn, folder=folder)
         self.allowed: float = attempt.turns.trial or attempt.turns.first
         self.exact_leads = False
         self._levels = [Extent(0, 0, 0)]

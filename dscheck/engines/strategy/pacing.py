@@ -48,12 +48,12 @@ class AutoReductions:
         decisions: sentences for `--verbose`.
     """
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: Request, shared: AnalysisCache | None = None) -> None:
         self.chosen = ["values", "symmetry"]
         if request.has_plain_store:
             self.chosen += plain_store_reductions(request.system)
         self.needs_restart = False
-        self.cache = AnalysisCache()
+        self.cache = AnalysisCache(shared)
         self.decisions: list[str] = []
         self._request = request
         self._pending = list(ANALYSES)
@@ -103,8 +103,6 @@ class AutoReductions:
             # `order` stores every local state without symmetry, so it gets no further credit for many processes.
             price = slowdown if is_order else 1
             credit.spend(price * tries, price * foreseen)
-            if is_order and self._only_seeks_shorter_run():  # That needs all interleavings.
-                raise _AnalysisAbandoned
 
         try:
             while self._pending:
@@ -118,11 +116,6 @@ class AutoReductions:
         except _AnalysisAbandoned:
             pass  # The unfinished analysis stays pending, and nothing of it is cached.
         return False
-
-    def _only_seeks_shorter_run(self) -> bool:
-        """Return whether guided search has a counterexample. A check without a cutoff must not depend on its timing."""
-        guide = self._request.guide
-        return guide is not None and guide.has_unread_run and guide.cutoff is not None
 
     def _is_order_quick(self, credit: "_Credit", limits: Limits) -> bool:
         """Try `order` briefly before `dead` in a FIFO network, where it would displace that after another restart."""
@@ -158,7 +151,7 @@ class AutoReductions:
 
 
 class _AnalysisAbandoned(Exception):
-    """The search has no more use for an analysis, or ended before it had paid for it."""
+    """The search has ended before it had paid for an analysis."""
 
 
 class _Credit:

@@ -18,7 +18,8 @@ from dscheck.base.record import record
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.plans import Plan
 from dscheck.model.selected_properties import built_in_names, narrowed, selected_kinds
-from dscheck.pipeline.check import lower_plan, run_check
+from dscheck.pipeline.check import run_check
+from dscheck.pipeline.lowering import lower_plan
 from dscheck.results.blame import blamed_variables
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.sweep import SweepCell, SweepRow

@@ -3,12 +3,12 @@
 import pytest
 
 import dscheck
-from dscheck.engines.native.guided import scheduling
+from dscheck.engines.native.guided import exploration
 from dscheck.engines.native.guided.search import GuidedSearch
-from dscheck.engines.thresholds import FIRST_ROUND
+from dscheck.engines.thresholds import FIRST_GUIDED_ROUND
 from tests.support.fixtures.manual import ROOT
 
-STATES = 3 * FIRST_ROUND
+STATES = 3 * FIRST_GUIDED_ROUND
 
 
 def totals_of(job, small_table_states):
@@ -19,16 +19,16 @@ def totals_of(job, small_table_states):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize(("name", "check", "reduce"), [("raft_log", "restart", "symmetry"), ("pbft", "four", "dead")])
+@pytest.mark.parametrize(("name", "check", "reduce"), [("raft_log", "restart", "symmetry"), ("pbft", "four", "none")])
 def test_the_size_of_the_tables_changes_no_count(name, check, reduce, monkeypatch):
-    new_search = scheduling._new_search
+    new_search = exploration._new_search
     compared = []
 
     def comparing(job, *args):
         compared.append({totals_of(job, states) for states in (0, 1, STATES)})
         return new_search(job, *args)
 
-    monkeypatch.setattr(scheduling, "_new_search", comparing)
+    monkeypatch.setattr(exploration, "_new_search", comparing)
     dscheck.check(ROOT / f"specs/{name}.dsc", checks=check, search="guided", reduce=reduce, workers=1, max_states=1_000)
     assert {len(totals) for totals in compared} == {1}
     assert all(rounds > 1 for ((rounds, *_),) in compared)

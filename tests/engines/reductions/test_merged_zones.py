@@ -9,6 +9,7 @@ from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.engines.native.job import SearchJob
 from dscheck.engines.reductions import proof_order
 from dscheck.engines.strategy import explore_system
+from dscheck.engines.turns import TurnSizes
 from dscheck.pipeline import check_paths, check_text, resume
 from dscheck.results.verdict import Outcome
 from tests.support.fixtures.manual import ROOT
@@ -91,7 +92,7 @@ def test_a_witness_is_found_beyond_the_budget(monkeypatch):
 
 
 def test_exact_zones_get_their_turn_if_the_hull_grows(monkeypatch):
-    monkeypatch.setattr(proof_order, "TIMED_TURNS", proof_order.TurnSizes(first=100, growth=8))
+    monkeypatch.setattr(proof_order, "TIMED_TURNS", TurnSizes(first=100, growth=8))
     check = checked(RUNAWAY.format("invariant low: P.phase <= 3"))
     assert check.met
     assert check.statistics.states < 100

@@ -7,7 +7,7 @@ import pytest
 from dscheck.base.limits import LimitReached, SearchEnd
 from dscheck.engines.native.job import RunningSearch
 from dscheck.engines.reductions import proof_order
-from dscheck.engines.reductions.attempts import TurnSizes
+from dscheck.engines.turns import TurnSizes
 from tests.engines.reductions.test_lamport_ranks import (
     ENDLESS_LOCK,
     HOARDING,

@@ -145,12 +145,11 @@ def test_guided_search_finds_deep_cycle(claim, reduce):
 
 
 @pytest.mark.second_tier
-def test_deep_cycle_ends_breadth_first_search_at_repeatable_counts(monkeypatch):
-    monkeypatch.setattr(cycle_schedule, "FIRST_CYCLE_CHECK", 30_000)
+def test_deep_cycle_is_found_repeatably_under_a_limit_on_states():
     text = DEEP.format(claim=DEEP_CLAIMS[0])
     how = {"limits": Limits(max_states=200_000), "search": SearchMode("auto")}
     one, three = (searched(text, native=NativeOptions(workers=count), **how) for count in (1, 3))
-    assert one.end is SearchEnd.FOUND
+    assert one.outcomes["ends"] is Outcome.VIOLATED
     assert one.statistics.depth < 60 <= one.violations["ends"].length
     assert counts(one) == counts(three)
     assert searched(text, **{**how, "search": SearchMode("bfs")}).outcomes["ends"] is Outcome.UNKNOWN

@@ -3,51 +3,33 @@
 import json
 import time
 from dataclasses import replace
+from functools import partial
+from math import inf
 
 import pytest
 
 import dscheck
-from dscheck.base.options import Limits, NativeOptions, SearchMode
-from dscheck.engines.native.guided import scheduling
-from dscheck.engines.reductions import proof_order
-from dscheck.engines.reductions.attempts import TurnSizes
-from dscheck.engines.request import Guide, Level, Request
-from dscheck.engines.strategy import explore_system, restarts, search_guided
-from dscheck.engines.strategy.pacing import AutoReductions
-from dscheck.explanations.shortening import with_shortened_runs
+from dscheck.base.options import Limits, NativeOptions, reductions_in
+from dscheck.engines.native.guided import exploration
+from dscheck.engines.reductions.interface import AnalysisCache
+from dscheck.engines.request import Guide, Request
+from dscheck.engines.strategy import explore_system, scout
+from dscheck.engines.strategy.reduced import search_with_requested
+from dscheck.explanations.shortening import Shrinker, shorter_violations, with_shortened_runs
 from dscheck.report.serialization.reports import report_as_json
 from dscheck.results.verdict import Outcome
 from dscheck.verdicts.counterexamples import counterexample_of, witness_of
+from tests.support.fixtures.lanes import DEEP, SMALL, TIMER, fake_clock, with_needle
 from tests.support.generators.protocols import FEATURE_SETS, random_spec
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.unreduced_votes import few_samples
 
-# The noise gives 10^12 states, and the bug needs 40 steps of one process.
-DEEP = """protocol Deep
-process Noise[12] ordered:
-    var digit: 0..9 = 0
-    action turn(d in 0..9) when digit == 0:
-        digit = d
-process Climber:
-    var height: 0..41 = 0
-    action climb:
-        height += 1
-    action fall:
-        height = 0
-invariant low: Climber.height < 40
-invariant sane: Climber.height >= 0
-step slow: old(Climber.height) < 39
-reachable halfway: Climber.height == 20
-"""
-SMALL = DEEP.replace("Noise[12]", "Noise[1]").replace("action climb", "action climb when height < 41")
-
 
 @pytest.fixture(autouse=True)
 def _small_thresholds(monkeypatch):
-    monkeypatch.setattr("dscheck.engines.request.SHORTEST_STATES", 1_000)
-    monkeypatch.setattr("dscheck.engines.request.SHORTEST_SECONDS", 0)
-    monkeypatch.setattr(scheduling, "LARGE", 1_000)
-    monkeypatch.setattr(scheduling, "STATES_PER_GUIDED_STATE", 1)
+    monkeypatch.setattr(scout, "STATES_PER_GUIDED_STATE", 1)
+    with fake_clock():
+        yield
 
 
 def run(check, spec=DEEP, **options):
@@ -97,13 +79,6 @@ def test_an_expected_length_needs_proof(steps, met):
     assert run(f"only = low expect violates low in {steps} steps", max_states=50_000).met is met
 
 
-@pytest.mark.parametrize(
-    ("mode", "limits"), [(SearchMode(needs_shortest=True), Limits()), (SearchMode(), Limits(max_depth=50))]
-)
-def test_there_is_no_cutoff_when_the_length_matters(mode, limits):
-    assert Guide(mode, system_of(SMALL), limits, bool).cutoff is None
-
-
 @pytest.mark.second_tier
 def test_finding_nothing_is_unknown_but_witnesses_count():
     result = run("only = {sane, halfway} expect violates sane", max_states=100_000)
@@ -121,7 +96,7 @@ def test_a_small_state_space_gets_exact_results():
 
 @pytest.mark.second_tier
 def test_eviction_prevents_a_proof(monkeypatch):
-    monkeypatch.setattr(scheduling, "_MAX_BYTES_ALONE", 2**23)
+    monkeypatch.setattr(exploration, "GUIDED_BYTES", 2**23)
     result = run("only = sane expect holds", SMALL.replace("Noise[1]", "Noise[3]"), max_states=120_000)
     assert result.reason == "stopped at the limit of 120000 states"
 
@@ -150,11 +125,12 @@ def test_guided_search_alone_agrees_with_breadth_first_search(seeds, reduce):
         expected = explore_system(system, limits=Limits(max_states=3_000), reduce=reduce)
         if not expected.statistics.complete or "reachable" in map(expected.kinds.get, expected.unevaluated):
             continue
-        alone = Guide(SearchMode("guided", seed), system, Limits(), lambda _: False)
+        options = NativeOptions()
         request = Request(
-            system, "native", Limits(), lambda _: False, None, NativeOptions(), time.monotonic(), guide=alone
+            system, "native", Limits(), lambda _: False, None, options, time.monotonic(), guide=Guide(seed)
         )
-        actual = with_shortened_runs(system, search_guided(request, alone, reduce, AutoReductions(request)), Limits())
+        found = search_with_requested(request, reductions_in(reduce), AnalysisCache())
+        actual = with_shortened_runs(partial(shorter_violations, Shrinker(system)), found, Limits())
         assert actual.violations.keys() == expected.violations.keys(), seed
         assert actual.witnesses.keys() == expected.witnesses.keys(), seed
         assert actual.statistics.states == expected.statistics.states, seed
@@ -164,89 +140,22 @@ def test_guided_search_alone_agrees_with_breadth_first_search(seeds, reduce):
             witness_of(system, name, schedule)
 
 
-TIMER = "process Waiter:\n    timer t = 5\n    on start: start t\n    on timeout t: start t\n"
 CLOCK = "process Stamper:\n    clock lamport\n    var x: stamp? = none\n    action take: x = now\n"
 
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize(("reduce", "process"), [("hull", TIMER), ("ranks", CLOCK)], ids=["hull", "ranks"])
-def test_no_proof_is_attempted_after_a_guided_counterexample(reduce, process):
+def test_the_cutoff_ends_an_attempted_proof(reduce, process):
     result = run("only = low expect violates low", DEEP + process, reduce=reduce, timeout=20)
     assert result.met
     assert result.statistics.seconds < 20, "only the timeout ended the search"
 
 
-def with_needle(noise):
-    """Return a spec whose shortest counterexample sets all digits, whereas guided search climbs for 20 steps."""
-    needle = "Climber.height < 20 and exists n in Noise: n.digit != (5 * n + 3) % 9 + 1"
-    return DEEP.replace("Noise[12]", f"Noise[{noise}]").replace("Climber.height < 40", needle)
-
-
 @pytest.mark.second_tier
-@pytest.mark.parametrize(("states", "seconds"), [(10**8, 0), (1_000, 3_600)], ids=["few_states", "little_time"])
-def test_a_timed_check_gets_its_shortest_run_before_the_cutoff(states, seconds, monkeypatch):
-    monkeypatch.setattr("dscheck.engines.request.SHORTEST_STATES", states)
-    monkeypatch.setattr("dscheck.engines.request.SHORTEST_SECONDS", seconds)
-    shortest = counterexample(run("only = low expect violates low", with_needle(5) + TIMER), "low")
+def test_a_timed_check_gets_its_shortest_run_before_the_cutoff():
+    with fake_clock(cutoff_after=inf):
+        shortest = counterexample(run("only = low expect violates low", with_needle(5) + TIMER), "low")
     assert (shortest.length, shortest.lower_bound) == (5, None)
-
-
-@pytest.fixture
-def searches(monkeypatch):
-    """The states of each breadth-first search, and the sum that its guide has after it."""
-    counts = []
-    run_search = scheduling.Companion.run
-
-    def counted(companion, breadth_first):
-        result = run_search(companion, breadth_first)
-        counts.append((result.statistics.states, companion._guide.earlier_states))
-        return result
-
-    monkeypatch.setattr(scheduling.Companion, "run", counted)
-    return counts
-
-
-@pytest.mark.second_tier
-@pytest.mark.parametrize(("small", "count"), [(999, 2), (1_000, 1)])
-def test_no_search_restarts_past_the_cutoff(small, count, searches, monkeypatch):
-    monkeypatch.setattr(restarts, "SMALL", small)
-    assert run("only = low expect violates low", reduce="auto").met
-    assert len(searches) == count
-
-
-@pytest.mark.second_tier
-@pytest.mark.parametrize(("large", "met"), [(450_000, True), (450_001, None)])
-def test_all_searches_count_towards_the_start_of_guided_search(large, met, searches, monkeypatch):
-    monkeypatch.setattr(restarts, "SMALL", 200_000)
-    monkeypatch.setattr(scheduling, "LARGE", large)
-    assert run("only = low expect violates low", search="auto", reduce="auto", max_states=250_000).met is met
-    assert searches == [(200_000, 200_000), (250_000, 450_000)]
-
-
-@pytest.mark.second_tier
-def test_a_resumed_proof_counts_once(searches, monkeypatch):
-    monkeypatch.setattr(proof_order, "TIMED_TURNS", TurnSizes(first=100, growth=2))
-    assert run("only = sane expect holds", SMALL + TIMER, search="auto", reduce="hull").met
-    *turns, (exact_states, total) = searches
-    assert len(turns) > 1
-    assert total == turns[-1][0] + exact_states
-
-
-@pytest.mark.second_tier
-def test_the_first_guided_states_do_not_wait_for_their_share(monkeypatch):
-    monkeypatch.setattr(scheduling, "CPU_SHARE", 0)
-    assert run("only = low expect violates low", search="auto", timeout=60).met
-
-
-@pytest.mark.parametrize(("limits", "is_analysed"), [(Limits(), False), (Limits(max_states=10**9), True)])
-def test_a_guided_counterexample_ends_the_analysis_of_order_unless_counts_must_repeat(limits, is_analysed):
-    system = system_of(SMALL)
-    guide = Guide(SearchMode(), system, limits, bool)
-    guide.has_unread_run = True
-    auto = AutoReductions(Request(system, "native", limits, bool, None, NativeOptions(), time.monotonic(), guide=guide))
-    auto.rule_out("dead")
-    auto.between_levels(iter([Level(10**9, 10**12)]), lambda: None, is_symmetric=False)
-    assert bool(auto.decisions) is is_analysed
 
 
 # Random runs suggest that the ping is dead from the start. The epoch wraps around on the way to the bug.
@@ -274,21 +183,10 @@ final: true
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize("limit", [{"max_states": 30_000}, {"timeout": 20}], ids=["no_cutoff", "cutoff"])
-def test_guided_search_continues_after_its_run_has_refuted_a_guess(limit, searches):
+def test_a_guided_run_does_not_depend_on_the_guesses_of_the_other_lane(limit):
     with few_samples():
         result = run("expect violates low", WRAPPING_EPOCH, search="auto", reduce="dead", **limit)
     assert result.met
-    assert len(searches) > 1
-
-
-@pytest.mark.second_tier
-def test_a_search_that_finishes_between_polls_uses_up_its_seed(monkeypatch):
-    """Otherwise the seeds of later searches, and so the result under a limit on states, would depend on timing."""
-    guides = []
-    monkeypatch.setattr(scheduling, "LARGE", 100)
-    monkeypatch.setattr(scheduling.Companion, "_poll", lambda companion, _: guides.append(companion._guide))
-    assert run("only = sane expect holds", SMALL, search="auto", max_states=10_000, seed=1).met
-    assert guides[0].next_seed() != 1
 
 
 DEEP_DIVISION = """protocol Division
@@ -311,8 +209,7 @@ final: true
 
 
 @pytest.mark.second_tier
-def test_a_failing_invariant_outlasts_the_cutoff_of_all_interleavings():
+def test_a_failing_invariant_outlasts_the_cutoff_of_partial_order_reduction():
     result = run("expect holds", DEEP_DIVISION, search="auto", reduce="order", timeout=20)
     assert result.met is False
-    assert any("interleavings" in note for note in result.notes)
     assert not any("fewer than 0" in note for note in result.notes)

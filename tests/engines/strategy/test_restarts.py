@@ -10,6 +10,7 @@ from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.engines.errors import CheckpointError
 from dscheck.engines.native import explore, supervisor
 from dscheck.engines.request import Level, Request
+from dscheck.engines.search_log import SearchLog
 from dscheck.engines.strategy import explore_system, pacing, reduced, restarts
 from dscheck.runtime.errors import CompilerProblem
 from tests.support.fixtures.native import COUNTERS, PEERS, machine, same, system_of
@@ -46,10 +47,14 @@ def test_a_successful_analysis_restarts_the_search_in_every_store(store, workers
 def test_the_plan_does_not_depend_on_the_number_of_threads(transitions_per_try, eager, monkeypatch):
     """With several threads the search runs during an analysis, and with one it waits."""
     monkeypatch.setattr(pacing, "TRANSITIONS_PER_TRY", transitions_per_try)
-    one, three = (explore_system(RING, native=NativeOptions(workers=count), explain=True) for count in (1, 3))
+    logs = {1: SearchLog(), 3: SearchLog()}
+    one, three = (
+        explore_system(RING, native=NativeOptions(workers=count), explain=True, log=log) for count, log in logs.items()
+    )
     same(one, three)
     assert one.notes == three.notes
-    assert sum(note.startswith("plan: searched") for note in one.notes) == 2
+    assert logs[1].notes() == logs[3].notes()
+    assert ["order" in note for note in logs[1].notes()][:3] == [False, False, True]
 
 
 @pytest.mark.second_tier

@@ -22,11 +22,10 @@ from dscheck.engines.native.queries import native_queries
 from dscheck.engines.native.reconstruction import ScheduleBuilder
 from dscheck.engines.native.supervisor import Supervisor
 from dscheck.engines.request import Guide
+from dscheck.engines.thresholds import SCOUT_BYTES, SCOUT_MEMORY_FRACTION
 from dscheck.search.exploration import PartialResults
 from dscheck.search.queries import decisive_cycles
 
-_MAX_BYTES = 2**28
-_MEMORY_FRACTION = 8
 _WAIT_MILLISECONDS = 50
 
 
@@ -36,9 +35,9 @@ class DeepRuns:
     def __init__(self, job: SearchJob, supervisor: Supervisor, guide: Guide) -> None:
         self._job = job
         self._supervisor = supervisor
-        self._seed = guide.mode.seed
+        self._guide = guide
         self._names = decisive_cycles(job.compiled.queries, job.request.stop_at)
-        self._max_bytes = min(_MAX_BYTES, supervisor.max_memory // _MEMORY_FRACTION)
+        self._max_bytes = guide.max_bytes or min(SCOUT_BYTES, supervisor.max_memory // SCOUT_MEMORY_FRACTION)
         self._attempts = 0
 
     @cached_property
@@ -62,12 +61,12 @@ class DeepRuns:
         queries = [query for query in job.compiled.queries.progress if query.property.name in self._names]
         pursuit = Pursuit([(query.left, query.right) for query in queries], states, self._attempts)
         self._attempts += 1
-        seed = (self._seed + self._attempts * 2**48) % 2**64
+        seed = (self._guide.seed + self._attempts * 2**48) % 2**64
         with (
             suppress(MemoryError),  # The other searches do not depend on it.
             closing(GuidedSearch(job, lambda _: False, seed, self._max_bytes, pursuit)) as guided,
         ):
-            if end := self._supervisor.follow(guided, lambda: guided.advance(pursuit.states), guided.stop):
+            if end := guided.advance_within_limits(pursuit.states, self._supervisor, self._guide):
                 raise LimitReached(end)
             self._check_visited(job, guided, results)
 
@@ -78,11 +77,13 @@ class DeepRuns:
             if not guided.seed_with_visited(search):
                 return
             search.pause_at(1)  # after the level of the seeds
-            status = search.start()
-            while status is Status.RUNNING:
-                if end := self._supervisor.check_limits(search):
-                    raise LimitReached(end)
-                status = search.wait(_WAIT_MILLISECONDS)
+            job.request.poll_watch()
+            with self._guide.waiting_for_helper():
+                status = search.start()
+                while status is Status.RUNNING:
+                    if end := self._supervisor.check_limits(search):
+                        raise LimitReached(end)
+                    status = search.wait(_WAIT_MILLISECONDS)
             if status not in {Status.AT_LEVEL, Status.EXHAUSTED}:
                 return
             schedules = ScheduleBuilder(search, model, ModelStepper(model), guided.parent)

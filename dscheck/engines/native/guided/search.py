@@ -1,6 +1,7 @@
 """One guided search in the C runtime, and the translation of its runs."""
 
 import threading
+import time
 from collections.abc import Callable, Sequence
 from ctypes import c_uint32
 from dataclasses import replace
@@ -24,11 +25,14 @@ from dscheck.engines.native.library import NativeFinding, NativeSearch
 from dscheck.engines.native.model import NativeModel, Words
 from dscheck.engines.native.reconstruction import PartitionedFindings
 from dscheck.engines.native.supervisor import Supervisor
-from dscheck.engines.thresholds import FIRST_ROUND
+from dscheck.engines.request import Guide
+from dscheck.engines.thresholds import FIRST_GUIDED_ROUND
 from dscheck.model.expressions import FAILURES
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import DEADLOCK
 
+_SLICE_SECONDS = 0.01  # of CPU time between two checks of the limits
+_MAX_SLICE = 4_096  # states; cheap ones may be followed by costly ones
 _DELIVERIES = {"arrival", "quorum", "discard"}
 
 
@@ -42,7 +46,7 @@ class Pursuit(NamedTuple):
     """
 
     instances: Sequence[tuple[int, int]] = ()
-    states: int = FIRST_ROUND
+    states: int = FIRST_GUIDED_ROUND
     style: int = 0
 
 
@@ -55,7 +59,6 @@ class GuidedSearch:
     Attributes:
         totals: the counts over all rounds. A state is counted once in each round that reaches it.
         model: the loaded bytecode.
-        in_use: held by a thread while it advances the search.
     """
 
     def __init__(
@@ -76,8 +79,8 @@ class GuidedSearch:
         """
         self.status = GuidedStatus.RUNNING
         self.totals = GuidedReportStruct()
-        self.in_use = threading.Lock()
-        self._is_stopped = False
+        self._slice = 1  # states
+        self._handle_lock = threading.Lock()
         self._attempt = job
         self._queries = replace(job.compiled.queries, runs=(), progress=(), antecedents={})
         self._numbers = FindingNumbers(self._queries)
@@ -123,29 +126,41 @@ class GuidedSearch:
     @property
     def is_running(self) -> bool:
         """Whether the search can advance."""
-        return self.status is GuidedStatus.RUNNING and not self._is_stopped
-
-    @property
-    def has_found(self) -> bool:
-        """Whether it has found a violation that `stop_at` accepts."""
-        return self.status is GuidedStatus.FOUND
+        return self.status is GuidedStatus.RUNNING
 
     def advance(self, states: int) -> None:
         """Continue until the total reaches `states` or the search ends. Slicing does not change the search."""
         self.status = GuidedStatus(self._c.guided_advance(self._handle, states, self.totals))
 
-    def stop(self) -> None:
-        """Make `advance` return soon, now and in future. Any thread may call this."""
-        self._is_stopped = True
-        self._c.guided_stop(self._handle)
+    def advance_within_limits(self, states: int, supervisor: Supervisor, guide: Guide) -> SearchEnd | None:
+        """Like `advance`, but return the limit that stops it first, if any.
+
+        A state takes from a microsecond to a millisecond, so the slices between two checks are sized by time.
+        """
+        guide.halt = self._halt
+        while self.is_running and self.totals.states < states:
+            if end := supervisor.check_limits(self):
+                return end
+            start = time.thread_time()
+            target = self.totals.states + self._slice
+            self.advance(min(states, target))
+            if time.thread_time() - start > _SLICE_SECONDS:
+                self._slice = max(1, self._slice // 2)
+            elif target <= states:
+                self._slice = min(2 * self._slice, _MAX_SLICE)
+        return None
+
+    def _halt(self) -> None:
+        with self._handle_lock:
+            if self._handle:
+                self._c.guided_stop(self._handle)
 
     def close(self) -> None:
-        """Stop and free the search, unless that has been done."""
-        if handle := self._handle:
-            self.stop()
-            with self.in_use:
-                self._handle = None
-                self._c.guided_free(handle)
+        """Free the search, unless that has been done."""
+        with self._handle_lock:
+            handle, self._handle = self._handle, None
+        if handle:
+            self._c.guided_free(handle)
 
     def seed_with_visited(self, search: NativeSearch) -> bool:
         """Seed a search of `model` with the states of this round, in order. Return whether that worked."""
@@ -166,10 +181,8 @@ class GuidedSearch:
         """Free the search and return its counterexamples and witnesses. All other properties are unknown."""
         assert end not in {SearchEnd.EXHAUSTED, SearchEnd.MAX_DEPTH}, "only breadth-first search proves properties"
         job = self._attempt
-        self.stop()
-        with self.in_use:
-            self.model.program.lift_limit()
-            traced = self._read_runs()
+        self.model.program.lift_limit()
+        traced = self._read_runs()
         self.close()
         schedules = job.schedules(self.model, traced)
         results = results_of(self.model.system, self._queries, traced, schedules, job.failures)

@@ -1,0 +1,29 @@
+"""Lowers a check to its transition system, as it is written or at drift 0."""
+
+from dscheck.base.diagnostics import SpecError
+from dscheck.language.checked import CheckedSpec
+from dscheck.model.lower import lower
+from dscheck.model.plans import Plan
+from dscheck.model.system import System
+from dscheck.semantics.constant_tables import with_evaluated_tables
+from dscheck.verdicts.running_check import RunningCheck
+
+
+def lower_plan(checked: CheckedSpec, plan: Plan) -> System:
+    """Lower a check to its transition system, which starts after the steps of its `from` scenario if it has one."""
+    system = with_evaluated_tables(lower(checked, plan.configuration))
+    if plan.scenario is None and not plan.prefix:
+        return system
+    from dscheck.verdicts.scenarios.replay import prepare
+
+    return prepare(checked, plan, system)
+
+
+def lower_without_drift(check: RunningCheck) -> System | None:
+    """Lower a check at drift 0. Return None if it has no drift, or starts from a scenario that needs one."""
+    if not check.plan.configuration.durations.drift:
+        return None
+    try:
+        return lower_plan(check.checked, check.plan.without_drift())
+    except SpecError:
+        return None
