@@ -3,7 +3,8 @@
     python bench/deep_bugs.py [--methods guided,bfs] [--cap SECONDS] [--seeds N] [BUG ...]
 
 The method `default` is the plain command on one worker, timed to its end. It includes the search for a shorter run,
-and the report. To measure another version, run this script with the Python of that installation.
+and the report. `holds` is the same under `expect holds`, where guided search gets less time until it finds the bug.
+To measure another version, run this script with the Python of that installation.
 
 Each measurement is a fresh process with a limit on CPU time, start-up included. TLC checks the TLA+ export of the same
 check, and needs TLA2TOOLS_JAR. Linux only.
@@ -25,7 +26,7 @@ from dscheck.pipeline import check_paths
 
 SPECS = Path(__file__).resolve().parents[1] / "specs"
 MODELS = Path(__file__).resolve().parent / "models"  # more detailed than the specs of the same names
-METHODS = "default,guided,auto,bfs,random,tlc,tlc-simulate"
+METHODS = "default,holds,guided,auto,bfs,random,tlc,tlc-simulate"
 WALK_DEPTH = 100  # the default of TLC's simulation mode
 MAX_MEMORY = 2 * 10**9
 FOUND = "is violated"  # as TLC prints it
@@ -114,9 +115,10 @@ def measure(bug: Bug, method: str, seed: int, cap: int) -> str:
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, "bug.dsc")
         text = next(spec for place in (MODELS, SPECS) for spec in place.glob(f"{bug.spec}.dsc")).read_text("utf-8")
-        path.write_text(f"{text}\ncheck bug: {settings} expect violates {bug.violates}\n", "utf-8")
+        expectation = "holds" if method == "holds" else f"violates {bug.violates}"
+        path.write_text(f"{text}\ncheck bug: {settings} expect {expectation}\n", "utf-8")
         command = [sys.executable, str(Path(__file__).resolve()), "--search", str(path), method, str(seed)]
-        if method == "default":
+        if method in {"default", "holds"}:
             command = [sys.executable, "-m", "dscheck", "check", f"{path}::bug", "--workers", "1", "--seed", str(seed)]
         elif method.startswith("tlc"):
             command = tlc_command(path, simulates=method == "tlc-simulate", seed=seed)

@@ -54,7 +54,7 @@ search_options = with_options(
         default="auto",
         show_default=True,
         help="Select the search order: auto, bfs (breadth-first) or guided, which looks for deep bugs in models that "
-        "are too large to exhaust. auto gives guided search up to a tenth of the work of a large breadth-first search.",
+        "are too large to exhaust. auto runs both side by side.",
     ),
     click.option(
         "--seed", type=click.IntRange(0), default=0, metavar="N", help="Seed the random choices of guided search."

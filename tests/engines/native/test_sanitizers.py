@@ -49,7 +49,7 @@ SELECTED = (
     " or ((test_lamport_ranks or test_permuted_times) and (threads or too_many or of_a_lock or like_the_definition))"
     " or (test_timed_steps and not many- and not memory)"
     " or (test_vote_masks and (plain or two_words))"
-    " or test_guided_tables"
+    " or test_guided_tables or (test_scout and threads)"
     " or (test_local_states and not many)"
     " or (probabilistic and not many and not storm)"
     " or ((bulk_reading or native_linearizability) and not many)"
@@ -91,6 +91,7 @@ def test_the_runtime_is_clean(sanitizers, preloaded, selected, tmp_path):
     files = [Path(__file__).with_name(f"test_{name}.py") for name in ENGINE_TESTS]
     files += sorted((Path(__file__).parents[1] / "probabilistic").glob("test_*.py"))
     files += [Path(__file__).parents[2] / "traces" / name for name in TRACE_TESTS]
+    files.append(Path(__file__).parents[1] / "strategy" / "test_scout.py")
     files.append(Path(__file__).parents[2] / "model" / "test_real_time.py")
     files += [Path(__file__).parents[1] / "reductions" / name for name in REDUCTION_TESTS]
     command = [sys.executable, "-c", RUN_WITH_LIBRARY, library, "-qxs", "-m", "", "-k", selected, *files]

@@ -151,7 +151,7 @@ def test_deep_cycle_is_found_repeatably_under_a_limit_on_states():
     one, three = (searched(text, native=NativeOptions(workers=count), **how) for count in (1, 3))
     assert one.outcomes["ends"] is Outcome.VIOLATED
     assert one.statistics.depth < 60 <= one.violations["ends"].length
-    assert counts(one) == counts(three)
+    assert (one.statistics.states, one.violations) == (three.statistics.states, three.violations)
     assert searched(text, **{**how, "search": SearchMode("bfs")}).outcomes["ends"] is Outcome.UNKNOWN
 
 

@@ -1,0 +1,79 @@
+"""Compares `--search auto` with `--search bfs` on generated protocols, under a clock that starts the scout at once.
+
+`python -m tests.support.oracles.two_lanes 500` compares that many protocols, each on one and on two workers.
+"""
+
+import sys
+import threading
+from collections import Counter
+from itertools import count
+from math import inf
+
+import dscheck
+from dscheck.results.verdict import Outcome
+from tests.support.fixtures.lanes import fake_clock
+from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec, random_timed_spec
+from tests.support.generators.protocols.clock_cycles import cyclic_protocol, spec_with
+
+MAX_STATES = 900  # Timed liveness then ends in its first search, with or without a limit.
+PATIENCE = 1.0  # seconds
+
+
+def generated(seed):
+    """Return a protocol with safety properties, liveness, timers, or clocks and liveness."""
+    number, kind = divmod(seed, 4)
+    if kind == 0:
+        return random_spec(number, list(FEATURE_SETS.values())[number % len(FEATURE_SETS)])
+    if kind == 1:
+        return random_liveness_spec(number)
+    if kind == 2:
+        return random_timed_spec(number, liveness=bool(number % 2))
+    return spec_with(*cyclic_protocol(number))
+
+
+def first_check(text, **options):
+    return dscheck.check_text(text, **options).checks[0]
+
+
+def summary(result):
+    outcomes = {prop.name: prop.outcome for prop in result.properties}
+    lengths = {run.property: run.length for run in result.counterexamples}
+    return result.met, result.outcome, outcomes, lengths, result.statistics.states
+
+
+def compare(seed):
+    """Assert that both searches agree on one protocol. Return what happened, or None if it is too large."""
+    text = generated(seed)
+    expected = first_check(text, search="bfs", max_states=MAX_STATES, workers=1)
+    if expected.met is None or expected.statistics.states >= MAX_STATES:
+        return None
+    events = ["holds" if expected.met else "violated"]
+    threads = threading.active_count()
+    # On one worker the scout runs first, and its cutoff comes at once or after a few polls. On two, the lanes race.
+    for workers, cutoff_after, patience in ((1, seed // 4 % 3, PATIENCE), (2, inf if seed // 4 % 2 else 0, 0)):
+        with fake_clock(cutoff_after=cutoff_after, patience=patience) as scouts:
+            actual = first_check(text, engine="native", workers=workers, seed=seed)
+        assert threading.active_count() == threads, seed
+        assert actual.met == expected.met, seed
+        if any(scout._is_cut_off for scout in scouts):
+            events.append("cut off")
+            proved = {prop.name for prop in expected.properties if prop.outcome is Outcome.HOLDS}
+            assert proved.isdisjoint(run.property for run in actual.counterexamples), seed
+        elif not expected.counterexamples or workers == 1:
+            assert summary(actual) == summary(expected), seed
+    return events
+
+
+def compare_many(wanted, first_seed=0):
+    """Compare protocols until `wanted` were small enough. Return the counts."""
+    counts = Counter()
+    for seed in count(first_seed):
+        if counts["compared"] >= wanted:
+            break
+        if events := compare(seed):
+            counts.update(["compared", *events])
+    return counts
+
+
+if __name__ == "__main__":
+    print(compare_many(int(sys.argv[1]), *map(int, sys.argv[2:])))
