@@ -52,7 +52,7 @@ def with_shortened_runs(
 
 def _note_about_length(name: str, bound: int) -> str:
     known = f"none has fewer than {bound} steps, and " if bound > 1 else ""
-    advice = "`--search bfs` without a limit finds a shortest one, and `in n steps` proves a length"
+    advice = "`--search bfs` without a limit finds a shortest one"
     return f"the counterexample to {name} may not be the shortest; {known}{advice}"
 
 

@@ -49,6 +49,10 @@ _REDUCTIONS = ("values", "symmetry")  # The others search again after a violatio
 _UNREACHED_METHODS = frozenset({Method.COUNTERS, Method.TRAPS, Method.PROBABILITIES})
 _IDLE_SECONDS = 0.02
 _STOP_SECONDS = 0.25  # After so long, a scout that has not obeyed a request to stop is interrupted.
+_CUT_OFF = (
+    "breadth-first search was cut off, so the length of the run, the counts and the reported property depend on the "
+    "machine; `--search bfs` and `in n steps` have no cutoff"
+)
 _NO_PROGRESS = Progress(states=0, transitions=0, queue=0, depth=0, seconds=0, memory_bytes=0)
 
 
@@ -242,7 +246,8 @@ class Scout:
             result = runs
         else:
             result = lane if runs is None else with_findings(lane, runs)
-        return replace(with_notes(result, *self._notes), end=interrupted or result.end)
+        result = replace(with_notes(result, *self._notes), end=interrupted or result.end)
+        return with_notes(result, _CUT_OFF) if result.end is SearchEnd.CUTOFF else result
 
     # --- in the scout's thread ---
 

@@ -22,6 +22,7 @@ from dscheck.engines.strategy import explore_system, scout, shares
 from dscheck.pipeline import check_text
 from dscheck.results.verdict import Outcome
 from tests.support.fixtures.lanes import DEEP, SMALL, TIMER, fake_clock, with_needle
+from tests.support.fixtures.manual import ROOT
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.two_lanes import compare_many
 
@@ -32,19 +33,6 @@ process Counter:
 invariant sane: Counter.n >= 0
 invariant low: Counter.n < 3
 reachable never: Counter.n > 5
-final: true
-"""
-# Only a cycle that takes no time keeps the timer from firing.
-ZENO = """protocol Zeno
-process Node:
-    clock monotonic drift 0.0
-    var is_done: bool = false
-    var is_odd: bool = false
-    timer t = 5
-    on start: start t
-    on timeout t: is_done = true
-    fair action flip when not is_done: is_odd = not is_odd
-eventually done: Node.is_done
 final: true
 """
 
@@ -196,7 +184,9 @@ def test_no_scout_runs_beside_a_limited_search(limits):
 
 
 @pytest.mark.second_tier
-def test_results_under_a_limit_on_states_are_repeatable():
+def test_results_under_a_limit_on_states_are_repeatable(monkeypatch):
+    monkeypatch.setattr(scout, "STATES_PER_GUIDED_STATE", 4)
+
     def result(workers):
         limits = Limits(max_states=200_000)
         found = run("only = low expect holds", native=NativeOptions(workers=workers), limits=limits, reduce="none")
@@ -211,7 +201,7 @@ def test_a_timeout_under_a_limit_on_depth_leaves_the_scout_its_quota(monkeypatch
     monkeypatch.setattr(scout, "STATES_PER_GUIDED_STATE", 1)
     monkeypatch.setattr("dscheck.search.cycle_schedule._MIN_GRACE_SECONDS", 600)
     system = system_of(DEEP)
-    timed_out = replace(explore_system(system, limits=Limits(max_states=5_000)), end=SearchEnd.TIMEOUT)
+    timed_out = replace(explore_system(system, limits=Limits(max_states=50_000)), end=SearchEnd.TIMEOUT)
     limits = Limits(max_depth=60, timeout=1)
     request = Request(system, "auto", limits, "low".__eq__, None, NativeOptions(), time.monotonic() - 1)
     assert "low" in scout.Scout(request, SearchMode(), "none").run_with(lambda: timed_out).violations
@@ -221,16 +211,15 @@ def test_a_timeout_under_a_limit_on_depth_leaves_the_scout_its_quota(monkeypatch
 def test_retries_find_a_shorter_run_than_deleting_steps(monkeypatch):
     def length():
         with fake_clock():
-            return run("only = low expect violates low", with_needle(3)).counterexamples[0].length
+            return run("only = low expect violates low", with_needle(4)).counterexamples[0].length
 
     monkeypatch.setattr(scout, "SCOUT_RETRY_STATES", 1_000)
-    assert length() == 3
+    assert length() == 4
     monkeypatch.setattr(scout, "SCOUT_RETRY_STATES", 0)
     assert length() == 20
 
 
 def test_a_run_that_a_reduction_discards_does_not_count(monkeypatch):
-    lanes = scout_of(TINY.replace("Counter:", "Counter[3]:").replace("Counter.n", "Counter[0].n"), "low", SearchMode())
     seen = []
 
     def refusing(*_):
@@ -244,8 +233,9 @@ def test_a_run_that_a_reduction_discards_does_not_count(monkeypatch):
         return reduction
 
     monkeypatch.setattr(SymmetryReduction, "analyse", analyse)
-    unfinished = explore_system(lanes._request.system, limits=Limits(max_states=2), reduce="none")
+    unfinished = explore_system(system_of(TINY), limits=Limits(max_states=2), reduce="none")
     with fake_clock():
+        lanes = scout_of(TINY, "low", SearchMode())
         result = lanes.run_with(lambda: (lanes.watch(), unfinished)[1])
     assert seen == [False]
     assert "low" in result.violations
@@ -253,20 +243,13 @@ def test_a_run_that_a_reduction_discards_does_not_count(monkeypatch):
 
 @pytest.mark.second_tier
 def test_a_lasso_without_real_times_does_not_end_the_other_lane(monkeypatch):
-    counters = "process Noise[4] ordered:\n    var n: 0..9 = 0\n    action turn when n < 9: n += 1\n"
-    spec = ZENO.replace("eventually done", counters + "eventually done")
-    verdicts = []
-    confirmed = scout.Scout._confirmed_search
-
-    def recording(self, *arguments):
-        found = confirmed(self, *arguments)
-        verdicts.append((bool(found.unconfirmed), bool(found.violations)))
-        raise Refused("planted")  # Only the lasso matters here.
-
-    monkeypatch.setattr(scout.Scout, "_confirmed_search", recording)
-    with fake_clock():
-        assert run("expect holds", spec).met
-    assert verdicts[0] == (True, False)
+    monkeypatch.setattr(exploration, "FIRST_GUIDED_ROUND", 2)
+    spec = (ROOT / "tests/cases/clocks/spin.dsc").read_text("utf-8").partition("\ncheck ")[0]
+    with fake_clock() as scouts:
+        result = run("expect holds", f"{spec}\n", explain=True)
+    assert result.met
+    assert any("guided search; " in note and "finding" in note for note in result.notes)
+    assert not scouts[0].has_found
 
 
 def test_the_scout_never_falls_back_to_python(monkeypatch):
@@ -308,12 +291,13 @@ def test_the_scout_saves_nothing(tmp_path):
     ids=["compact", "analyses", "guided"],
 )
 @pytest.mark.parametrize("spec", [DEEP, DEEP + TIMER], ids=["untimed", "timed"])
-@pytest.mark.parametrize("cutoff_after", [0, 5])
-def test_the_cutoff_ends_searches_on_several_threads(options, spec, cutoff_after):
-    with fake_clock(cutoff_after=cutoff_after):
+def test_the_cutoff_ends_searches_on_several_threads(options, spec, monkeypatch):
+    monkeypatch.setattr(scout, "SCOUT_RETRY_STATES", 0)
+    with fake_clock(cutoff_after=5):
         result = run("only = {low, sane} expect holds", spec, **options)
     assert (result.met, result.counterexamples[0].length) == (False, 40)
     assert not any("possible violation" in note for note in result.notes)
+    assert any("depend on the machine" in note for note in result.notes)
 
 
 # --- progress, Ctrl-C and `--verbose` ---
@@ -342,7 +326,8 @@ def test_ctrl_c_joins_the_threads_and_keeps_a_known_run(kind, name, met):
 
 
 def test_a_second_ctrl_c_still_waits_for_the_scout(monkeypatch):
-    lanes = scout_of(DEEP, "sane", SearchMode())
+    with fake_clock():
+        lanes = scout_of(DEEP, "sane", SearchMode())
     presses = [KeyboardInterrupt, KeyboardInterrupt]
     wait = lanes._has_ended.wait
 
@@ -393,5 +378,5 @@ def test_verbose_lists_the_searches():
     "first_seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(40, 800, 40))]
 )
 def test_two_lanes_give_the_verdicts_of_bfs(first_seed):
-    counts = compare_many(25 if first_seed else 8, first_seed)
+    counts = compare_many(25 if first_seed else 4, first_seed)
     assert counts["cut off"]

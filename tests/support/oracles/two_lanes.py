@@ -8,8 +8,10 @@ import threading
 from collections import Counter
 from itertools import count
 from math import inf
+from unittest.mock import patch
 
 import dscheck
+from dscheck.engines.native.guided import exploration
 from dscheck.results.verdict import Outcome
 from tests.support.fixtures.lanes import fake_clock
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec, random_timed_spec
@@ -51,12 +53,16 @@ def compare(seed):
     threads = threading.active_count()
     # On one worker the scout runs first, and its cutoff comes at once or after a few polls. On two, the lanes race.
     for workers, cutoff_after, patience in ((1, seed // 4 % 3, PATIENCE), (2, inf if seed // 4 % 2 else 0, 0)):
-        with fake_clock(cutoff_after=cutoff_after, patience=patience) as scouts:
+        with (
+            patch.object(exploration, "FIRST_GUIDED_ROUND", 8),  # Otherwise it ends before it has looked for a lasso.
+            fake_clock(cutoff_after=cutoff_after, patience=patience) as scouts,
+        ):
             actual = first_check(text, engine="native", workers=workers, seed=seed)
         assert threading.active_count() == threads, seed
         assert actual.met == expected.met, seed
         if any(scout._is_cut_off for scout in scouts):
-            events.append("cut off")
+            has_lasso = any(run.loop_from is not None for run in actual.counterexamples)
+            events += ["cut off", "cut off with a lasso"] if has_lasso else ["cut off"]
             proved = {prop.name for prop in expected.properties if prop.outcome is Outcome.HOLDS}
             assert proved.isdisjoint(run.property for run in actual.counterexamples), seed
         elif not expected.counterexamples or workers == 1:
