@@ -245,8 +245,9 @@ def test_a_run_that_a_reduction_discards_does_not_count(monkeypatch):
 def test_a_lasso_without_real_times_does_not_end_the_other_lane(monkeypatch):
     monkeypatch.setattr(exploration, "FIRST_GUIDED_ROUND", 2)
     spec = (ROOT / "tests/cases/clocks/spin.dsc").read_text("utf-8").partition("\ncheck ")[0]
+    noise = "process Noise:\n    var n: 0..50 = 0\n    action turn when n < 50: n += 1\n"
     with fake_clock() as scouts:
-        result = run("expect holds", f"{spec}\n", explain=True)
+        result = run("expect holds", f"{spec}\n{noise}", explain=True)
     assert result.met
     assert any("guided search; " in note and "finding" in note for note in result.notes)
     assert not scouts[0].has_found

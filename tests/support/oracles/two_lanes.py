@@ -17,20 +17,22 @@ from tests.support.fixtures.lanes import fake_clock
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec, random_timed_spec
 from tests.support.generators.protocols.clock_cycles import cyclic_protocol, spec_with
 
-MAX_STATES = 900  # Timed liveness then ends in its first search, with or without a limit.
+MAX_STATES = 300
 PATIENCE = 1.0  # seconds
 
 
 def generated(seed):
     """Return a protocol with safety properties, liveness, timers, or clocks and liveness."""
     number, kind = divmod(seed, 4)
+    features = list(FEATURE_SETS.values())[number % len(FEATURE_SETS)]
     if kind == 0:
-        return random_spec(number, list(FEATURE_SETS.values())[number % len(FEATURE_SETS)])
+        return random_spec(number, features)
     if kind == 1:
-        return random_liveness_spec(number)
-    if kind == 2:
-        return random_timed_spec(number, liveness=bool(number % 2))
-    return spec_with(*cyclic_protocol(number))
+        return random_liveness_spec(number, features)
+    if kind == 2 or number % 2:
+        return random_timed_spec(seed, liveness=kind == 3)
+    protocol, claims = cyclic_protocol(number)
+    return spec_with(protocol, {"live": claims["live"]})
 
 
 def first_check(text, **options):
@@ -82,4 +84,4 @@ def compare_many(wanted, first_seed=0):
 
 
 if __name__ == "__main__":
-    print(compare_many(int(sys.argv[1]), *map(int, sys.argv[2:])))
+    print(compare_many(*map(int, sys.argv[1:])))
