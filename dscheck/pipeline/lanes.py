@@ -45,22 +45,21 @@ def search_in_two_lanes(check: RunningCheck, recorder: GraphRecorder | None) -> 
         log=check.log,
     )
     scout = Scout(request, check.search_mode(), options.reduce, runs)
-    check = replace(check, observer=scout.observe)
-    lane = replace(check, scout=scout)
-    system = check.system
+    lane = replace(check, observer=scout.observe, scout=scout)
+    remaining = lane
     lassos: Mapping[str, Violation] = {}
 
     def breadth_first() -> Exploration:
-        nonlocal system, lassos
-        if system.timing is None or not any(prop.instances for prop in system.properties):
+        nonlocal remaining, lassos
+        if check.system.timing is None or not any(prop.instances for prop in check.system.properties):
             return _search(lane, recorder=recorder)
         from dscheck.pipeline.timed_liveness import search_timed_liveness
 
-        system, result, lassos = search_timed_liveness(lane, partial(_search, recorder=recorder))
+        remaining, result, lassos = search_timed_liveness(lane, partial(_search, recorder=recorder))
         return result
 
     exploration = scout.run_with(breadth_first)
-    # The lassos at drift 0 stand for those properties, which `system` no longer checks.
+    # The lassos at drift 0 stand for those properties, which `remaining` no longer checks.
     violations = {name: violation for name, violation in exploration.violations.items() if name not in lassos}
     seconds = max(exploration.statistics.seconds, request.elapsed())  # A resumed search includes earlier processes.
     exploration = replace(
@@ -73,7 +72,7 @@ def search_in_two_lanes(check: RunningCheck, recorder: GraphRecorder | None) -> 
         from dscheck.explanations.shortening import with_shortened_runs
 
         exploration = with_shortened_runs(runs.shorter, exploration, check.remaining_limits())
-    return Searched(replace(check, system=system), exploration, lassos)
+    return Searched(replace(remaining, scout=None), exploration, lassos)
 
 
 def _search(check: RunningCheck, recorder: GraphRecorder | None) -> Exploration:

@@ -13,7 +13,6 @@ from typing import NamedTuple
 from dscheck.base.limits import LimitReached, SearchEnd, end_of
 from dscheck.engines.merging import FINISHED, not_searched, with_notes
 from dscheck.engines.thresholds import DRIFT_FREE_STATES, STATES_BEFORE_DEADLINES, STATES_BEFORE_DRIFT_FREE
-from dscheck.model.system import System
 from dscheck.pipeline.drift_free_lassos import Attempt, attempt_without_drift, is_conclusive, may_try_without_drift
 from dscheck.pipeline.generous_deadlines import may_try_deadlines, needs_larger_searches, proved_deadline
 from dscheck.pipeline.lowering import lower_without_drift
@@ -29,12 +28,12 @@ class TimedResult(NamedTuple):
     """The result of all these searches.
 
     Attributes:
-        system: That of the check, without the properties that a shortcut has decided.
-        exploration: The result for that system.
+        remaining: The check without the properties that a shortcut has decided.
+        exploration: The result for its system.
         lassos: The confirmed lassos at drift 0. If there are any, one of them decides the check.
     """
 
-    system: System
+    remaining: RunningCheck
     exploration: Exploration
     lassos: Mapping[str, Violation]
 
@@ -49,7 +48,7 @@ def search_timed_liveness(check: RunningCheck, search: Search) -> TimedResult:
         if may_try_without_drift(check):
             latest = search(check.limited_to(STATES_BEFORE_DRIFT_FREE))
             if latest.end.forbids_restart or is_conclusive(check, latest):
-                return TimedResult(check.system, latest, {})
+                return TimedResult(check, latest, {})
             drift_free = lower_without_drift(check)
             attempt = attempt_without_drift(check, drift_free, STATES_BEFORE_DRIFT_FREE)
             if attempt.lassos:
@@ -62,27 +61,26 @@ def search_timed_liveness(check: RunningCheck, search: Search) -> TimedResult:
             if (is_large or needs_larger_searches(check, latest)) and (deadline := proved_deadline(check)):
                 return _proved(check, search, deadline)
             if not is_large or max_states <= STATES_BEFORE_DEADLINES:
-                return TimedResult(check.system, latest, {})
+                return TimedResult(check, latest, {})
 
         if latest is not None and latest.end in FINISHED:
-            return TimedResult(check.system, latest, {})
+            return TimedResult(check, latest, {})
         if latest is not None and not attempt.is_exhausted and max_states > DRIFT_FREE_STATES:
             attempt = attempt_without_drift(check, drift_free, DRIFT_FREE_STATES)
             if attempt.lassos:
                 return _refuted(check, search, attempt.lassos, latest)
 
-        return TimedResult(check.system, search(check), {})
+        return TimedResult(check, search(check), {})
     except KeyboardInterrupt as interrupt:
         if latest is None:
             raise
-        return TimedResult(check.system, replace(latest, end=end_of(interrupt)), {})
+        return TimedResult(check, replace(latest, end=end_of(interrupt)), {})
 
 
 def with_lassos(exploration: Exploration, lassos: Mapping[str, Violation]) -> Exploration:
     """Add the lassos at drift 0 to the result for the other properties."""
     return replace(
         exploration,
-        end=SearchEnd.FOUND if exploration.end is SearchEnd.MAX_STATES else exploration.end,
         outcomes={**exploration.outcomes, **dict.fromkeys(lassos, Outcome.VIOLATED)},
         violations={**exploration.violations, **lassos},
     )
@@ -90,17 +88,19 @@ def with_lassos(exploration: Exploration, lassos: Mapping[str, Violation]) -> Ex
 
 def _refuted(check: RunningCheck, search: Search, lassos: Mapping[str, Violation], latest: Exploration) -> TimedResult:
     """Give the other properties the states that a search with drift stores before a lasso can end it."""
-    system = check.system.without_checking(lassos)
-    others = replace(check, system=system).for_purpose("the other properties").limited_to(FIRST_CYCLE_CHECK)
+    others = replace(check, system=check.system.without_checking(lassos)).limited_to(FIRST_CYCLE_CHECK)
     try:
-        return TimedResult(system, search(others), lassos)
+        result = search(others.for_purpose("the other properties"))
     except LimitReached as limit:
-        return TimedResult(system, not_searched(system, latest, limit.end), lassos)
+        result = not_searched(others.system, latest, limit.end)
+    if result.end is SearchEnd.MAX_STATES:
+        result = replace(result, end=SearchEnd.FOUND)
+    return TimedResult(others, result, lassos)
 
 
 def _proved(check: RunningCheck, search: Search, deadline: str) -> TimedResult:
     """Search for the safety properties alone, which lets zones merge."""
     names = [prop.name for prop in check.system.properties if prop.instances]
-    system = check.system.without_checking(names)
-    result = search(replace(check, system=system).for_purpose("the other properties"))
-    return TimedResult(system, with_notes(result, f"{', '.join(names)}: proved `{deadline}` in a separate search"), {})
+    others = replace(check, system=check.system.without_checking(names))
+    result = search(others.for_purpose("the other properties"))
+    return TimedResult(others, with_notes(result, f"{', '.join(names)}: proved `{deadline}` in a separate search"), {})

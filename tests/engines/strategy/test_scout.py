@@ -21,7 +21,7 @@ from dscheck.engines.request import Request
 from dscheck.engines.strategy import explore_system, scout, shares
 from dscheck.pipeline import check_text
 from dscheck.results.verdict import Outcome
-from tests.support.fixtures.lanes import DEEP, SMALL, TIMER, fake_clock, with_needle
+from tests.support.fixtures.lanes import DEEP, SMALL, TIMER, early_lassos, fake_clock, with_needle
 from tests.support.fixtures.manual import ROOT
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.two_lanes import compare_many
@@ -242,11 +242,10 @@ def test_a_run_that_a_reduction_discards_does_not_count(monkeypatch):
 
 
 @pytest.mark.second_tier
-def test_a_lasso_without_real_times_does_not_end_the_other_lane(monkeypatch):
-    monkeypatch.setattr(exploration, "FIRST_GUIDED_ROUND", 2)
+def test_a_lasso_without_real_times_does_not_end_the_other_lane():
     spec = (ROOT / "tests/cases/clocks/spin.dsc").read_text("utf-8").partition("\ncheck ")[0]
     noise = "process Noise:\n    var n: 0..50 = 0\n    action turn when n < 50: n += 1\n"
-    with fake_clock() as scouts:
+    with early_lassos(), fake_clock() as scouts:
         result = run("expect holds", f"{spec}\n{noise}", explain=True)
     assert result.met
     assert any("guided search; " in note and "finding" in note for note in result.notes)

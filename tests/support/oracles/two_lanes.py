@@ -8,12 +8,10 @@ import threading
 from collections import Counter
 from itertools import count
 from math import inf
-from unittest.mock import patch
 
 import dscheck
-from dscheck.engines.native.guided import exploration
 from dscheck.results.verdict import Outcome
-from tests.support.fixtures.lanes import fake_clock
+from tests.support.fixtures.lanes import early_lassos, fake_clock
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec, random_timed_spec
 from tests.support.generators.protocols.clock_cycles import cyclic_protocol, spec_with
 
@@ -55,10 +53,7 @@ def compare(seed):
     threads = threading.active_count()
     # On one worker the scout runs first, and its cutoff comes at once or after a few polls. On two, the lanes race.
     for workers, cutoff_after, patience in ((1, seed // 4 % 3, PATIENCE), (2, inf if seed // 4 % 2 else 0, 0)):
-        with (
-            patch.object(exploration, "FIRST_GUIDED_ROUND", 8),  # Otherwise it ends before it has looked for a lasso.
-            fake_clock(cutoff_after=cutoff_after, patience=patience) as scouts,
-        ):
+        with early_lassos(), fake_clock(cutoff_after=cutoff_after, patience=patience) as scouts:
             actual = first_check(text, engine="native", workers=workers, seed=seed)
         assert threading.active_count() == threads, seed
         assert actual.met == expected.met, seed
