@@ -133,14 +133,14 @@ def test_ctrl_c_before_the_search_keeps_finished_results(tmp_path, monkeypatch, 
 
 
 def test_an_internal_error_in_one_check_keeps_the_others(tmp_path, monkeypatch):
-    lower = pipeline.check.lower
+    lower = pipeline.lowering.lower
 
     def fails(checked, configuration):
         if configuration.constants["N"] == 1:
             raise ZeroDivisionError
         return lower(checked, configuration)
 
-    monkeypatch.setattr(pipeline.check, "lower", fails)
+    monkeypatch.setattr(pipeline.lowering, "lower", fails)
     checks = "const N = 1 in 1..2\ncheck one: expect holds\ncheck two: N = 2 expect holds\n"
     (file,) = check_texts(tmp_path, SPEC + checks).files
     assert [check.name for check in file.checks] == ["two"]

@@ -129,7 +129,7 @@ def test_a_finite_system_that_reached_a_limit_is_not_reported_as_growing():
 @pytest.mark.second_tier
 @pytest.mark.parametrize(("constraint", "warnings"), [("", 1), ("constraint true", 0)])
 def test_a_long_search_is_warned_of_growth_once_while_it_runs(monkeypatch, constraint, warnings):
-    monkeypatch.setattr("dscheck.pipeline.check._SUSPICIOUS_SECONDS", 0)
+    monkeypatch.setattr("dscheck.pipeline.check.SUSPICIOUS_SECONDS", 0)
     reports = []
     options = CheckOptions(engine="reference", limits=Limits(timeout=0.7))
     check_text(f"{FLOOD}check c: {constraint} expect holds\n", options, observer=reports.append)
