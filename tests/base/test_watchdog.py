@@ -111,7 +111,7 @@ def test_a_timeout_while_parsing_is_reported(tmp_path, monkeypatch):
 def test_ctrl_c_before_the_search_keeps_finished_results(tmp_path, monkeypatch, where, request):
     before = signal.signal(signal.SIGINT, signal.default_int_handler)  # in a job in the background it is ignored
     request.addfinalizer(lambda: signal.signal(signal.SIGINT, before))
-    module = files if where == "read_spec" else pipeline.check
+    module = files if where == "read_spec" else pipeline.lowering
     step, calls = getattr(module, where), []
 
     def interrupted(*arguments):
