@@ -86,7 +86,27 @@ final: true
 check live: expect holds
 """
 
+MEDIAN = Template("""protocol Median
+process Leader:
+    var match: map[Replica, 0..9] = {r: 0 for r in Replica}
+    var commit: 0..9 = 0
+    action advance(r in Replica) when match[r] < 9:
+        match[r] += 1
+        commit = $median
+process Replica[7]:
+    var idle = true
+invariant majority: count(r in Replica if Leader.match[r] >= Leader.commit) >= 4
+final: true
+check safe: expect holds
+""")
+
 GROUPS = {
+    "median": {
+        "counting": MEDIAN.substitute(
+            median="max(match[p] for p in Replica if count(q in Replica if match[q] >= match[p]) >= 4)"
+        ),
+        "sorted": MEDIAN.substitute(median="sorted([match[p] for p in Replica])[3]"),
+    },
     "ballots": {
         "integer": PAXOS.substitute(INTEGER),
         "record": PAXOS.substitute(RECORD),

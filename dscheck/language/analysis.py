@@ -25,10 +25,11 @@ from dscheck.language.rounded_factors import warn_about_rounded_factors
 from dscheck.language.scopes import CONSTANT, Context, DeclaredTypes, Usage
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.syntax_errors.edits import with_validated_fixes
-from dscheck.language.typechecking.declared_types import type_constants, type_declarations
+from dscheck.language.typechecking.declared_types import constants_used, type_constants, type_declarations
 from dscheck.language.typechecking.durations import check_declared_durations
 from dscheck.language.typechecking.expressions import infer_expression
 from dscheck.language.typechecking.referenced_specs import load_referenced_specs
+from dscheck.language.typechecking.sorting import with_lambdas_as_keys
 from dscheck.language.typechecking.statements import check_block
 from dscheck.language.typechecking.temporal import check_enabled_in_steps
 from dscheck.language.types import Unknown
@@ -90,12 +91,14 @@ def analyse(
     if any(isinstance(node, syntax.Decimal) for node in walk(spec)):
         decimals = decimal_constants(spec)
         spec = with_scaled_products(spec, decimals)
-    spec = with_positional_messages(spec, findings)
+    spec = with_lambdas_as_keys(with_positional_messages(spec, findings))
     if is_rule_file(source.text):
         collect(spec, findings)
         raise SpecError(source, tuple(error for error in findings.errors() if error.code == "DS0790")[:1])
-    spec = with_constants_as_functions(spec, compound_constants(_context(source, spec, Findings()), decimals))
+    scratch = _context(source, spec, Findings())
+    spec = with_constants_as_functions(spec, compound_constants(scratch, decimals))
     declared = _context(source, spec, findings)
+    declared.types.records.update(scratch.types.records)  # A number may be computed from the fields of a record.
     symbols = declared.declarations
     symbols.tie_breaker = tie_breaker
     constants = type_constants(declared, decimals)
@@ -174,6 +177,9 @@ def analyse(
         operations=ctx.usage.operations,
         time_unit=time_unit,
         tie_breaker=tie_breaker,
+        ordered_enums=frozenset(name for name, enum in symbols.enums.items() if enum.ordered),
+        constant_uses={name: constants_used(declared, symbols.constants[name]) for name in constants},
+        queued_sends=tuple(dict.fromkeys(ctx.usage.queued_sends)),
     )
     if time_unit:
         _check_units(checked)
@@ -230,6 +236,7 @@ def _check_round(declared: Context, sends: Sends, *, last: bool) -> Context:
         dict(before.type_of), dict(before.name), dict(before.attribute), dict(before.call), set(before.unwrap)
     )
     tables.core.update(before.core)
+    tables.in_any_order.update(before.in_any_order)
     usage = Usage(read=set(declared.usage.read), called=set(declared.usage.called))
     ctx = replace(declared, findings=Findings(), usage=usage, tables=tables, expansions={})
     check_bodies(ctx, sends, last=last)

@@ -133,10 +133,11 @@ def check_uncalled(ctx: Context) -> None:
 
     Must run after `check_properties`, since properties may call functions too.
     """
-    aside = replace(ctx, tables=Tables(), usage=replace(ctx.usage, sends={}, events={}, called=set()))
+    aside = replace(ctx, tables=Tables(), usage=replace(ctx.usage, sends={}, events={}, called=set(), queued_sends=[]))
     for (process, name), declared in ctx.declarations.called.items():
         if (process, name) not in ctx.usage.called | aside.usage.called:
             scope = Scope("body", process, body="handler") if process else PROPERTY
+            scope = replace(scope, yields_key=True)  # It may be meant for one.
             expand_with(aside.at(scope), declared, tuple(Unknown() for _ in declared.parameters), declared.name.span)
 
 

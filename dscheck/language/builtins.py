@@ -29,6 +29,7 @@ BUILTINS: dict[str, Builtin] = {
         Builtin("len", "len(s)", 1, 1, "anywhere", "the number of elements in a set, map or list"),
         Builtin("min", "min(a, b, …)", 1, None, "anywhere", "the smallest argument, or member of a set or list"),
         Builtin("max", "max(a, b, …)", 1, None, "anywhere", "the largest argument, or member of a set or list"),
+        Builtin("sorted", "sorted(s)", 1, None, "anywhere", "the list of the members of s in ascending order"),
         Builtin("abs", "abs(x)", 1, 1, "anywhere", "the absolute value of an integer or a difference of times"),
         Builtin("sum", "sum(s)", 1, 1, "anywhere", "the sum of the members of a set or list"),
         Builtin("tail", "tail(l)", 1, 1, "anywhere", "the list l without its first element"),

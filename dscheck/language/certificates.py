@@ -68,13 +68,11 @@ def check_certificates(ctx: Context) -> None:
     if not ctx.usage.signed or ctx.findings.errors():
         return
     for process in ctx.declarations.processes.values():
-        variables = {**ctx.declarations.shared, **process.variables}
-        ghosts = frozenset(name for name, variable in variables.items() if variable.kind == "ghost")
         for handler in process.handlers:
             given = {
                 identifier.name: _Origin.MESSAGE for identifier in (*handler.parameters, handler.sender) if identifier
             }
-            checker = _CertificateChecker(ctx, ghosts, given)
+            checker = _CertificateChecker(ctx, given)
             checker.read(handler.when, 1)
             checker.read((handler.threshold, handler.body), 0)
 
@@ -84,7 +82,6 @@ class _CertificateChecker:
     """Walks a handler and its callees, tracking the origin of each local name."""
 
     ctx: Context
-    ghosts: frozenset[str]
     origins: Mapping[str, _Origin]
 
     def read(self, node: object, sign: int) -> None:
@@ -95,7 +92,7 @@ class _CertificateChecker:
         match node, self.ctx.tables.call.get(id(node)):
             case syntax.Assert() | syntax.InvokeOperation() | syntax.Respond(), _:
                 return
-            case syntax.Assign(target), _ if _variable_of(target) in self.ghosts:
+            case syntax.Assign() as assignment, _ if id(assignment) in self.ctx.tables.ghost_updates:
                 return
             case syntax.Call() as call, BuiltinMeaning("signed"):
                 self._check_call(call, sign)
@@ -106,12 +103,14 @@ class _CertificateChecker:
                 given = zip(declared.parameters, call.arguments, strict=True)
                 origins = {definition.name.name: self._origin(value) for definition, value in given}
                 ctx = replace(self.ctx, tables=tables, call=self.ctx.call or call.span)
-                _CertificateChecker(ctx, self.ghosts, origins).read(declared.body, sign)
+                _CertificateChecker(ctx, origins).read(declared.body, sign)
         signs = {id(part): polarity for part, polarity in _monotone_parts(node, sign)}
         for part in children(node):
             inner.read(part, signs.get(id(part), 0))
             if isinstance(part, syntax.LocalValue):
                 inner = replace(inner, origins={**inner.origins, part.name.name: inner._origin(part.value)})
+            elif isinstance(part, syntax.LocalVariable):  # Any later statement may assign it.
+                inner = replace(inner, origins={**inner.origins, part.name.name: _Origin.RECEIVER})
 
     def _within(self, node: object) -> "_CertificateChecker":
         """Add the names that `node` binds. Iterating over constants is a search, so it counts as the receiver's."""
@@ -165,10 +164,6 @@ def _origin_of_read(node: object, tables: Tables) -> _Origin:
         case _, OwnVariableMeaning() | RemoteVariableMeaning():
             return _Origin.RECEIVER
     return _Origin.CONSTANT
-
-
-def _variable_of(target: syntax.Expression) -> str:
-    return next(node.name for node in walk(target) if isinstance(node, syntax.Name))
 
 
 def _monotone_parts(node: object, sign: int) -> list[tuple[object, int]]:

@@ -30,7 +30,7 @@ class ConstantMeaning:
 
 @record
 class LocalMeaning:
-    """A parameter, or a name bound by a quantifier, `let`, `for`, `choose` or `from`."""
+    """A parameter, or a name bound by a quantifier, `let`, `var`, `for`, `choose` or `from`."""
 
     name: str
 
@@ -194,13 +194,17 @@ class Tables:
             that the context expects, if it expects one.
         name: The resolution of each `syntax.Name`.
         attribute: The resolution of each `syntax.Attribute`.
-        call: The resolution of each `syntax.Call` and `syntax.CallHelper`.
+        call: The resolution of each `syntax.Call`, `syntax.MemberCall` and `syntax.CallHelper`.
         unwrap: Optional expressions used as plain values. Evaluating one to `none` is a violation.
         send_to: For each `syntax.Send`, the receiving process and whether the target is one ID or a set.
         event: The resolution of each operand of a `syntax.EventOrder`.
         core: For each derived form, such as `get(m, k, d)`, the expression that it abbreviates. Later stages
             translate that expression instead. It shares the operands of the derived form.
         ghost_updates: The assignments, branches, loops and helper calls that do nothing but change ghost variables.
+        choices: For each `min` or `max` whose ties can go either way, the set of the best elements. Its statement
+            must choose one, and bind it to the name of the binder, which is the `core` of the call.
+        in_any_order: The collections whose order is discarded. Such a list comprehension may range over unordered IDs.
+        local_scope: For each `syntax.LocalVariable`, the rest of its block. Its type is in `type_of`.
     """
 
     type_of: dict[int, types.Type] = field(default_factory=dict)
@@ -212,6 +216,22 @@ class Tables:
     event: dict[int, EventMeaning] = field(default_factory=dict)
     core: dict[int, syntax.Expression] = field(default_factory=dict)
     ghost_updates: set[int] = field(default_factory=set)
+    choices: dict[int, syntax.Binder] = field(default_factory=dict)
+    in_any_order: dict[int, syntax.Expression] = field(default_factory=dict)
+    local_scope: dict[int, syntax.Block] = field(default_factory=dict)
+
+
+@record
+class QueuedSend:
+    """A `send` to one recipient in a loop without an order. It is valid only if the network has no order either."""
+
+    send: Span
+    loop: Span
+
+
+def makes_choice(node: object, tables: Tables) -> bool:
+    """Return whether a node is a `choose`, or a `min` or `max` that chooses among ties."""
+    return isinstance(node, syntax.Choose) or id(node) in tables.choices
 
 
 def walk_with_callees(root: object, tables: Tables) -> Iterator[tuple[object, Tables]]:
@@ -288,6 +308,9 @@ class CheckedSpec:
         time_unit: The unit in which durations are counted, such as `ms`, or empty if they have no units.
         tie_breaker: An unordered process set whose IDs may be compared where they follow a timestamp in a tuple or
             record. No spec can declare one; see `order_of_ids`.
+        ordered_enums: The names of the enums that are declared `ordered`.
+        constant_uses: The constants that each one needs, also by way of functions, types and process sets.
+        queued_sends: The sends whose validity depends on the network of a check.
     """
 
     source: SourceFile
@@ -322,6 +345,9 @@ class CheckedSpec:
     operations: OperationUses = field(default_factory=OperationUses)
     time_unit: str = ""
     tie_breaker: str = ""
+    ordered_enums: frozenset[str] = frozenset()
+    constant_uses: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    queued_sends: tuple[QueuedSend, ...] = ()
 
     def linked_sets(self) -> set[tuple[str, str]]:
         """Return the pairs of process sets that have links: they exchange messages, or `linked` mentions them."""

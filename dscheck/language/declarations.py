@@ -1,5 +1,6 @@
 """Builds the symbol table of a spec and reports duplicate or shadowing declarations."""
 
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import field
 from functools import cached_property
@@ -12,6 +13,7 @@ from dscheck.language.checked import CheckedSpec, ProcessInfo
 from dscheck.language.findings import Findings
 from dscheck.language.omitted_features import UNION, located
 from dscheck.language.syntax.traversal import walk
+from dscheck.language.types import Enumeration
 
 SETTING_GROUPS = ("network", "faults", "timers", "only", "assumptions")
 """Setting names and prefixes that are reserved and cannot name a constant."""
@@ -26,6 +28,7 @@ class Declarations:
         literals: The first declaration of each enum value.
         helpers: The helpers of each process.
         process_functions: The functions that are declared inside a process, by process and name.
+        qualified_functions: Those that are called as `p.f(a)`, each rewritten to take `p` as its first parameter.
         inline_enums: The enums without a name.
         referenced: The valid specs that `refines` and `linearizable` name, by property.
         tie_breaker: See `CheckedSpec`.
@@ -44,6 +47,7 @@ class Declarations:
     processes: dict[str, ProcessInfo] = field(default_factory=dict)
     helpers: dict[str, dict[str, syntax.Helper]] = field(default_factory=dict)
     process_functions: dict[tuple[str, str], syntax.Function] = field(default_factory=dict)
+    qualified_functions: dict[tuple[str, str], syntax.Function] = field(default_factory=dict)
     aliases: dict[str, syntax.TypeAlias] = field(default_factory=dict)
     inline_enums: list[syntax.InlineEnum] = field(default_factory=list)
     shared: dict[str, syntax.Variable] = field(default_factory=dict)
@@ -67,6 +71,21 @@ class Declarations:
         else:
             self.functions[name] = declaration
             self.compound_constants.add(name)
+
+    def enum_type(self, name: str) -> Enumeration:
+        """Return the type of a named enum."""
+        enum = self.enums[name]
+        return Enumeration(
+            tuple(dict.fromkeys(literal.name for literal in enum.literals)), name if enum.ordered else ""
+        )
+
+    @cached_property
+    def ordered_literals(self) -> dict[str, Enumeration]:
+        """The type of each value that belongs to an `ordered` enum and to no other."""
+        enums: list[syntax.EnumType | syntax.InlineEnum] = [*self.enums.values(), *self.inline_enums]
+        uses = Counter(literal.name for enum in enums for literal in enum.literals)
+        ordered = [self.enum_type(name) for name, enum in self.enums.items() if enum.ordered]
+        return {literal: enum for enum in ordered for literal in enum.literals if uses[literal] == 1}
 
     @cached_property
     def ordered(self) -> frozenset[str]:
@@ -294,7 +313,7 @@ def _process_info(process: syntax.Process, findings: Findings) -> ProcessInfo:
 
 
 def _enumerations(declaration: syntax.Declaration) -> Iterator[syntax.EnumType | syntax.InlineEnum]:
-    """Yield the named and inline enums in `declaration`. Bodies cannot declare any and are skipped."""
+    """Yield the named and inline enums in `declaration`."""
     written: list[object] = []
     match declaration:
         case syntax.EnumType():
@@ -313,6 +332,8 @@ def _enumerations(declaration: syntax.Declaration) -> Iterator[syntax.EnumType |
             written += [member.parameters for member in members if isinstance(member, syntax.Helper | syntax.Function)]
         case _:
             pass
+    if isinstance(declaration, syntax.Process | syntax.Function):
+        written += [node.type for node in walk(declaration) if isinstance(node, syntax.LocalVariable)]
     for a_type in written:
         yield from (node for node in walk(a_type) if isinstance(node, syntax.InlineEnum))
 

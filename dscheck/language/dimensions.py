@@ -26,11 +26,12 @@ _PRESERVING = frozenset({"min", "max", "sum", "old", "tail", "values", "subsets"
 
 @record
 class _Scope:
-    """The tables of a body, its process if it has one, and the dimensions of its local names."""
+    """The tables of a body, its process if it has one, and the dimensions of its local names and returned values."""
 
     tables: checked.Tables
     process: str = ""
     names: Mapping[str, Dimension] = field(default_factory=dict)
+    results: list[tuple[syntax.Expression, Dimension]] = field(default_factory=list)
 
     def bind(self, name: syntax.Identifier, dimension: Dimension) -> "_Scope":
         return replace(self, names={**self.names, name.name: dimension})
@@ -100,7 +101,9 @@ class Dimensions:
 
     def _common(self, nodes: Iterable[syntax.Expression], scope: _Scope) -> Dimension:
         """Return the dimension that some operands must share."""
-        found = [(node, self._of(node, scope)) for node in nodes]
+        return self._shared([(node, self._of(node, scope)) for node in nodes])
+
+    def _shared(self, found: list[tuple[syntax.Expression, Dimension]]) -> Dimension:
         known = [dimension for _, dimension in found if dimension is not None]
         common = DURATION if DURATION in known else next(iter(known), None)
         for node, dimension in found:
@@ -118,6 +121,10 @@ class Dimensions:
                     scope = scope.bind(name, self._of_keys(over, scope) if self._is_map(over, scope) else dimension)
                 case syntax.LocalValue(name, value):
                     scope = scope.bind(name, self._of(value, scope))
+                case syntax.LocalVariable(name, declared, value):
+                    dimension = self._of(value if declared is None else declared, scope)
+                    self._expect(value, dimension, scope)
+                    scope = scope.bind(name, dimension)
                 case syntax.Generator():
                     scope = self._all(children(node), scope)
                 case _:
@@ -162,6 +169,8 @@ class Dimensions:
             case syntax.Send(message, arguments, target):
                 self._arguments(self._spec.messages[message.name].fields, arguments, scope)
                 self._of(target, scope)
+            case syntax.Return(value) if value is not None:
+                scope.results.append((value, self._of(value, scope)))
             case syntax.If(branches, otherwise):
                 for block in (*branches, otherwise or ()):
                     self._all(children(block), scope)
@@ -184,6 +193,8 @@ class Dimensions:
 
     def _of(self, node: object, scope: _Scope) -> Dimension:
         """Check a node, and return its dimension."""
+        if best := scope.tables.choices.get(id(node)):
+            return self._of(best.over, scope)
         dimension = self._scalar(scope.tables.core.get(id(node), node), scope)
         return DURATION if isinstance(scope.tables.type_of.get(id(node)), Time) else dimension
 
@@ -238,6 +249,8 @@ class Dimensions:
                 return self._of(inner, scope)
             case syntax.LetBlock(values, result):
                 return self._of(result, self._all(values, scope))
+            case syntax.FunctionBody(statements):
+                return self._shared(self._all(statements, replace(scope, results=[])).results)
             case _:
                 return self._collection(node, scope)
         return None

@@ -121,6 +121,7 @@ CONTEXTUAL_KEYWORDS = {
     "choose": frozenset({"by", "chance"}),
     "message": frozenset({"kept"}),
     "record": frozenset({"ordered"}),
+    "enum": frozenset({"ordered"}),
     "respond": frozenset({"with", "failed"}),
     "refines": frozenset({"with"}),
     "linearizable": frozenset({"with"}),
@@ -151,7 +152,7 @@ TYPES = frozenset({"bool", "int", "stamp", "set", "map", "list", "vector"})
 RULE_WORDS = frozenset({"rule", "optional", "as", "elapsed", "remaining"})
 """The words that have a meaning only in rule files."""
 
-WORDS = KEYWORDS | VALUES | FUNCTIONS | TYPES | RULE_WORDS
+WORDS = KEYWORDS | {"lambda"} | VALUES | FUNCTIONS | TYPES | RULE_WORDS
 """All keywords and built-in names, except contextual keywords."""
 
 RESERVED_CALLABLES = frozenset(
@@ -191,7 +192,7 @@ def _declared(declaration: syntax.Declaration) -> Iterator[tuple[syntax.Identifi
                 yield node.name, RESERVED_MESSAGES
             case (
                 syntax.Constant() | syntax.Variable() | syntax.Timer() | syntax.Action() | syntax.Parameter()
-                | syntax.Binder() | syntax.LocalValue()
+                | syntax.Binder() | syntax.LocalValue() | syntax.LocalVariable() | syntax.Lambda()
             ):  # fmt: skip
                 yield node.name, free
             case syntax.VariableMapping(index=syntax.Identifier() as index):

@@ -35,19 +35,10 @@ SPAWN = Diagnostic(
     help="declare `process Worker[N]` with `var active: bool = false`, and activate one: `send Begin to w`",
 )
 
-BY_KEY = "pick one of the best: `choose x in {y for y in s if f(y) == min(f(z) for z in s)}:`, and likewise with `max`"
-"""The advice for Python's `min(s, key=f)`."""
-
-SORTED = (
-    "element `i` of a sorted list of numbers is `min(x for x in l if count(y in l if y <= x) > i)`, which keeps equal "
-    "elements; for all of them, write `[… for i in 0..len(l) - 1]`. For a set of numbers, write `[x for x in s]`"
-)
-"""The advice for `sorted(l)` and `l.sort()`."""
-
 FOLD = (
     "use `sum`, `min`, `max`, `count`, `all` or `any` over a comprehension, as in `sum(2 * x for x in l)`; for another "
-    "fold, set `total = 0` in a body and then write `for x in l: total = f(total, x)`, with a `ghost var` if only "
-    "properties read it"
+    "fold, write `var total = 0` and then `for x in l: total = f(total, x)`, in a body or in a function `def g(l):` "
+    "that ends with `return total`"
 )
 """The advice for `fold(f, 0, l)` and Python's `reduce`."""
 
@@ -86,3 +77,51 @@ def variant_hint(constant: str) -> str:
         "a collection, record or process ID cannot be set, but follows the constants that it uses: "
         f"write `const {constant} = … if FIXED else …`, and set `FIXED`"
     )
+
+
+_METHODS = {
+    **dict.fromkeys(("append", "push"), "`l += [x]`"),
+    **dict.fromkeys(("contains", "has", "includes"), "`x in s`"),
+    **dict.fromkeys(("size", "length", "len"), "`len(s)`"),
+    "add": "`s += {x}`",
+    "discard": "`s -= {x}`",
+    "insert": "`s += {x}` for a set, or `l = l[..i] + [x] + l[i..]` for a list",
+    "remove": "`s -= {x}` for a set, or `l = [y for y in l if y != x]` to remove every `x` from a list",
+    "pop": "`l[-1]` and then `l = l[..-1]` for the end of a list, `l[0]` and then `l = tail(l)` for its front, "
+    "`m[k]` and then `m -= {k}` for a map, or `choose x in s:` around `s -= {x}` for a set",
+    "popleft": "`l[0]` and then `l = tail(l)`",
+    **dict.fromkeys(("sort", "sorted"), "`l = sorted(l)`"),
+    "update": "`m += {k: v}` for a map, or `s += {x for x in other}` for a set",
+    "extend": "`l += other`",
+    "clear": "`s = {}` for a set or map, or `l = []` for a list",
+    "copy": "`a = b`, since an assignment copies",
+    "union": "`a + b`",
+    "intersection": "`a & b`",
+    "difference": "`a - b`",
+    "issubset": "`a <= b`",
+    "issuperset": "`a >= b`",
+    "count": "`count(x in s if …)`",
+    "index": "`min(i for i in 0..len(l) - 1 if l[i] == x)`",
+    "get": "`get(m, k, default)`, where the default may be `none`",
+    "setdefault": "`m[k] = get(m, k, default)`",
+    "put": "`m[k] = v`",
+    "keys": "`keys(m)`",
+    "values": "`m[k] for k in m` inside `sum`, `min`, `max`, `all` or `any`, or `values(m)` for the distinct ones",
+    "items": "`for k in m`, with `m[k]` for the value",
+    "first": "`l[0]`",
+    "last": "`l[-1]`",
+    "min": "`min(s)`",
+    "max": "`max(s)`",
+    **dict.fromkeys(("choice", "randint"), "`choose x in s:`, and indent the statements that use `x`"),
+}
+"""Common method names from other languages, and the equivalent expression or statement."""
+
+
+def method_call(method: str, span: Span) -> Diagnostic:
+    """Return the error for a call such as `s.add(x)`."""
+    advice = f"declare a top-level function, `def {method}(x) = …`, and call it as `{method}(x)`"
+    if method.lower() in _METHODS:
+        advice = f"write {_METHODS[method.lower()]}"
+    elif FOLD_NAMES.fullmatch(method):
+        advice = FOLD
+    return Diagnostic("DS0127", "values do not have methods", span, "method call", help=advice)

@@ -6,7 +6,7 @@ from dscheck.base.diagnostics import Severity, SpecError
 from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.analysis import analyse
-from dscheck.language.checked import CheckedSpec
+from dscheck.language.checked import CheckedSpec, walk_with_callees
 
 
 def why_ordered(checked: CheckedSpec, process: str) -> str:
@@ -21,7 +21,7 @@ def why_ordered(checked: CheckedSpec, process: str) -> str:
 
 
 def without_order(checked: CheckedSpec, process: str, *, breaks_ties: bool = False) -> CheckedSpec | Span:
-    """Return the spec in which a process set is not `ordered`, or the location of its first error.
+    """Return the spec in which a process set is not `ordered`, or the first place that needs the order.
 
     With `breaks_ties`, an ID that follows a timestamp may still be compared, as in `(s, p) < (t, q)`.
     """
@@ -33,10 +33,19 @@ def without_order(checked: CheckedSpec, process: str, *, breaks_ties: bool = Fal
     )
     spec = replace(checked.spec, declarations=declarations)
     try:
-        return analyse(checked.source, spec, tie_breaker=process if breaks_ties else "")
+        unordered = analyse(checked.source, spec, tie_breaker=process if breaks_ties else "")
     except SpecError as error:
         return next(
             diagnostic.span
             for diagnostic in error.diagnostics
             if diagnostic.span and diagnostic.severity is Severity.ERROR
         )
+    changed = _open_orders(unordered) - _open_orders(checked)
+    return min(changed) if changed else unordered
+
+
+def _open_orders(checked: CheckedSpec) -> set[Span]:
+    """Return the places that are valid without an order, but then mean something else or depend on the network."""
+    nodes = walk_with_callees(checked.spec, checked.tables)
+    ties = {tables.choices[id(node)].span for node, tables in nodes if id(node) in tables.choices}
+    return ties | {queued.send for queued in checked.queued_sends}

@@ -32,6 +32,8 @@ class _GuardChecker:
         """Check `block`, given the first effect before it. Return the first effect on any path up to its end."""
         for node in block:
             match node:
+                case syntax.Assignments(items) if not any(self._is_state(item.root.name) for item in items):
+                    pass
                 case (
                     syntax.Assignments() | syntax.Send() | syntax.StartTimer() | syntax.StopTimer() | syntax.EmitEvent()
                     | syntax.InvokeOperation() | syntax.Respond()
@@ -52,9 +54,12 @@ class _GuardChecker:
                     effect = after
                 case syntax.Choose(_, body):
                     effect = self.walk(body, effect)
-                case syntax.Assert() | syntax.Pass() | syntax.Return() | syntax.LocalValue():
+                case syntax.Assert() | syntax.Pass() | syntax.Return() | syntax.LocalValue() | syntax.LocalVariable():
                     pass
         return effect
+
+    def _is_state(self, name: str) -> bool:
+        return self.ctx.own_variable(name) is not None or name in self.ctx.declarations.shared
 
     def helper(self, name: str, effect: Span | None) -> Span | None:
         """Like `walk`, for a call to the helper `name`."""

@@ -11,7 +11,7 @@ from typing import Literal
 from dscheck.base.record import mutable, record
 from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
-from dscheck.language.checked import Expansion, OperationUses, ProcessInfo, Tables
+from dscheck.language.checked import Expansion, OperationUses, ProcessInfo, QueuedSend, Tables
 from dscheck.language.declarations import Declarations, report_shadowing
 from dscheck.language.findings import Findings
 from dscheck.language.types import Type, Unknown
@@ -32,7 +32,8 @@ class Scope:
         body: The kind of body, if `kind` is "body".
         names_processes: Whether `Node[0]` is allowed for an unordered process set, as it is in a scenario.
         selves: The parameters and `let` names of a function that stand for the process whose body calls it.
-        is_compound: Whether a constant may be a collection, a record or a process ID.
+        is_compound: Whether a constant may use collections, records and process IDs.
+        yields_key: Whether this function is called for the key of `sorted`, `min` or `max`, which may be a tuple.
     """
 
     kind: ScopeKind
@@ -43,10 +44,11 @@ class Scope:
     names_processes: bool = False
     selves: frozenset[str] = frozenset()
     is_compound: bool = False
+    yields_key: bool = False
 
     @property
     def is_scalar_constant(self) -> bool:
-        """Sizes, bounds and scalar constants are evaluated before the processes and types exist."""
+        """Sizes, bounds and decimal constants are evaluated before the processes and types exist."""
         return self.kind == "constant" and not self.is_compound
 
     @property
@@ -67,11 +69,12 @@ PROPERTY = Scope("property", ghosts=True)
 
 @record
 class Local:
-    """A local binding. `what` describes it in error messages."""
+    """A local binding. `what` describes it in error messages, and only a `var` is assignable."""
 
     type: Type
     span: Span
     what: str
+    is_assignable: bool = False
 
 
 @mutable
@@ -104,6 +107,7 @@ class Usage:
         sends: The first location of each (message, sender process, receiver process).
         events: The first location of each (process, event label).
         signed: The message types that occur in calls to `signed`.
+        queued_sends: See `CheckedSpec`.
     """
 
     read: set[tuple[str, str]] = field(default_factory=set)
@@ -113,6 +117,7 @@ class Usage:
     events: dict[tuple[str, str], Span] = field(default_factory=dict)
     signed: set[str] = field(default_factory=set)
     operations: OperationUses = field(default_factory=OperationUses)
+    queued_sends: list[QueuedSend] = field(default_factory=list)
 
 
 @record
@@ -127,6 +132,8 @@ class Context:
         active: The stack of functions and helpers being checked, outermost first.
         call: The outermost call site, or None outside function and helper bodies.
         loop: The enclosing `for` loop in the same body, if any.
+        results: In a function with statements, collects the values that it returns.
+        choosing: The whole right side of the statement that is being checked, if that may make a choice.
     """
 
     source: SourceFile
@@ -143,6 +150,8 @@ class Context:
     active: tuple[int, ...] = ()
     call: Span | None = None
     loop: Span | None = None
+    results: list[syntax.Expression] | None = None
+    choosing: syntax.Expression | None = None
 
     def infer(self, node: syntax.Expression, expected: Type | None = None) -> Type:
         """Infer and record the type of `node`. `expected` is a hint for literals and is not enforced."""
@@ -158,11 +167,24 @@ class Context:
         """Return a copy of this context in which ghost variables may be read."""
         return replace(self, scope=replace(self.scope, ghosts=True))
 
-    def bind(self, name: syntax.Identifier, a_type: Type, what: str, advice: str = "") -> "Context":
+    def bind(
+        self, name: syntax.Identifier, a_type: Type, what: str, advice: str = "", *, is_assignable: bool = False
+    ) -> "Context":
         """Return a copy of this context with an additional local name, and report any shadowing with `advice`."""
         if self._shadows(name, advice):
             a_type = Unknown()
-        return replace(self, locals={**self.locals, name.name: Local(a_type, name.span, what)})
+        return replace(self, locals={**self.locals, name.name: Local(a_type, name.span, what, is_assignable)})
+
+    def for_value(self, value: syntax.Expression) -> "Context":
+        """Return the context for the right side of an assignment, `let` or `var`."""
+        return self if self.results is not None else replace(self, choosing=value)
+
+    def fresh_name(self, stem: str, node: syntax.Node) -> str:
+        """Return a name for the expansion of `node` that occurs nowhere in the spec."""
+        name = f"{stem}{node.span.start}"
+        while name in self.source.text:
+            name += "_"
+        return name
 
     def process(self) -> ProcessInfo | None:
         """Return the enclosing process, or None in a top-level function or property."""

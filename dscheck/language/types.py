@@ -2,6 +2,7 @@
 
 Integer ranges are not part of a static type: `0..N` depends on a constant, so the model computes the bounds later
 and checks every assignment. Enums are structural: a type is its set of values, and two enums may share a value.
+Only an `ordered` enum is nominal, since its order belongs to its declaration.
 """
 
 from dscheck.base.record import record
@@ -19,9 +20,10 @@ class Int:
 
 @record
 class Enumeration:
-    """An enum, with its values in declaration order."""
+    """An enum, with its values in declaration order. `ordered` is the name of an `ordered` enum, or empty."""
 
     literals: tuple[str, ...]
+    ordered: str = ""
 
 
 @record
@@ -129,8 +131,8 @@ def describe(a_type: Type) -> str:
             return "bool"
         case Int():
             return "int"
-        case Enumeration(literals):
-            return " | ".join(literals)
+        case Enumeration(literals, ordered):
+            return ordered or " | ".join(literals)
         case Id(process):
             return process
         case Optional(inner):

@@ -239,6 +239,14 @@ def empty_collection(domain: Domain, span: Span | None = None) -> Literal:
     return Literal(frozenset() if isinstance(domain, Set) else (), domain, span)
 
 
+COMPUTED = "computed·"
+
+
+def as_computed(value: Expression, span: Span) -> Let:
+    """Mark the result of an algorithm, so that an explanation shows its inputs instead of its steps."""
+    return Let(COMPUTED, value, Bound(COMPUTED, value.domain), value.domain, span)
+
+
 def tuple_of(items: Iterable[Expression]) -> Apply:
     """Build a tuple from its fields."""
     items = tuple(items)

@@ -39,6 +39,7 @@ from dscheck.model.lowering.faults import (
     validate_connection_resets,
 )
 from dscheck.model.lowering.happens_before import comparisons, initial_knowledge, knowledge_variables
+from dscheck.model.lowering.locals import blank_of
 from dscheck.model.lowering.pauses import pause_variables, unless_paused, with_pauses
 from dscheck.model.lowering.persistent_messages import (
     all_mailboxes,
@@ -124,7 +125,8 @@ def lower(
     definitions = [silence(lowering, rules), quiet(lowering, rules), *([stuck(rules)] if assumed else [])]
     definitions.extend(comparisons(lowering))
     lowering.definitions = {definition.name: definition.body for definition in definitions}
-    initial, hooks = _initial_values(lowering), _start_hooks(lowering)
+    hooks = _start_hooks(lowering)  # They may add cells, which need initial values.
+    initial = _initial_values(lowering)
     rules = with_pauses(lowering, rules)
     timing = has_come = None
     if deadlines:
@@ -320,6 +322,8 @@ def _initial_faults(lowering: Lowering) -> list[Effect]:
                 value = TRUE
             case "cut" | "paused":
                 value = FALSE
+            case "local":
+                value = blank_of(variable.domain)
             case "time" if lowering.expired:
                 value = FALSE
             case "kept" | "due" | "receipts":

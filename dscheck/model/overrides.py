@@ -1,6 +1,7 @@
 """Settings from a check or from `--set`, and the values of the constants under them."""
 
 from collections.abc import Iterable, Mapping
+from typing import Any, cast
 
 from dscheck.base.diagnostics import Diagnostic
 from dscheck.base.record import record
@@ -90,7 +91,7 @@ class _ConstantResolver:
                 self._settle_dependencies(expression)
                 self.values[name] = DecimalValue(evaluate_exact(expression, self.values))
                 return
-            value = self._value(expression)
+            value = self._value(expression) if override else self._declared_value(name)
             boolean = declared_type == Bool()
             if isinstance(value, bool) != boolean:
                 self.errors.append(
@@ -112,12 +113,28 @@ class _ConstantResolver:
 
     def _enum_value(self, name: str, expression: syntax.Expression, members: tuple[str, ...]) -> EnumValue:
         self._settle_dependencies(expression)
-        value = evaluate_enum(expression, self.values, members)
+        is_computed = name not in self.given and not isinstance(expression, syntax.Name)
+        value = self._computed(name) if is_computed else evaluate_enum(expression, self.values, members)
         if value is None or value not in members:
             message = f"`{name}` must be one of {', '.join(f'`{member}`' for member in members)}"
             self.errors.append(override_error("DS0502", message, self.given.get(name), expression.span))
             value = members[0]
         return EnumValue(value, members)
+
+    def _declared_value(self, name: str) -> int:
+        try:
+            return self._value(self.checked.constants[name].value)
+        except NotConstantError:
+            return cast("int", self._computed(name))
+
+    def _computed(self, name: str) -> Any:
+        """Evaluate a declaration that may use collections, process sets or functions."""
+        from dscheck.model.computed_constants import computed_value
+
+        value = self.checked.constants[name].value
+        for used in self.checked.constant_uses.get(name, ()):
+            self._settle_dependencies(syntax.Name(used, span=value.span))
+        return computed_value(self.checked, value, self.values)
 
     def _value(self, expression: syntax.Expression) -> int:
         self._settle_dependencies(expression)

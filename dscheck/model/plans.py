@@ -277,9 +277,11 @@ def constants_used(checked: CheckedSpec, given: Sequence[Override], written: syn
     """Return the constants on which `written` depends, directly or through other constants."""
     unvisited = {name: constant.value for name, constant in checked.constants.items()}
     unvisited |= {setting.name: setting.value for setting in given if setting.name in unvisited}
+    declared = unvisited.keys() - {setting.name for setting in given}
     parts = [written]
     for part in parts:  # The list grows during iteration.
-        names = (node.name for node in walk(part) if isinstance(node, syntax.Name))
+        names = [node.name for node in walk(part) if isinstance(node, syntax.Name)]
+        names += [used for name in names if name in declared for used in checked.constant_uses.get(name, ())]
         parts += [unvisited.pop(name) for name in names if name in unvisited]
     return checked.constants.keys() - unvisited.keys()
 

@@ -120,6 +120,11 @@ def as_member(value: Expression, target: Domain) -> Expression:
     return Narrow(value, target, _outside("it", target, value.span), value.span)
 
 
+def without_checks(value: Expression) -> Expression:
+    """Return an expression without the range checks around it."""
+    return without_checks(value.value) if isinstance(value, Narrow) else value
+
+
 def _outside(what: str, target: Domain, span: Span | None) -> Failure:
     return Failure("range", f"{what} would be {{value}}, outside {format_domain(target)}", span)
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from typing import Any, Literal, get_args
 
-from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, Label, SpecError
 from dscheck.base.options import setting_text
 from dscheck.base.record import record
 from dscheck.base.source import Span
@@ -323,11 +323,39 @@ class _ConfigurationBuilder:
         configuration = Configuration(
             self.constants, early=early, only=only, deadlock=deadlock, assumptions=assumptions, **network, **faults
         )
+        if errors := list(self._visible_send_orders(configuration)):
+            return None, errors
         given = {override.name: override.value for override in self.overrides}
         definitions = {name: given.get(name, node.value) for name, node in self.checked.constants.items()}
         declarations = self.checked.spec.declarations
         durations = replace(durations, constants=self.constants, definitions=definitions, declarations=declarations)
         return replace(configuration, durations=durations, parameters=self.parameters), []
+
+    def _visible_send_orders(self, configuration: Configuration) -> Iterator[Diagnostic]:
+        """Report each loop without an order whose sends to one process have one in this network."""
+        keys: tuple[str, ...]
+        if configuration.order == "fifo":
+            keys, label = ("network.order",), "this network delivers in the order of sending"
+            remedy = "use an unordered network"
+        elif configuration.full == "drop" and configuration.capacity is not None:
+            keys, label = ("network.capacity", "network.full"), "a full channel drops the messages that come last"
+            remedy = "remove `drop`"
+        else:
+            return
+        places: list[Span | None] = [option.span for key, option in declared_settings(self.checked) if key in keys]
+        places += [override.span for override in self.overrides if override.name in keys]
+        for queued in self.checked.queued_sends:
+            related = [Label(queued.loop, "the iteration order is unspecified")]
+            related += [Label(place, label) for place in places[-1:] if place is not None]
+            yield Diagnostic(
+                "DS0411",
+                "the order of these messages would be visible, but their loop has none",
+                queued.send,
+                "several iterations may send to one process",
+                tuple(related),
+                help=f"send one message with a set, loop over a list or an `ordered` set, or {remedy}",
+                note=label if places[-1:] == [None] else "",
+            )
 
     def _network(self) -> dict[str, Any]:
         settings: dict[str, Any] = {}

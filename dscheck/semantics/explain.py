@@ -13,9 +13,10 @@ from functools import cache
 from dscheck.base.explanation_errors import explanatory
 from dscheck.base.record import record
 from dscheck.base.source import Span, on_one_line
-from dscheck.model.analysis.traversal import parts_of
+from dscheck.model.analysis.traversal import free_names, parts_of
 from dscheck.model.domains import Bool, Domain, Id, Message, Value, element_of
 from dscheck.model.expressions import (
+    COMPUTED,
     Apply,
     Bound,
     Collected,
@@ -168,6 +169,8 @@ def entry_text(system: System, variable: str, indices: tuple[int, ...]) -> str:
     owners = [system.process_name(domain.process, index) for domain, index in zip(domains, indices, strict=True)]
     if not owners:
         return "due, but not yet handled" if variable == WAITING else variable
+    if declared.role == "local":
+        return variable.partition(".")[2].partition("·")[0]
     if declared.role in {"up", "paused"}:
         return f"{owners[0]} {declared.role}"
     first, dot, rest = variable.partition(".")
@@ -197,6 +200,8 @@ class _Explanation:
         match formula:
             case _ if formula.span is not None and formula.span.calls:
                 yield self._call(formula, formula.span, scope)
+            case Let(name, value) if name == COMPUTED:
+                yield from self._describe(formula, scope, tuple(self._inputs(value, scope)))
             case Connective(kind, left, right):
                 yield from self._connective(kind, left, right, scope)
             case Apply("not", (negated,)) if formula.span is not None and negated.span == formula.span:  # `not in`
@@ -372,6 +377,8 @@ class _Explanation:
                 yield from self._operand(value, scope)
             case Read():
                 yield from self._read(expression, scope)
+            case Let(name) if name == COMPUTED:
+                yield from self.reasons(expression, scope)
             case Let(name, value, body):
                 yield from self._within(name, value, scope)._operand(body, scope.bind(name, evaluate(value, scope)))
             case _ if expression.domain == Bool():
@@ -387,6 +394,21 @@ class _Explanation:
                 yield from self._operands(expression, scope)
             case _:
                 yield from self._describe(expression, scope, tuple(self._operands(expression, scope)))
+
+    def _inputs(self, computed: Expression, scope: EvaluationScope) -> Iterator[Reason]:
+        """Yield the parameters and the variables from which a function with statements or a sort computes its value."""
+        parts = parts_of(computed)
+        given = free_names(computed) & self.given.keys()
+        for part in {part.name: part for part in parts if isinstance(part, Bound) and part.name in given}.values():
+            yield from self._parameter(part, scope)
+        ages = {part.old for part in parts if isinstance(part, Read)}
+        if len(ages) > 1:
+            return  # A slot does not say in which state it was read.
+        for slot in sorted(slots_read(computed, scope)):
+            variable, indices = scope.layout.slots[slot]
+            if variable.role in _ASSIGNED_ROLES or variable.role == "local":
+                at = tuple(Literal(index, ids) for index, ids in zip(indices, variable.indices, strict=True))
+                yield from self._read(Read(variable.name, at, variable.domain, old=True in ages), scope)
 
     def _parameter(self, expression: Literal | Bound, scope: EvaluationScope) -> Iterator[Reason]:
         """Explain a function parameter by its argument. Other names are explained where they are bound."""

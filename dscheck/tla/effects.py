@@ -5,6 +5,7 @@ from dataclasses import replace
 from functools import partial
 
 from dscheck.language import syntax
+from dscheck.language.checked import OwnVariableMeaning, walk_with_callees
 from dscheck.language.clock_ticks import ticks_clock
 from dscheck.tla import formulas as tla
 from dscheck.tla import network
@@ -132,14 +133,9 @@ def hook_may_tear(context: Context, role: str, block: syntax.Block) -> bool:
 
 def _writes_durable(context: Context, role: str, block: syntax.Block) -> bool:
     declared = context.spec.processes[role].variables
-    for part in contents(block, context.spec.tables):
-        if isinstance(part, syntax.Assign):
-            target = part.target
-            while isinstance(target, syntax.Index | syntax.Attribute):
-                target = target.base
-            if isinstance(target, syntax.Name) and target.name in declared and declared[target.name].kind == "durable":
-                return True
-    return False
+    durable = {OwnVariableMeaning(role, name) for name, variable in declared.items() if variable.kind == "durable"}
+    parts = walk_with_callees(block, context.spec.tables)
+    return any(isinstance(part, syntax.Assign) and tables.name[id(part.root)] in durable for part, tables in parts)
 
 
 def kinds_sent(context: Context, block: syntax.Block) -> set[str]:

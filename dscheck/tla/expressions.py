@@ -18,7 +18,16 @@ from dscheck.tla.context import Context, Hazard, Operator, Variable
 from dscheck.tla.document import identifier
 from dscheck.tla.domains import Domain
 from dscheck.tla.features import contents, reads_process, signed_kinds
-from dscheck.tla.iteration import Iteration, ascending, element_type, is_integer, iterate, members_of, static_type
+from dscheck.tla.iteration import (
+    Iteration,
+    ascending,
+    element_type,
+    is_integer,
+    iterate,
+    members_of,
+    rank_of,
+    static_type,
+)
 from dscheck.tla.scope import ExportScope, Value, fails, failure_kinds, is_fixed
 
 WAIVED = "waived"  # the pseudo-failure of an assumption that reads a crashed process
@@ -135,6 +144,12 @@ def _translate(scope: ExportScope, node: syntax.Expression) -> Value:
             return Value(tla.conditional(test, first.text, second.text), _hull([first, second]))
         case syntax.LetBlock(values, result):
             return _let_block(scope, values, result)
+        case syntax.TupleOf(items):
+            return Value(tla.tuple_of(text_of(scope, item) for item in items))
+        case syntax.FunctionBody():
+            from dscheck.tla.functions import function_value
+
+            return function_value(scope, node)
         case _:
             raise AssertionError(f"the type checker allows no {type(node).__name__} here")
 
@@ -264,6 +279,8 @@ def _name(scope: ExportScope, node: syntax.Name) -> Value:
 
 
 def _local(scope: ExportScope, value: Value) -> Value:
+    if value.key:
+        return Value(scope.read(value.key), value.domain)
     if value.argument is None or scope.primed:
         return value
     caller, node = value.argument
@@ -466,7 +483,14 @@ def _lexicographic(
 
 
 def _field_pairs(scope: ExportScope, left: str, right: str, static: types.Type) -> list[tuple[str, str, types.Type]]:
-    """Split two ordered records into the pairs of their fields. Any other values form a single pair."""
+    """Split two ordered records or keys into the pairs of their fields. Any other values form a single pair."""
+    if isinstance(static, types.Tuple):
+        items = enumerate(static.items, start=1)
+        return [
+            pair
+            for at, item in items
+            for pair in _field_pairs(scope, f"{tla.group(left)}[{at}]", f"{tla.group(right)}[{at}]", item)
+        ]
     if not isinstance(static, types.Record):
         return [(left, right, static)]
     spec = scope.context.spec
@@ -478,6 +502,8 @@ def _field_pairs(scope: ExportScope, left: str, right: str, static: types.Type) 
 
 
 def _ordered(sign: str, left: str, right: str, static: types.Type) -> str:
+    if isinstance(static, types.Enumeration):
+        return tla.compare(rank_of(static, left), sign, rank_of(static, right))
     if not isinstance(static, types.Set | types.Empty | types.Vector):
         return tla.compare(left, sign, right)
     if sign.startswith(">"):
@@ -598,8 +624,8 @@ def _extreme(scope: ExportScope, kind: str, values: Value, element: types.Type) 
         return Value(tla.call(operator, values.text, scope.context.members(element.process)))
     if isinstance(element, types.Optional):
         scope.demand(tla.negation(tla.member(tla.NONE, values.text)), "absent")
-    if isinstance(plain(element), types.Record):
-        return Value(tla.call("Head" if kind == "min" else "Last", ascending(scope, values.text, element)))
+    if isinstance(plain(element), types.Record | types.Enumeration):
+        return Value(tla.call("Head" if kind == "min" else "Last", ascending(scope, values.text, plain(element))))
     return Value(tla.call(kind.capitalize(), values.text), domains.element_of(values.domain))
 
 
@@ -642,7 +668,7 @@ def _call(scope: ExportScope, node: syntax.Call) -> Value:
 
 
 def _enabled(scope: ExportScope, role: str, name: str, argument: syntax.Expression) -> str:
-    action, given = (argument.action, argument.arguments) if isinstance(argument, syntax.ActionCall) else (argument, ())
+    action, given = (argument.member, argument.arguments) if isinstance(argument, syntax.MemberCall) else (argument, ())
     assert isinstance(action, syntax.Attribute)
     process = text_of(scope, action.base)
     own = [process] if scope.context.self_binders(role) else []

@@ -103,7 +103,7 @@ def static_type(spec: CheckedSpec, written: syntax.Type | None) -> types.Type:
         case syntax.NamedType("bool"):
             return types.Bool()
         case syntax.NamedType(name) if name in spec.enumerations:
-            return types.Enumeration(spec.enumerations[name])
+            return types.Enumeration(spec.enumerations[name], name if name in spec.ordered_enums else "")
         case syntax.NamedType(name) if name in spec.records:
             return types.Record(name)
         case syntax.NamedType(name) if name in spec.processes:
@@ -148,12 +148,18 @@ def _key_operator(scope: ExportScope, static: types.Type) -> str:
     return context.instances[signature]
 
 
+def rank_of(enum: types.Enumeration, value: str) -> str:
+    """Return the position of an enum value: in the declaration if the enum is `ordered`, and else by the alphabet."""
+    table = enum.literals if enum.ordered else sorted(enum.literals)
+    return f"IndexOf({tla.tuple_of(map(tla.string, table))}, {value})"
+
+
 def _key(scope: ExportScope, static: types.Type, value: str) -> str:
     match static:
         case types.Bool():
             return f"<<IF {value} THEN 1 ELSE 0>>"
-        case types.Enumeration(literals):
-            return f"<<IndexOf({tla.tuple_of(map(tla.string, sorted(literals)))}, {value})>>"
+        case types.Enumeration():
+            return f"<<{rank_of(static, value)}>>"
         case types.Optional(inner):
             return rf"IF {value} = None THEN <<0>> ELSE <<1>> \o {tla.group(_key(scope, inner, value))}"
         case types.List(element):

@@ -14,7 +14,7 @@ from dscheck.tla.domains import Domain
 
 OUTBOX = "outbox"
 Store = Mapping[str, str]
-"""The values assigned so far in a step. A key is a variable `x`, an entry `x[self]`, or `OUTBOX`."""
+"""The values assigned so far in a step. A key is a variable `x`, an entry `x[self]`, a local, or `OUTBOX`."""
 
 
 @record
@@ -24,12 +24,14 @@ class Value:
     Attributes:
         argument: for a parameter in a step property, the argument and its scope; `old` evaluates that again.
         origin: for a bound name, the expression that it is the value or a member of, and the scope of that.
+        key: for an assignable local, the key under which the store has its current value.
     """
 
     text: str
     domain: Domain = domains.UNKNOWN
     argument: "tuple[ExportScope, syntax.Expression] | None" = None
     origin: "tuple[ExportScope, syntax.Expression] | None" = None
+    key: str = ""
 
 
 def read(store: Store, key: str) -> str:
@@ -105,7 +107,7 @@ class ExportScope:
 
     def read(self, key: str) -> str:
         """Return the current value of a variable or of an entry `x[self]`."""
-        return f"{key}'" if self.primed else read(self.store, key)
+        return f"{key}'" if self.primed and key not in self.store else read(self.store, key)
 
     def write(self, key: str, value: str) -> "ExportScope":
         """Return the scope after an assignment."""

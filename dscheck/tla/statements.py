@@ -97,11 +97,16 @@ class Body:
         return flow
 
     def _block(self, scope: ExportScope, block: syntax.Block) -> Flow:
-        statements: list[syntax.Statement | syntax.Assign] = []
-        for statement in block:
-            statements += statement.items if isinstance(statement, syntax.Assignments) else [statement]
-        flow = self.sequence(scope, [partial(self._statement, node=statement) for statement in statements])
+        statements = syntax.single_statements(block)
+        flow = self.sequence(scope, [partial(self._choosing, node=statement) for statement in statements])
         return _back_in(scope, flow)
+
+    def _choosing(self, scope: ExportScope, node: syntax.Statement | syntax.Assign) -> Flow:
+        """Translate a statement, after the choice among the best elements that its value may need."""
+        best = scope.tables.choices.get(id(getattr(node, "value", None)))
+        if best is None:
+            return self._statement(scope, node)
+        return _choose(scope, syntax.Choose(best, ())).then(partial(self._statement, node=node))
 
     def _statement(self, scope: ExportScope, node: syntax.Statement | syntax.Assign) -> Flow:
         match node:
@@ -115,6 +120,8 @@ class Body:
                 return Flow.of(
                     scope.bind(name.name, Value(text, value.domain, origin=(scope, expression))), *definitions
                 )
+            case syntax.LocalVariable():
+                return self._local_variable(scope, node)
             case syntax.Send(message) if scope.is_idle and message.name in self.context.features.kept:
                 return Flow((), None)
             case syntax.Send():
@@ -133,17 +140,34 @@ class Body:
             case syntax.Pass() | syntax.InvokeOperation() | syntax.Respond():
                 return Flow.of(scope)
             case syntax.Return():
-                return Flow((), Leaf(scope, returned=True))
+                return self.leave(scope, node)
             case syntax.CallHelper():
                 return _back_in(scope, self._helper(scope, node))
             case syntax.If():
                 return self._if(scope, node)
             case syntax.For():
-                return self._for(scope, node)
+                return self.for_loop(scope, node, partial(self._block, block=node.body))
             case syntax.Choose():
                 return _back_in(scope, _choose(scope, node).then(partial(self._block, block=node.body)))
             case _:
                 assert_never(node)
+
+    def leave(self, scope: ExportScope, node: syntax.Return) -> Flow:
+        """Translate a `return`."""
+        assert node.value is None, "only a function returns a value"
+        return Flow((), Leaf(scope, returned=True))
+
+    def _local_variable(self, scope: ExportScope, node: syntax.LocalVariable) -> Flow:
+        context = self.context
+        static = scope.tables.type_of[id(node)]
+        declared = expressions.domain_of(context, node.type)
+        domain = _without_ranges(context, static) if declared == domains.UNKNOWN else declared
+        signature = ("local", node.name.name, str(node.span.start))
+        if signature not in context.instances:
+            context.instances[signature] = context.document.derive(f"local_{node.name.name}")
+        key = context.instances[signature]
+        value = stored(scope, node.value, domain)
+        return self.assign(scope.bind(node.name.name, Value(key, domain, key=key)), {key: value.text})
 
     def _set_timer(self, scope: ExportScope, node: syntax.StartTimer | syntax.StopTimer) -> Flow:
         context = self.context
@@ -248,17 +272,19 @@ class Body:
         otherwise = self._block(scope.assuming(tla.negation(condition)), rest)
         return Flow(tuple(scope.hazards), Fork(condition, then, otherwise))
 
-    def _for(self, scope: ExportScope, node: syntax.For) -> Flow:
+    def for_loop(self, scope: ExportScope, node: syntax.For, iteration: Callable[[ExportScope], Flow]) -> Flow:
+        """Translate a `for`, given the translation of its body."""
         loop = iterate(scope, node.binder, translate(scope, node.binder.over))
         other_orders = ""
         if loop.order != "fixed":
             # Iterations commute, so only a running total can make a failure depend on more than which comes first.
             subtracts = any(
-                isinstance(part, syntax.Assign) and part.operator != "=" and not isinstance(part.value, syntax.SetOf)
+                isinstance(part, syntax.Assign)
+                and (part.operator != "=" or isinstance(part.value, syntax.Binary))
+                and not isinstance(part.value, syntax.SetOf)
                 for part in contents(node.body, scope.tables)
             )
             other_orders = "Reorderings" if subtracts and loop.order == "any" else "Rotations"
-        iteration = partial(self._block, block=node.body)
         inner = loop.inner.with_origin(node.binder.name.name, scope, node.binder.over)
         return self.loop(scope, inner, loop.name, loop.sequence(), iteration, other_orders)
 
@@ -359,9 +385,32 @@ def _resume(scope: ExportScope, keys: Sequence[str], outcome: Choice, *, may_fai
 
 def _back_in(outer: ExportScope, flow: Flow) -> Flow:
     """Leave the lexical scope of a block, helper or `choose`."""
-    return flow.graft(
-        lambda leaf: Flow((), Leaf(replace(leaf.scope, tables=outer.tables, locals=outer.locals), leaf.returned))
-    )
+
+    def leave(leaf: Leaf) -> Flow:
+        ended = {local.key for local in leaf.scope.locals.values()} - {local.key for local in outer.locals.values()}
+        store = {key: value for key, value in leaf.scope.store.items() if key not in ended}
+        return Flow((), Leaf(replace(leaf.scope, tables=outer.tables, locals=outer.locals, store=store), leaf.returned))
+
+    return flow.graft(leave)
+
+
+def _without_ranges(context: Context, static: types.Type) -> domains.Domain:
+    """Return the domain of a local without a declared type. Only its IDs and records have bounds."""
+    match static:
+        case types.Id(role):
+            return context.ids[role]
+        case types.Record(name):
+            return expressions.record_domain(context, name)
+        case types.Optional(inner):
+            return domains.Optional(_without_ranges(context, inner))
+        case types.Set(element):
+            return domains.Set(_without_ranges(context, element))
+        case types.List(element):
+            return domains.List(_without_ranges(context, element), None)
+        case types.Map(key, value):
+            return domains.Map(_without_ranges(context, key), _without_ranges(context, value))
+        case _:
+            return domains.UNKNOWN
 
 
 def guarded(scope: ExportScope, condition: str) -> Flow:
@@ -484,7 +533,11 @@ def _place(
         Its variable, its current value, and the function from its new value to the new value of the variable.
     """
     if isinstance(node, syntax.Name):
-        variable = expressions.variable_named(scope, node)
+        if isinstance(scope.tables.name[id(node)], meanings.LocalMeaning):
+            local = scope.locals[node.name]
+            variable = Variable(local.key, "", "", "", local.domain)
+        else:
+            variable = expressions.variable_named(scope, node)
         return variable, Value(scope.read(variable.own), variable.domain), lambda value: value
     assert isinstance(node, syntax.Index | syntax.Attribute)
     variable, base, updated = _place(scope, node.base, is_read=True)

@@ -6,10 +6,11 @@ from functools import partial
 
 from dscheck.base.record import mutable, record
 from dscheck.language import syntax
+from dscheck.language.checked import makes_choice, walk_with_callees
 from dscheck.tla import effects
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context
-from dscheck.tla.features import contents, signed_kinds
+from dscheck.tla.features import signed_kinds
 from dscheck.tla.flow import Flow
 from dscheck.tla.scope import ExportScope
 from dscheck.tla.statements import Body
@@ -170,6 +171,6 @@ def define_step(
     else:
         may_tear = context.settings.torn and role in context.features.crashing
     torn = define(f"{name}_torn", entry, effects.run_torn, "The same step, interrupted by a crash.") if may_tear else ""
-    chooses = any(isinstance(part, syntax.Choose) for part in contents(node.body, context.spec.tables))
+    chooses = any(makes_choice(*part) for part in walk_with_callees(node.body, context.spec.tables))
     sends_kept = bool(kinds.intersection(context.features.kept))
     return ExportedStep(name, torn, not (chooses or torn or (sends_kept and context.has("losses"))), sends_kept)

@@ -57,7 +57,7 @@ ADDED = {
     "const K = K + 1": ["DS0214"],
     "const K = L\nconst L = f(1)\ndef f(x) = K": ["DS0214"],
     "const K = none": ["DS0217"],
-    "const K = len(Node)": ["DS0217"],
+    "const K = len(Node)": [],
     "const K = 3 in 2..4": [],
     "const K = ON in 2..4": ["DS0301"],
     "process Q[ON]:\n    action go:\n        pass": ["DS0301"],

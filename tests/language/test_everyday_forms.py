@@ -111,7 +111,6 @@ def test_the_oracle_and_the_formatter_agree(name):
         ("for q in s:\n    put(m[q])", "DS0411"),
         ("for q in s:\n    if q in m:\n        put(1)\n    else:\n        put(2)", "DS0411"),
         ("for q in s:\n    let y = m[q]\n    x = y", "DS0411"),
-        ("for q in s:\n    tell(self)", "DS0411"),
         ("for q in others:\n    if size() == 0:\n        s += {q}", "DS0411"),
         *(
             (f"if g > 0:\n    g = 1\nelse:\n    {effect}", "DS0218")
@@ -133,16 +132,15 @@ def test_errors_in_bodies(body, expected):
         ("enum A = u | w\nenum B = u | z\nconst C = u", "const C = u in NAME"),
         ("enum A = u | w\nconst C = u\ncheck c: C = 1 expect holds", "DS0301"),
         ("enum A = Noop | Put(v: 0..1)", "record Command("),
-        ("invariant i: size() > 0", "top level"),
+        ("invariant i: size() > 0", "p.size("),
         ("def f(a) = let b = a in b", "needs its own line"),
-        ("def f(a):\n    let b = a\n    return b", "end the line after `=`"),
+        ("def f(a):\n    let b = a", "end each path with `return e`"),
         ("def f(a) =\n    let b = a\n    return b", "its last line is its value"),
         ("def f(a) =\n    let b = a", "last line"),
         ("def f(a) =\n    let a = 1\n    a", "DS0203"),
         ("def f(a) =\n    let b = b\n    b", "DS0201"),
         ("def f(a) =\n    let self = 1\n    a", "DS0115"),
         ("def f(a) =\n    let b = f(a)\n    b", "DS0215"),
-        ("const C = len(R)", "DS0201"),
         ("record S(at: stamp?)\ninvariant i: len(S) > 0", "infinitely many"),
     ],
 )

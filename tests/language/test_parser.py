@@ -172,7 +172,10 @@ def test_every_node_of_the_syntax_can_be_written() -> None:
         syntax.Declaration, syntax.Member, syntax.Statement, syntax.Type, syntax.Expression, syntax.Expectation,
         syntax.ScheduleLine, syntax.TimingLine, syntax.LaneEvent,
     )  # fmt: skip
-    expected = {kind for union in unions for kind in union.__args__} - {syntax.Scaled}  # The analysis makes it.
+    expected = {kind for union in unions for kind in union.__args__} - {
+        syntax.Scaled,
+        syntax.SortKey,
+    }  # The analysis makes them.
     text = EVERYTHING.replace(
         "final: quiet",
         'final: forall p in Node: (p, -1) < ({}, [1]) iff {1: 2} == {k: "v" for k in [j for j in {3} if true]} if true '
@@ -180,7 +183,8 @@ def test_every_node_of_the_syntax_can_be_written() -> None:
         "type Small = 0..1\nprocess Client:\n    action go:\n        let x = max(s, default = 0)\n"
         '        invoke read\n        respond read with x\nlinearizable h: register\nrefines r "a.dsc":\n    x = 1\n'
         "scenario once:\n    Client go\nprogress stays: always enabled(Client.go())\n"
-        "def twice(n) =\n    let m = n\n    m + n\n",
+        "def twice(n) =\n    let m = n\n    m + n\n"
+        "def least(l):\n    var x = min(l, key = lambda e: e)\n    return x\n",
     )
     rules = 'event done = "done"\nrule soon: forall e in done: elapsed(e) < 5s\n'
     found = {type(node) for file in (text, rules) for node in nodes(parse_text(file))}

@@ -1,16 +1,12 @@
 """A form that was guessed from Python is refused with its repair, and the repair compiles."""
 
-import re
-from itertools import product
 from textwrap import indent
 
 import pytest
 
 from dscheck.base.diagnostics import SpecError
-from dscheck.base.options import CheckOptions
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.pipeline import check_text
 
 FRAME = """protocol P
 const N = 2
@@ -30,7 +26,6 @@ process Node[2] ordered:
     on timeout t: pass
     on Ping: pass
 """
-BEST = "choose x in {y for y in m if m[y] == min(m[z] for z in m)}: n = x"
 
 # Each row has the wrong form, a part of the advice, and the corrected form.
 STATEMENTS = [
@@ -67,8 +62,8 @@ STATEMENTS = [
     ("l += s", "[x for x in s]", "l += [x for x in s]"),
     ("m = dict()", "`{}`", "m = {}"),
     ("l = list(s)", "[x for x in s]", "l = [x for x in s]"),
-    ("l = sorted(s)", "[x for x in s]", "l = [x for x in s]"),
-    ("l.sort()", "keeps equal", "n = min(x for x in l if count(y in l if y <= x) > 0)"),
+    ("l = sort(l)", "`sorted(l)`", "l = sorted(l)"),
+    ("l.sort()", "`l = sorted(l)`", "l = sorted(l)"),
     ("l = reversed(l)", "[l[len(l) - i] for i in 1..len(l)]", "l = [l[len(l) - i] for i in 1..len(l)]"),
     ("l = [0] * N", "[x for i in 1..N]", "l = [0 for i in 1..N]"),
     ("n = int(b)", "1 if b else 0", "n = 1 if b else 0"),
@@ -88,8 +83,8 @@ STATEMENTS = [
     ("n = 2 ** n", "[1, 2, 4, 8][n]", "n = [1, 2, 4, 8][n]"),
     ("n, b = 1, true", "`a = 1, b = 2`", "n = 1, b = true"),
     ("n = self.id", "`self`", "n = self"),
-    ("n = min(m, key=lambda k: m[k])", "choose x in {", BEST),
-    ("n = min(m, key=m.get)", "choose x in {", BEST),
+    ("n = min(m, key=m.get)", "key = lambda x:", "n = min(m, key=lambda k: m[k])"),
+    ("let f = lambda x: x", "only as a `key`", "n = min(l, key = lambda x: x)"),
     ("choose x in s\nn = x", "`choose x in s:`", "choose x in s:\n    n = x"),
     ("while n in s: n += 1", "`for i in 1..N:`", "for i in 1..N:\n    if n in s: n += 1"),
     ("for i in s:\n    break", "default = none", "let first = min(i for i in s if i > n, default = none)"),
@@ -123,9 +118,8 @@ MEMBERS = [
     ("var v = 0", "var n: 0..3 = 0", "var v: 0..3 = 0"),
     ("var v: bool", "var n: 0..3 = 0", "var v: bool = false"),
     ("def f(v) -> bool:\n    return v", "def ready(t) = …", "def f(v) = v"),
-    ("def f(v) =\n    if v:\n        1", "a if c else b", "def f(v) = 1 if v else 0"),
+    ("def f(v) =\n    if v:\n        1", "`def f(x):`", "def f(v):\n    if v:\n        return 1\n    return 0"),
     ("def f(v) = n += v", "`def advance(): last += 1`", "def f(v): n += v"),
-    ("def f(v):\n    return (v, 1) >= (n, 0)", "without `return`", "def f(v) = (v, 1) >= (n, 0)"),
     ("action a(p: Node): pass", "peer in Node", "action a(p in Node): pass"),
     ("action a for p in Node: pass", "(peer in Node)", "action a(p in Node): pass"),
     ("on Vote(true): pass", "when v ==", "on Vote(v) when v == true: pass"),
@@ -135,7 +129,6 @@ MEMBERS = [
     ("on Raise(low): pass", "when v ==", "on Raise(v) when v == low: pass"),
     ("on Vote(yes: bool): pass", "on Vote(yes):", "on Vote(yes): pass"),
 ]
-RANK = "def rank(v) = {low: 0, high: 1}[v]"
 DECLARATIONS = [
     ("invariant i for p in Node: p.b", "`forall p in Node:`", "invariant i: forall p in Node: p.b"),
     ("step i for p in Node: old(p.b)", "`forall p in Node:`", "step i: forall p in Node: old(p.b)"),
@@ -143,13 +136,17 @@ DECLARATIONS = [
     ("reachable i for p in Node: p.b", "`exists p in Node:`", "reachable i: exists p in Node: p.b"),
     ("bound i for k in 0..2: sent(Ping) <= k", "sweeps", "const K = 0\nbound i: sent(Ping) <= K"),
     ("def f(a, x) = a + x\nfinal: fold(f, 0, [1]) > 0", "`sum`", "final: sum(x for x in [1]) > 0"),
-    ("const K = len(Node) / 2 + 1", "use `N` here", "const K = N / 2 + 1"),
+    ("type K = 0..len(Node)", "use `N` here", "type K = 0..N"),
     ("invariant i: len(in_flight(Ping)) <= 2", "sent(M) - delivered(M)", "bound i: sent(Ping) - delivered(Ping) <= 2"),
     ("const K: int = 3", "const N = 3", "const K = 3"),
     ("check c: expect violates final", "expect deadlock", "check c: expect deadlock"),
     ("enum E: x | y", "= red | green", "enum E = x | y"),
     ("message M(view: dict[Node, Level])", "map[K, V]", "message M(view: map[Node, Level])"),
-    ("invariant i: Node[0].e < high", RANK, f"{RANK}\ninvariant i: rank(Node[0].e) < rank(high)"),
+    (
+        "invariant i: Node[0].e < high",
+        "low | high ordered",
+        "enum Rank = poor | rich ordered\ninvariant i: poor < rich",
+    ),
     ("invariant i:\n    true\n    and true", "end it with an operator", "invariant i:\n    true and\n    true"),
 ]
 ROWS = [
@@ -199,18 +196,6 @@ def test_the_error_gives_a_repair_that_compiles(wrong, advice, right):
 )
 def test_no_fix_is_offered_that_would_compile_with_another_meaning(wrong):
     assert [error.fix for error in errors_of(wrong)] == [None]
-
-
-@pytest.mark.second_tier
-def test_the_advice_for_sorted_keeps_equal_elements():
-    (error,) = errors_of("    action go: l = sorted(l)")
-    element, whole, *_ = re.findall(r"`((?:min|\[…)[^`]*)`", error.help)
-    lists = product(range(3), repeat=3)
-    claims = " and ".join(f"ascending({list(items)}) == {sorted(items)}" for items in lists)
-    function = f"def ascending(l) = {whole.replace('…', element)}"
-    text = f"protocol P\nprocess Node:\n    action go: pass\n{function}\ninvariant i: {claims}\n"
-    (check,) = check_text(text, CheckOptions()).checks
-    assert check.outcome == "holds"
 
 
 @pytest.mark.parametrize(("rest", "is_offered"), [("", True), ("\n        n = = =", False)])

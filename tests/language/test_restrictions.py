@@ -158,7 +158,7 @@ LOOPS = {
     "for q in others:\n    if not b:\n        b = true": False,
     "for q in others:\n    friend = q": False,
     "for q in others:\n    nodes += [q]": False,
-    "for q in others:\n    send Go(1) to self": False,
+    "for q in others:\n    send Go(1) to self": True,
     "for q in others:\n    start t": True,
     "for q in others:\n    start t\n    stop t": False,
     "for q in others:\n    if not running(t):\n        start t": False,

@@ -205,9 +205,9 @@ def _resolve_named_field(word: str, span: Span, call: object, outline: tuple[Sym
 
 
 def _local_values(node: object, span: Span) -> Iterator[tuple[str, Span]]:
-    """Yield the names of the `let` statements directly inside `node` that precede `span`, nearest first."""
+    """Yield the names of the `let` and `var` statements directly inside `node` that precede `span`, nearest first."""
     for child in reversed(list(children(node))):
-        if isinstance(child, syntax.LocalValue) and child.span.start <= span.start:
+        if isinstance(child, syntax.LocalValue | syntax.LocalVariable) and child.span.start <= span.start:
             yield child.name.name, child.name.span
 
 
@@ -230,6 +230,8 @@ def _bound_names(node: object) -> Iterator[tuple[str, Span]]:
             | syntax.Timeout(index=syntax.Identifier() as index)
         ):
             names = [index]
+        case syntax.Lambda():
+            names = [node.name]
         case syntax.Aggregate():
             names = [generator.binder.name for generator in node.generators]
         case syntax.Handler():
@@ -261,7 +263,7 @@ def _lookup_order(outline: tuple[Symbol, ...], inside: str) -> Iterator[tuple[Sy
 def _resolve_attribute(
     parsed: ParsedDocument, word: str, span: Span, node: syntax.Attribute, outline: tuple[Symbol, ...]
 ) -> ResolvedName | None:
-    """Resolve an attribute to a process variable or a record field."""
+    """Resolve an attribute to a member of a process or a record field."""
     meanings = [tables.attribute[id(node)] for tables in parsed.tables if id(node) in tables.attribute]
     match meanings[0] if meanings else None:
         case RemoteVariableMeaning(process, name):
@@ -278,7 +280,8 @@ def _resolve_attribute(
         for symbol in outline
         if symbol.name in owners
         for member in symbol.inner
-        if member.name == word and member.kind in ("variable", "timer", "field", *["action"] * (not meanings))
+        if member.name == word
+        and member.kind in ("variable", "timer", "field", *["action", "function"] * (not meanings))
     ]
     if len(candidates) != 1:  # without types, several processes may have a variable of that name
         return None

@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 
+from dscheck.engines.parameterized.computation import refuse_computation
 from dscheck.engines.parameterized.constants import OpenConstants
 from dscheck.engines.parameterized.encodings import Encoding, encodings
 from dscheck.engines.parameterized.logic import Untranslatable
@@ -34,6 +35,8 @@ def translations(
     given = {name: constant.value for name, constant in lowering.checked.constants.items()}
     given |= {override.name: override.value for override in overrides if override.name in given}
     constants = OpenConstants(lowering, least, given)
+    declared = given.keys() - least.keys() - {override.name for override in overrides}
+    refuse_computation(lowering.checked, sorted(declared), constants.open)
     _refuse_open_budgets(constants, overrides)
     _refuse_implied_recoveries(constants, overrides)
     down_limits = _down_limits(constants, overrides)

@@ -58,6 +58,8 @@ def declaration_lines(declaration: syntax.Declaration) -> Iterator[Line]:
             yield from _inner(inner)
         case syntax.Function(body=syntax.LetBlock() as block):
             yield from _let_block(block, 1)
+        case syntax.Function(body=syntax.FunctionBody(statements)):
+            yield from _block(statements, 1)
         case syntax.Refines(mappings=mappings):
             yield from _inner(mappings)
         case syntax.Scenario(lines=steps):
@@ -96,11 +98,15 @@ def _property(declaration: Property) -> Iterator[Line]:
 
 
 def _member(member: syntax.Member, *, first: bool) -> Iterator[Line]:
-    simple = isinstance(member, syntax.Clock | syntax.Timer | syntax.Variable | syntax.Function)
-    yield Line(1, format_node(member), member.span.start, "none" if first else "kept" if simple else "one")
-    if not isinstance(member, syntax.Clock | syntax.Timer | syntax.Variable | syntax.Function):
-        yield from _block(member.body, 2)
-    elif isinstance(member, syntax.Function) and isinstance(member.body, syntax.LetBlock):
+    statements: syntax.Block = ()
+    match member:
+        case syntax.Function(body=syntax.FunctionBody() as body):
+            statements = body.statements
+        case syntax.Action() | syntax.Handler() | syntax.Hook() | syntax.Timeout() | syntax.Helper():
+            statements = member.body
+    yield Line(1, format_node(member), member.span.start, "none" if first else "one" if statements else "kept")
+    yield from _block(statements, 2)
+    if isinstance(member, syntax.Function) and isinstance(member.body, syntax.LetBlock):
         yield from _let_block(member.body, 2)
 
 

@@ -140,9 +140,13 @@ def _format_bare(expression: syntax.Expression) -> tuple[str, int]:
             return f"{word} {text if is_bare or precedence == ATOM else f'({text})'}", QUANTIFIER
         case syntax.Temporal():
             return f"({format_formula(expression)})", ATOM
-        case syntax.ActionCall(action, arguments):
-            return f"{format_expression(action)}({format_arguments(arguments)})", ATOM
-        case syntax.LetBlock():
+        case syntax.MemberCall(member, arguments):
+            return f"{format_expression(member)}({format_arguments(arguments)})", ATOM
+        case syntax.Lambda(name, body):
+            return f"lambda {name.name}: {format_expression(body)}", QUANTIFIER
+        case syntax.SortKey(value):
+            return _format_bare(value)
+        case syntax.LetBlock() | syntax.FunctionBody():
             raise AssertionError("the lines of a function are formatted one by one")
         case _:
             assert_never(expression)

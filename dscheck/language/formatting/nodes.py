@@ -100,7 +100,8 @@ def _header(node: syntax.Check | syntax.Scenario, *constraints: syntax.Constrain
 
 
 def _variable(node: syntax.Variable) -> str:
-    return fill(f"{{kind:· }}var {{name}}: {{type}} {'in' if node.several else '='} {{initial}}", node)
+    declared = "" if isinstance(node.type, syntax.OmittedType) else ": {type}"
+    return fill(f"{{kind:· }}var {{name}}{declared} {'in' if node.several else '='} {{initial}}", node)
 
 
 def _shared(node: syntax.SharedVariable) -> str:
@@ -126,7 +127,13 @@ def _is_plain(threshold: syntax.Expression) -> bool:
     return isinstance(threshold, syntax.Name | syntax.Number) and threshold != syntax.Name("timeout")
 
 
+def _enum(node: syntax.EnumType) -> str:
+    return f"enum {node.name.name} = {_names(node.literals, ' | ')}{' ordered' if node.ordered else ''}"
+
+
 def _function(node: syntax.Function) -> str:
+    if isinstance(node.body, syntax.FunctionBody):
+        return fill("def {name}({parameters}):", node)
     return fill("def {name}({parameters}) =" + ("" if isinstance(node.body, syntax.LetBlock) else " {body}"), node)
 
 
@@ -164,7 +171,7 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.Constant: _constant,
     syntax.EventTemplate: _either("is_optional", "optional ", "", 'event {name}{text: = "·"}{fields: ·}'),
     syntax.EventFields: 'as "{text}"',
-    syntax.EnumType: lambda node: f"enum {node.name.name} = {_names(node.literals, ' | ')}",
+    syntax.EnumType: _enum,
     syntax.RecordType: _either("ordered", "record {name}({fields}) ordered", "record {name}({fields})"),
     syntax.TypeAlias: "type {name} = {type}",
     syntax.Messages: "message {items}",
@@ -217,10 +224,11 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.Defer: "defer",
     syntax.CallHelper: "{helper}({arguments})",
     syntax.LocalValue: "let {name} = {value}",
+    syntax.LocalVariable: "var {name}{type:: ·} = {value}",
     syntax.InvokeOperation: "invoke {operation}{arguments:(·)}",
     syntax.Respond: _either("failed", "respond {operation} failed", "respond {operation}{result: with ·}"),
     syntax.Pass: "pass",
-    syntax.Return: "return",
+    syntax.Return: "return{value: ·}",
     syntax.For: lambda node: f"for {format_binders(tuple(loop.binder for loop in joined_loops(node)))}:",
     syntax.Choose: _either("by_chance", "choose {binder} by chance:", "choose {binder}:"),
     # schedules and timing blocks
@@ -250,6 +258,7 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.SweptSet: lambda node: _text(syntax.SetOf(node.items), QUANTIFIER),
     # types
     syntax.NamedType: "{name}",
+    syntax.OmittedType: "{name}",
     syntax.RangeType: "{low}..{high}",
     syntax.InlineEnum: lambda node: _names(node.literals, " | "),
     syntax.OptionalType: "{inner}?",

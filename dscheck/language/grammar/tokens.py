@@ -23,6 +23,7 @@ TERMINAL_SPELLINGS = {"ASSIGN": ("=", "+=", "-="), "COMPARE": ("==", "!=", "<=",
 _LINE_TEXT = re.compile(r"[ \t]*(?!(?:expect|refused|given)\b)([^\s#](?:[^\n#]*[^\s#])?)")
 _FAIR_TIMEOUT = re.compile(r"[ \t]*(?:strong[ \t]+)?fair[ \t]+on[ \t]+(?P<word>timeout)[ \t]+(?P<name>\w+)")
 _UNIT = re.compile(r"[A-Za-z]\w*", re.ASCII)
+_LOOKAHEAD = 80  # characters
 _TEMPORAL_WORDS = ("always", "eventually")
 # Evidence that a word is a name: a declaration, a binder, a membership test or an enum value.
 _DECLARATION = (
@@ -103,6 +104,7 @@ def tokens(
                         and _next_token_fits(text, start, end, terminals, parser.accepted_after("NAME"))
                         and (not is_progress or lexeme in _declared_temporal_words(text))
                     )
+                    or (lexeme == "return" and "NAME" in accepted and _is_named_return(text, start))
                     or (lexeme == "timeout" and _is_quorum_size(text, start - len(lexeme)))
                 ):
                     kind = "NAME"
@@ -124,6 +126,12 @@ def _is_quorum_size(text: str, offset: int) -> bool:
     if handler is None or handler.start("word") != offset or not re.search(r"(?m)^const\s+timeout\b", text):
         return False
     return not re.search(rf"(?m)^\s+timer\s+{handler['name']}\b", text)
+
+
+def _is_named_return(text: str, end: int) -> bool:
+    """Return whether the `return` that ends at `end` is a helper or variable of the spec, as in `return(x)`."""
+    is_applied = text[end : end + _LOOKAHEAD].lstrip(" \t").startswith(("(", "["))
+    return is_applied and re.search(r"(?m)^[\w \t]*\b(?:def|var)\s+return\b", text) is not None
 
 
 @lru_cache(maxsize=1)

@@ -25,18 +25,21 @@ from dscheck.language.grammar.node_builders import (
     span_of,
 )
 from dscheck.language.grammar.trees import RejectedError, Token, Tree
-from dscheck.language.syntax.traversal import is_temporal
+from dscheck.language.syntax.traversal import is_temporal, walk
 
 
 def declaration(tree: Tree) -> syntax.Declaration:
     """Convert the parse tree of a declaration.
 
     Raises:
-        RejectedError: A number is too long, a budget lacks `up to`, a `for` binds several names, or the scope in a
-            temporal formula is unclear.
+        RejectedError: A number is too long, a budget lacks `up to`, a `for` binds several names, the scope in a
+            temporal formula is unclear, or a helper is outside a process.
         DepthError: A `for` has too many binders.
     """
-    return cast(syntax.Declaration, _node(tree))
+    node = _node(tree)
+    if isinstance(node, syntax.Helper):
+        raise RejectedError("helper", node.name.span)
+    return cast(syntax.Declaration, node)
 
 
 def _node(tree: Tree | None) -> Any:
@@ -82,11 +85,30 @@ def _generators(clauses: list[Tree]) -> tuple[syntax.Generator, ...]:
     return tuple(generators)
 
 
-def _aggregate(tree: Tree) -> syntax.Aggregate:
-    gatherer, element, *clauses = children_of(tree)
-    default = clauses.pop() if clauses[-1].data == "named_argument" else None
-    kind: Any = only_child(str)(gatherer)
-    return syntax.Aggregate(kind, _node(element), _generators(clauses), _node(default), span=span_of(tree))
+def _aggregate(tree: Tree) -> syntax.Aggregate | syntax.Call:
+    """Convert a call with generators. For `sorted`, and with a key, they stand for a list comprehension."""
+    gatherer, head, *rest = children_of(tree)
+    clauses = [clause for clause in rest if clause.data != "named_argument"]
+    options = [_node(option) for option in rest[len(clauses) :]]
+    function = only_child(identifier)(gatherer)
+    element, generators = _node(head), _generators(clauses)
+    has_key = any(option.name.name == "key" for option in options)
+    if function.name != "sorted" and len(options) <= 1 and not has_key:
+        return syntax.Aggregate(function.name, element, generators, next(iter(options), None), span=span_of(tree))
+    first, *more = generators
+    span = Span(head.start_pos, clauses[-1].end_pos)
+    items = syntax.Comprehension("list", element, first.binder, first.condition, tuple(more), span=span)
+    return syntax.Call(function, (items, *options), span=span_of(tree))
+
+
+def _helper(tree: Tree) -> syntax.Helper | syntax.Function:
+    """Convert a `def` with statements, which is a function if it returns a value."""
+    name, parameters, block = children_of(tree)
+    head, statements = (identifier(name), _node(parameters)), _node(block)
+    if not any(isinstance(node, syntax.Return) and node.value is not None for node in walk(statements)):
+        return syntax.Helper(*head, statements, span=span_of(tree))
+    body = syntax.FunctionBody(statements, span=statements[0].span.to(statements[-1].span))
+    return syntax.Function(*head, body, span=span_of(tree))
 
 
 def _for(tree: Tree) -> syntax.For:
@@ -140,8 +162,9 @@ def _if(tree: Tree) -> syntax.If:
 def _variable(kind: Literal["", "durable", "ghost"]) -> Builder:
     def make(tree: Tree) -> syntax.Variable:
         name, declared, initial = children_of(tree)
+        of = _node(declared) or syntax.OmittedType("bool", span=Span(name.end_pos, name.end_pos))
         several = initial.data == "initial_choice"
-        return syntax.Variable(kind, identifier(name), _node(declared), _node(initial), several, span=span_of(tree))
+        return syntax.Variable(kind, identifier(name), of, _node(initial), several, span=span_of(tree))
 
     return make
 
@@ -191,10 +214,10 @@ def _connective(tree: Tree) -> syntax.Binary:
     return syntax.Binary(tree.data, _node(left), _node(right), span=span_of(tree))
 
 
-def _action_call(tree: Tree) -> syntax.ActionCall:
+def _member_call(tree: Tree) -> syntax.MemberCall:
     process, name, arguments = children_of(tree)
-    action = syntax.Attribute(_node(process), identifier(name), span=Span(tree.start_pos, name.end_pos))
-    return syntax.ActionCall(action, _node(arguments), span=span_of(tree))
+    member = syntax.Attribute(_node(process), identifier(name), span=Span(tree.start_pos, name.end_pos))
+    return syntax.MemberCall(member, _node(arguments), span=span_of(tree))
 
 
 def _receipt(tree: Tree) -> syntax.ReceivingEvent:
@@ -337,13 +360,13 @@ BUILDERS: dict[str, Builder] = {
     **dict.fromkeys(("guard", "initial", "initial_choice", "else", "filter"), only_child(_node)),
     **dict.fromkeys(("modifier", "clock_kind", "hook_event", "query_kind"), only_child(str)),
     **dict.fromkeys(("parameters", "body", "schedules_body", "interval", "arguments", "pair"), every_child(_node)),
-    **dict.fromkeys(("key", "names_bound"), every_child(identifier)),
+    **dict.fromkeys(("key", "names_bound", "enum_values"), every_child(identifier)),
     **dict.fromkeys(("when_full", "policy", "field_name", "each"), only_child(identifier)),
     **dict.fromkeys(("names", "fields", "record_fields", "call_arguments", "with_settings"), every_child(_node)),
     # declarations
     "protocol": build(syntax.Protocol, identifier, quoted),
     "constant": _constant,
-    "enumeration": build(syntax.EnumType, identifier, [identifier]),
+    "enumeration": build(syntax.EnumType, identifier, _node, bool),
     "record": build(syntax.RecordType, identifier, _node, bool),
     "alias": build(syntax.TypeAlias, identifier, _node),
     "messages": build(syntax.Messages, [_node]),
@@ -411,7 +434,7 @@ BUILDERS: dict[str, Builder] = {
     "handler": _handler,
     "hook": build(syntax.Hook, _node, _node),
     "timeout": _timeout,
-    "helper": build(syntax.Helper, identifier, _node, _node),
+    "helper": _helper,
     # statements
     "assignments": build(syntax.Assignments, [_node]),
     "assignment": build(syntax.Assign, _node, str, _node),
@@ -429,7 +452,8 @@ BUILDERS: dict[str, Builder] = {
     "respond": build(syntax.Respond, identifier, _node, False),
     "respond_failed": build(syntax.Respond, identifier, None, True),
     "pass": build(syntax.Pass),
-    "return": build(syntax.Return),
+    "return": build(syntax.Return, _node),
+    "local_variable": build(syntax.LocalVariable, identifier, _node, _node),
     "if": _if,
     "for": _for,
     "choose": build(syntax.Choose, _binder, _node),
@@ -506,8 +530,8 @@ BUILDERS: dict[str, Builder] = {
     "interval_set": build(syntax.Interval, _node, ..., _node),
     "call": build(syntax.Call, identifier, _node),
     "call_gatherer": build(syntax.Call, only_child(identifier), _node),
-    "call_enabled": build(syntax.Call, only_child(identifier), [_node]),
-    "action_call": _action_call,
+    "member_call": _member_call,
+    "lambda": build(syntax.Lambda, identifier, _node),
     "aggregate": _aggregate,
     "let_block": _let_block,
     "named_argument": build(syntax.NamedArgument, identifier, _node),

@@ -56,13 +56,14 @@ class RejectedError(Exception):
     """A construct that the grammar accepts but the language does not.
 
     Attributes:
-        reason: `digits` for an overlong number, `amount` for a budget without `up to`, `names` for a `for`
+        reason: `digits` for an overlong number, `amount` for a budget without `up to`, `helper` for a helper
+            outside a process, `names` for a `for`
             that binds several names, `scope` for a temporal operator whose operand is unclear, or `within` for a
             time limit on a general temporal formula.
         span: The offending text.
     """
 
-    def __init__(self, reason: Literal["digits", "amount", "names", "scope", "within"], span: Span) -> None:
+    def __init__(self, reason: Literal["digits", "amount", "helper", "names", "scope", "within"], span: Span) -> None:
         super().__init__(f"{reason} at offset {span.start}")
         self.reason = reason
         self.span = span

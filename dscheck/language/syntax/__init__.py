@@ -7,11 +7,11 @@
                 | Linearizable | Scenario | TemporalProperty | EventTemplate | Rule
     member      = Clock | Timer | Variable | Action | Handler | Hook | Timeout | Helper | Function
     statement   = Assignments | Send | StartTimer | StopTimer | EmitEvent | Assert | Require | Defer | CallHelper
-                | Pass | Return | If | For | Choose | LocalValue | InvokeOperation | Respond
+                | Pass | Return | If | For | Choose | LocalValue | LocalVariable | InvokeOperation | Respond
     expression  = Number | Decimal | Placeholder | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf
                 | Interval | MapOf | ListOf | Comprehension | MapComprehension | Quantifier | EventQuantifier | Count
                 | Aggregate | Binary | Comparison | EventOrder | Unary | IfElse | NamedArgument | Temporal
-                | ActionCall | LetBlock | Quantity | Scaled
+                | MemberCall | LetBlock | Quantity | Scaled | Lambda | SortKey | FunctionBody
     type        = NamedType | RangeType | InlineEnum | OptionalType | SetType | MapType | ListType | VectorType
 
 The lines of schedules and timing blocks are in `syntax.blocks`.
@@ -63,10 +63,11 @@ class Constant(Node):
 
 @record
 class EnumType(Node):
-    """`enum Colour = red | green`"""
+    """`enum Colour = red | green`. The values of an `ordered` enum ascend as they are declared."""
 
     name: Identifier
     literals: tuple[Identifier, ...]
+    ordered: bool = False
 
 
 @record

@@ -1,10 +1,13 @@
 """Syntax nodes for expressions and types."""
 
 from dataclasses import field
-from typing import Literal
+from typing import TYPE_CHECKING, Literal
 
 from dscheck.base.record import record
 from dscheck.base.source import Span
+
+if TYPE_CHECKING:
+    from dscheck.language.syntax.statements import Block
 
 NOWHERE = Span(0, 0)
 
@@ -124,9 +127,24 @@ class ConstantUse(Call):
 
 @record
 class NamedArgument(Node):
-    """`term = 1` in a record or message, or `default = 0` in `min` and `max`"""
+    """`term = 1` in a record or message, or an option of `sorted`, `min` or `max`, such as `default = 0`"""
 
     name: Identifier
+    value: "Expression"
+
+
+@record
+class Lambda(Node):
+    """`lambda e: e.term`, as the `key` of `sorted`, `min` or `max`"""
+
+    name: Identifier
+    body: "Expression"
+
+
+@record
+class SortKey(Node):
+    """What the analysis makes of the body of a `key`, which may be a tuple and must not be `none`"""
+
     value: "Expression"
 
 
@@ -150,6 +168,13 @@ class Interval(Node):
 
     low: "Expression"
     high: "Expression"
+
+
+@record
+class Positions(Interval):
+    """`0..len(items) - 1`, where the analysis iterates over a list whose length may have no bound"""
+
+    items: "Expression"
 
 
 @record
@@ -298,10 +323,10 @@ class Temporal(Node):
 
 
 @record
-class ActionCall(Node):
-    """`p.serve(q)`, as the argument of `enabled`"""
+class MemberCall(Node):
+    """`p.rights(1)`, a function of a process in a property, or `p.serve(q)`, an action in `enabled`"""
 
-    action: Attribute
+    member: Attribute
     arguments: tuple["Expression", ...]
 
 
@@ -321,10 +346,18 @@ class LetBlock(Node):
     result: "Expression"
 
 
+@record
+class FunctionBody(Node):
+    """The statements of `def f(a):`, of which every path ends in `return e`"""
+
+    statements: "Block"
+
+
 Expression = (
     Number | Decimal | Placeholder | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf | Interval | MapOf
     | ListOf | Comprehension | MapComprehension | Quantifier | EventQuantifier | Count | Aggregate | Binary | Comparison
-    | EventOrder | Unary | IfElse | NamedArgument | Temporal | ActionCall | LetBlock | Quantity | Scaled
+    | EventOrder | Unary | IfElse | NamedArgument | Temporal | MemberCall | LetBlock | Quantity | Scaled
+    | Lambda | SortKey | FunctionBody
 )  # fmt: skip
 
 
@@ -336,6 +369,11 @@ class NamedType(Node):
     """`bool`, `int`, `stamp`, a process, an enum, a record, a type alias"""
 
     name: str
+
+
+@record
+class OmittedType(NamedType):
+    """The type `bool` that `var done = false` omits"""
 
 
 @record

@@ -3,7 +3,18 @@
 from typing import Literal
 
 from dscheck.base.record import record
-from dscheck.language.syntax.expressions import Binder, Expression, Identifier, LocalValue, Node, Type
+from dscheck.language.syntax.expressions import (
+    Attribute,
+    Binder,
+    ConstantUse,
+    Expression,
+    Identifier,
+    Index,
+    LocalValue,
+    Name,
+    Node,
+    Type,
+)
 
 
 @record
@@ -13,6 +24,17 @@ class Assign(Node):
     target: Expression
     operator: Literal["=", "+=", "-="]
     value: Expression
+
+    @property
+    def root(self) -> Name:
+        """The variable or local that is changed."""
+        target = self.target
+        while isinstance(target, Index | Attribute):
+            target = target.base
+        if isinstance(target, ConstantUse):  # The type checker refuses it.
+            return Name(target.function.name, span=target.span)
+        assert isinstance(target, Name), "the grammar allows no other target"
+        return target
 
 
 @record
@@ -108,7 +130,18 @@ class Pass(Node):
 
 @record
 class Return(Node):
-    """`return`: leaves the helper or body."""
+    """`return` leaves a helper or body, and `return e` a function."""
+
+    value: Expression | None = None
+
+
+@record
+class LocalVariable(Node):
+    """`var total = 0` in a body: a name that can be assigned until the end of its block, and is not state."""
+
+    name: Identifier
+    type: Type | None
+    value: Expression
 
 
 @record
@@ -139,9 +172,27 @@ class Choose(Node):
 
 Statement = (
     Assignments | Send | StartTimer | StopTimer | EmitEvent | Assert | Require | Defer | CallHelper | Pass | Return
-    | If | For | Choose | LocalValue | InvokeOperation | Respond
+    | If | For | Choose | LocalValue | LocalVariable | InvokeOperation | Respond
 )  # fmt: skip
 Block = tuple[Statement, ...]
+
+
+def always_returns(block: Block) -> bool:
+    """Return whether every path through a block ends in `return`. A loop may have no iteration."""
+    return any(
+        isinstance(node, Return) or (isinstance(node, If) and all(map(always_returns, blocks_of(node))))
+        for node in block
+    )
+
+
+def blocks_of(branching: If) -> list[Block]:
+    """Return the block of each branch, and last the `else`, which may be empty."""
+    return [*(block for _, block in branching.branches), branching.otherwise or ()]
+
+
+def single_statements(block: Block) -> list[Statement | Assign]:
+    """Return the statements of a block, with each line of assignments split."""
+    return [one for node in block for one in (node.items if isinstance(node, Assignments) else (node,))]
 
 
 # --- members of a process ----------------------------------------------------------------------

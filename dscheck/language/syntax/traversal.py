@@ -7,6 +7,7 @@ from typing import Any, TypeVar, cast
 
 from dscheck.base.source import Span
 from dscheck.language.syntax.expressions import Expression, Temporal
+from dscheck.language.syntax.statements import Assign, LocalVariable
 
 _Node = TypeVar("_Node")
 _MAX_CACHED_WALKS = 512
@@ -47,6 +48,12 @@ def _preorder(node: object) -> Iterator[object]:
 def is_temporal(expression: Expression) -> bool:
     """Return whether an expression contains a temporal operator."""
     return any(isinstance(node, Temporal) for node in _preorder(expression))
+
+
+def assigned_outside(statement: object) -> frozenset[str]:
+    """Return the variables and locals that a statement assigns and does not declare."""
+    assigned = frozenset(node.root.name for node in walk(statement) if isinstance(node, Assign))
+    return assigned - {node.name.name for node in walk(statement) if isinstance(node, LocalVariable)}
 
 
 def copied(node: _Node) -> _Node:

@@ -43,7 +43,7 @@ OPERAND_STARTS = frozenset(
     {"NAME", "NUMBER", "STRING", "LPAR", "LSQB", "LBRACE", "MINUS", "NOT", "COUNT", "FORALL", "EXISTS"}
     | {"DECIMAL", "QMARK"}
     | {"SUM", "MIN", "MAX", "ALL", "ANY"}
-    | {"ALWAYS", "EVENTUALLY", "ENABLED"}
+    | {"ALWAYS", "EVENTUALLY", "SORTED"}
 )
 OPERATORS = frozenset(
     {"PLUS", "MINUS", "STAR", "SLASH", "PERCENT", "COMPARE", "AND", "OR", "IMPLIES", "IFF", "IN", "NOT", "IF"}
@@ -57,7 +57,7 @@ GROUPS = (
     ("a variable, timer, action or handler", MEMBER_STARTS, MEMBER_STARTS | {"CLOCK", "DURABLE", "GHOST", "DEF"}
      | {"FAIR", "STRONG"}),
     ("a step", frozenset({"LINE_TEXT"}), frozenset({"LINE_TEXT"})),
-    ("a statement", STATEMENT_STARTS, STATEMENT_STARTS),
+    ("a statement", STATEMENT_STARTS, STATEMENT_STARTS | {"VAR"}),
     ("a type", TYPE_STARTS | {"NAME"}, TYPE_STARTS | OPERAND_STARTS),
     ("an expression", frozenset({"NUMBER", "LBRACE"}), OPERAND_STARTS),
     ("an operator", frozenset({"AND", "OR"}), OPERATORS),

@@ -8,13 +8,12 @@ from dscheck.base.source import Span
 from dscheck.base.time_units import UNITS
 from dscheck.language.omitted_features import (
     AS_STATEMENTS,
-    BY_KEY,
     FIELD_IN_GUARD,
     FOLD,
     FOLD_NAMES,
-    SORTED,
     UNION,
     located,
+    method_call,
 )
 from dscheck.language.syntax_errors.edits import replacement
 
@@ -70,10 +69,6 @@ _FORMS = (
         for names, written in _FOREIGN_TYPES.items()
     ),
     _form(
-        r"\s*(?:\w+ )?var (?P<it>\w+) *$", r"=", "a variable needs a type", "its type is missing",
-        "write `var n: 0..3 = 0`, `var done: bool = false` or `var seen: set[Node] = {}`", member=None,
-    ),
-    _form(
         r"\s*(?:\w+ )?var (?P<it>\w+) *:[^=]*[\w\]?] *$", r"[\n#]", "a variable needs an initial value",
         "its value is missing", "write `var n: 0..3 = 0`, or `var n: 0..3 in {0, 1}` for several", member=None,
     ),
@@ -105,7 +100,7 @@ _FORMS = (
     ),
     _form(
         r"\s*def (?P<it>\w+)\(.*\) *$", r"->", "a function takes no result type", "its type is inferred",
-        "write `def ready(t) = …`, with one expression and no `return`; branch with `a if c else b`", member=None,
+        "write `def ready(t):` above statements that end in `return e`, or `def ready(t) = …`", member=None,
     ),
     _form(
         rf"{_ACTION} ?\((?:.*, *)?(?P<it>\w+) *$", r"[:)]", "a parameter of an action ranges over a set",
@@ -145,11 +140,7 @@ _FORMS = (
         "write a `send` in each branch of an `if`",
     ),
     _form(
-        r".*\bkey ?= ?(?P<it>lambda) *$", r"\w", "there is no `key` and no `lambda`", "a function is not a value",
-        BY_KEY, member=None,
-    ),
-    _form(
-        rf".*\b{FOLD_NAMES.pattern}\((?:.*, *)?(?P<it>lambda) *$", r"\w", "there is no fold and no `lambda`",
+        rf".*\b{FOLD_NAMES.pattern}\((?:.*, *)?(?P<it>lambda) *$", r"\w", "there is no fold",
         "a function is not a value", FOLD, member=None,
     ),
     _form(
@@ -197,7 +188,7 @@ _FORMS = (
     _form(
         r"\s*(?P<it>break|continue)$", r"\n", "`break` and `continue` are not supported", "a loop visits every element",
         "put the rest of the body under an `if`; for only the first match, write "
-        "`let first = min(i for i in s if …, default = none)`, or use `choose` for any one",
+        "`let first = min(i for i in s if …, default = none)`, `return` from a function, or use `choose` for any one",
     ),
     _form(
         r"\s*(?P<it>broadcast|multicast) $", r"\w", "use `send` to broadcast", "not a statement of the language",
@@ -205,27 +196,28 @@ _FORMS = (
     ),
     _form(
         r"\s*(?P<it>const|val|int|bool) $", r"\w", "use `let` for a local value", "declared in a body",
-        "write `let y = …`, or declare a process variable: `var y: 0..3 = 0`",
+        "write `let y = …`, or `var y = …` for one that changes",
     ),
     _form(
-        r"\s+(?P<it>)$", r"var\b", "local variables are not supported", "declared in a body",
-        "write `let y = …` for a value that does not change, or move the variable into the process, where it "
-        "keeps its value between steps",
+        r"\s+(?:.*: *)?(?P<it>durable|ghost|shared) $", r"var\b", "a local is not part of the state",
+        "declared in a body", "remove this word, or move the variable into the process",
+    ),
+    _form(
+        r".*[=(,] *(?P<it>lambda) *(?:\w+ *)?$", r"[\w,:(]", "`lambda` is allowed only as a `key`, with one parameter",
+        "a function is not a value", "write `sorted(l, key = lambda e: e.term)`, or declare `def f(x) = …` and call it",
+        member=None,
     ),
     _form(
         r"\s*let (?P<it>\w+) ?$", r"[:,]", "`let` takes one name and no type", "its type is inferred",
         "write `let y = …`, one line for each value",
     ),
     _form(
-        r"\s+(?P<it>)$", r"return +[^\s#]", "a function has no `return`", "remove this", "its last line is its value",
+        r"\s+(?P<it>)$", r"return +[^\s#]", "a function with `=` has no `return`", "remove this",
+        "its last line is its value; for statements, write `def f(x):`",
     ),
     _form(
-        r"\s+(?P<it>)$", r"(if|for)\b.*:", "a statement is not allowed here", "not in an action, handler or helper",
-        "a function is one expression, such as `a if c else b` or `all(… for x in s)`; statements belong in a body",
-    ),
-    _form(
-        r"\s*(?P<it>return)(?: | ?[(\[].*)$", r".|\n", "`return` does not take a value", "it ends the body",
-        "declare a function with `=`, as in `def largest(p) = …`; its last line is its value, without `return`",
+        r"\s+(?P<it>)$", r"(if|for)\b.*:", "a statement is not allowed here", "not in a body",
+        "after `def f(x) =` comes one expression; for statements, write `def f(x):` and end with `return e`",
     ),
     _form(
         r"\s+choose \w+ in .*(?P<it>)$", r", *\w+ in\b", "`choose` binds one name", "a second binder",
@@ -236,9 +228,8 @@ _FORMS = (
         "this follows `=`", _FUNCTION_BLOCK, member=None,
     ),
     _form(
-        r"(?P<it>def) \w+(\([^()]*\))? ?$", r":", "a function is defined with `=`", "this begins a block",
-        f"write `def largest(p) = …`; for local values, {_FUNCTION_BLOCK}; or move the `def` into a process",
-        member=False,
+        r"def (?P<it>\w+) ?$", r":", "a function needs parentheses", "its parameters are missing",
+        "write `def largest():`, or `def largest() = …` for one expression", member=False,
     ),
     _form(
         r"check .*[:,] *[\w.]+ in (?P<it>[A-Za-z_]\w*) *$", r"expect\b|,", "a sweep needs a range or a set",
@@ -321,41 +312,6 @@ _NUMBERS = re.compile(r"\{\s*\d+(?:\s*,\s*\d+)*\s*,?\s*\}")
 
 
 _CALLED = re.compile(r".*\.(?P<it>[A-Za-z_]\w*)")
-_METHODS = {
-    **dict.fromkeys(("append", "push"), "`l += [x]`"),
-    **dict.fromkeys(("contains", "has", "includes"), "`x in s`"),
-    **dict.fromkeys(("size", "length", "len"), "`len(s)`"),
-    "add": "`s += {x}`",
-    "discard": "`s -= {x}`",
-    "insert": "`s += {x}` for a set, or `l = l[..i] + [x] + l[i..]` for a list",
-    "remove": "`s -= {x}` for a set, or `l = [y for y in l if y != x]` to remove every `x` from a list",
-    "pop": "`l[-1]` and then `l = l[..-1]` for the end of a list, `l[0]` and then `l = tail(l)` for its front, "
-    "`m[k]` and then `m -= {k}` for a map, or `choose x in s:` around `s -= {x}` for a set",
-    "popleft": "`l[0]` and then `l = tail(l)`",
-    "update": "`m += {k: v}` for a map, or `s += {x for x in other}` for a set",
-    "extend": "`l += other`",
-    "clear": "`s = {}` for a set or map, or `l = []` for a list",
-    "copy": "`a = b`, since an assignment copies",
-    "union": "`a + b`",
-    "intersection": "`a & b`",
-    "difference": "`a - b`",
-    "issubset": "`a <= b`",
-    "issuperset": "`a >= b`",
-    "count": "`count(x in s if …)`",
-    "index": "`min(i for i in 0..len(l) - 1 if l[i] == x)`",
-    "get": "`get(m, k, default)`, where the default may be `none`",
-    "setdefault": "`m[k] = get(m, k, default)`",
-    "put": "`m[k] = v`",
-    "keys": "`keys(m)`",
-    "values": "`m[k] for k in m` inside `sum`, `min`, `max`, `all` or `any`, or `values(m)` for the distinct ones",
-    "items": "`for k in m`, with `m[k]` for the value",
-    "first": "`l[0]`",
-    "last": "`l[-1]`",
-    "min": "`min(s)`",
-    "max": "`max(s)`",
-    **dict.fromkeys(("choice", "randint"), "`choose x in s:`, and indent the statements that use `x`"),
-}
-"""Common method names from other languages, and the equivalent expression or statement."""
 _FILTERED = re.compile(r".*\b(?P<word>forall|exists)\b[^:]*\bin\b[^:]*\s(?P<it>if)\b[^:]*")
 _STATEMENT_WORD = re.compile(r"\s+(?:.*[=:(] ?)?(?P<it>\w+) *")
 _ALTERNATIVE = r" *\w+ ?(?:\([^()\n]*\)|\{[^{}\n]*\})? *"
@@ -383,16 +339,7 @@ def diagnose_foreign_form(text: str, at: int) -> Diagnostic | None:
     called = _CALLED.fullmatch(line)
     filtered = _FILTERED.fullmatch(line)
     if called is not None and text[at] == "(":
-        method = called["it"]
-        advice = f"declare a top-level function, `def {method}(x) = …`, and call it as `{method}(x)`"
-        if method.lower() in _METHODS:
-            advice = f"write {_METHODS[method.lower()]}"
-        elif method in {"sort", "sorted"}:
-            advice = SORTED
-        elif FOLD_NAMES.fullmatch(method):
-            advice = FOLD
-        span = Span(start + called.start("it"), start + called.end("it"))
-        return Diagnostic("DS0127", "values do not have methods", span, "method call", help=advice)
+        return method_call(called["it"], Span(start + called.start("it"), start + called.end("it")))
     if filtered is not None and text[at] == ":":
         word = "implies" if filtered["word"] == "forall" else "and"
         span = Span(start + filtered.start("it"), start + filtered.end("it"))

@@ -128,6 +128,9 @@ def rejected(text: str, problem: RejectedError) -> Diagnostic:
             message = "`within` needs a plain `P ~> Q`"
             advice = "remove `within`, or use no other temporal operator"
             return Diagnostic("DS0130", message, span, "a time limit on a general formula", help=advice)
+        case "helper":
+            advice = "end each path with `return e`, or write `def largest(p) = …`; a helper belongs in a process"
+            return Diagnostic("DS0127", "this function returns no value", span, "outside a process", help=advice)
         case "amount":
             label = f"write `up to {text[span.start : span.end]}`"
             why = "a budget is an upper limit: runs with fewer faults are explored too"

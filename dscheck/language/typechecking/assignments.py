@@ -3,12 +3,13 @@
 from dscheck.base.diagnostics import Fix, Label
 from dscheck.base.source import Span
 from dscheck.language import syntax
-from dscheck.language.checked import OwnVariableMeaning, SharedVariableMeaning
+from dscheck.language.checked import LocalMeaning, OwnVariableMeaning, SharedVariableMeaning
 from dscheck.language.findings import nearest
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.attributes import field_type
 from dscheck.language.typechecking.collections import entry_type
 from dscheck.language.typechecking.expectations import check, report_mismatch, unwrapped
+from dscheck.language.typechecking.functions import refuse_effect
 from dscheck.language.typechecking.names import WORDS
 from dscheck.language.typechecking.operators import combine
 from dscheck.language.typechecking.type_rules import fits
@@ -19,23 +20,33 @@ def check_assign(ctx: Context, node: syntax.Assign) -> None:
     """Check one `target = value`, `target += value` or `target -= value`."""
     root, dotted = _root(node.target)
     variable = None if root is None else _variable(ctx, root)
+    local = ctx.locals.get(node.root.name)
+    ctx = ctx.for_value(node.value)
+    if local is not None and local.is_assignable:
+        _check_value(ctx, node, Label(local.span, f"`{node.root.name}` is declared here"))
+        return
     if root is None or variable is None or variable.kind == "one":
         _report_target(ctx, node, root, dotted)
         ctx.infer(node.value)
         return
+    if ctx.results is not None:
+        refuse_effect(ctx, node.span, f"assign the variable `{root.name}`")
     because = Label(variable.name.span, f"`{variable.name.name}` is declared here")
     if variable.kind != "ghost":
         refuse_in_crash(ctx, node.span, f"writes `{variable.name.name}`, which is not a ghost variable", (because,))
     else:
         ctx.tables.ghost_updates.add(id(node))
-    inner = ctx.with_ghosts() if variable.kind == "ghost" else ctx
-    wanted = _target_type(inner, node.target)
+    _check_value(ctx.with_ghosts() if variable.kind == "ghost" else ctx, node, because)
+
+
+def _check_value(ctx: Context, node: syntax.Assign, because: Label) -> None:
+    wanted = _target_type(ctx, node.target)
     if node.operator == "=":
-        check(inner, node.value, wanted, because)
+        check(ctx, node.value, wanted, because)
         return
-    result = combine(inner, node.operator[0], node.target, wanted, node.value, node, wanted)
+    result = combine(ctx, node.operator[0], node.target, wanted, node.value, node, wanted)
     if not fits(result, wanted, ctx.declarations.ordered):
-        report_mismatch(inner, node.value, inner.tables.type_of[id(node.value)], wanted, because)
+        report_mismatch(ctx, node.value, ctx.tables.type_of[id(node.value)], wanted, because)
 
 
 def _root(target: syntax.Expression) -> tuple[syntax.Name | None, syntax.Attribute | None]:
@@ -80,6 +91,9 @@ def refuse_in_crash(ctx: Context, span: Span, does: str, related: tuple[Label, .
 def _target_type(ctx: Context, node: syntax.Expression) -> Type:
     """Return the type of an assignment target. Its indices count as read, but its variable does not."""
     match node:
+        case syntax.Name(name) if name in ctx.locals:
+            ctx.tables.name[id(node)] = LocalMeaning(name)
+            actual = ctx.locals[name].type
         case syntax.Name(name):
             own = ctx.own_variable(name) is not None
             process = ctx.scope.process if own else ""
@@ -138,7 +152,7 @@ def _report_target(
         ctx.findings.error("DS0315", f"`{name}` cannot be assigned", root.span, "a built-in value")
         return
     elif node.target is root and node.operator == "=" and _is_new_name(ctx, name):
-        advice = f"write `let {name} = …` for a local value, or declare `var {name}: …` in the process"
+        advice = f"write `let {name} = …` or `var {name} = …` for a local, or declare `var {name}: …` in the process"
         ctx.findings.error("DS0201", f"nothing named `{name}` is in scope", root.span, "not declared", advice=advice)
         return
     else:
@@ -150,7 +164,7 @@ def _report_target(
         root.span,
         f"it is {what}",
         related=(Label(span, "declared here"),),
-        advice="declare a `var` in the process, and assign that",
+        advice="declare a `var` in the process or in this body, and assign that",
     )
 
 

@@ -10,7 +10,7 @@ from dscheck.language.builtins import BUILTINS, Builtin
 from dscheck.language.checked import BuiltinMeaning, CounterMeaning, ProcessInfo
 from dscheck.language.named_fields import has_named
 from dscheck.language.scopes import Context
-from dscheck.language.typechecking.comparisons import check_ordered
+from dscheck.language.typechecking.comparisons import check_ordered, share_enum_order
 from dscheck.language.typechecking.derived_forms import (
     infer_absolute_value,
     infer_map_function,
@@ -18,6 +18,7 @@ from dscheck.language.typechecking.derived_forms import (
     refuse_counting_values,
 )
 from dscheck.language.typechecking.expectations import check, infer_unwrapped, report_wrong_type
+from dscheck.language.typechecking.sorting import has_key, infer_best, infer_sorted
 from dscheck.language.typechecking.temporal import check_enabled
 from dscheck.language.typechecking.type_rules import element_of, join, phrase
 from dscheck.language.types import Bool, Difference, Id, Int, List, Map, Set, Type, Unknown
@@ -61,6 +62,10 @@ def infer_builtin(ctx: Context, node: syntax.Call, expected: Type | None) -> Typ
             return Set(check(ctx, node.arguments[0], Set(Unknown())))
         case "get" | "keys" | "values":
             return infer_map_function(ctx, node, expected)
+        case "sorted":
+            return infer_sorted(ctx, node)
+        case "min" | "max" if has_key(node):
+            return infer_best(ctx, node, expected)
         case "min" | "max" if isinstance(node.arguments[-1], syntax.NamedArgument):
             return infer_with_default(ctx, node, node.arguments[-1], expected)
         case "min" | "max":
@@ -122,6 +127,9 @@ def _check_allowed_here(ctx: Context, node: syntax.Call, builtin: Builtin) -> bo
         case "enabled":
             code = "DS0212"
             advice = "write the condition of the action, or share it through a function"
+        case "old" if ctx.results is not None:
+            code = "DS0415"
+            advice = "a function with statements reads one state; call it as `old(f(…))`, or pass it the old value"
         case "old":
             code = "DS0415"
             advice = "declare `step NAME: …` to compare the states before and after a step"
@@ -179,6 +187,7 @@ def _infer_min_max(ctx: Context, node: syntax.Call) -> Type:
             return Unknown()
         return element if check_ordered(ctx, first, element, f"`{name}` compares") else Unknown()
     others = [infer_unwrapped(ctx, argument) for argument in node.arguments[1:]]
+    actual, *others = share_enum_order(ctx, node.arguments, [actual, *others])
     if [one for one in (actual, *others) if one != Int()] == [Difference()]:
         return Difference()
     if not check_ordered(ctx, first, actual, f"`{name}` compares"):
@@ -310,7 +319,7 @@ def _running(ctx: Context, node: syntax.Call) -> Type:
 
 def _enabled(ctx: Context, node: syntax.Call) -> None:
     match node.arguments[0]:
-        case syntax.Attribute(base, name) | syntax.ActionCall(syntax.Attribute(base, name)):
+        case syntax.Attribute(base, name) | syntax.MemberCall(syntax.Attribute(base, name)):
             if process := _process_of(ctx, base):
                 check_enabled(ctx, node, process, name)
         case other:

@@ -11,12 +11,13 @@ from dscheck.language.builtins import BUILTINS
 from dscheck.language.checked import Expansion, RecordMeaning, Tables
 from dscheck.language.findings import did_you_mean
 from dscheck.language.named_fields import has_named
-from dscheck.language.omitted_features import AS_CALLS, FOLD, FOLD_NAMES, SORTED, located
+from dscheck.language.omitted_features import AS_CALLS, FOLD, FOLD_NAMES, located
 from dscheck.language.scopes import COMPOUND_CONSTANT, Context
 from dscheck.language.typechecking.builtin_calls import infer_builtin
 from dscheck.language.typechecking.declared_types import static_type
 from dscheck.language.typechecking.derived_forms import infer_named_fields
 from dscheck.language.typechecking.expectations import check, refuse_compound_constant
+from dscheck.language.typechecking.sorting import KEY
 from dscheck.language.types import Record, Type, Unknown
 
 MAX_CALL_DEPTH = 50
@@ -41,7 +42,7 @@ _PYTHON_FUNCTIONS = {
     "map": "write `{}` for the empty map, or `{k: 0 for k in s}`; to apply a function, write `[f(x) for x in l]`",
     "filter": "write `[x for x in l if f(x)]` for a list, or `{x for x in s if f(x)}` for a set",
     **dict.fromkeys(("list", "deque"), "write `[]` for the empty list, or `[x for x in s]` for the elements of `s`"),
-    **dict.fromkeys(("sorted", "sort"), SORTED),
+    "sort": "write `sorted(l)`, which returns a new list",
     "reversed": "write `[l[len(l) - i] for i in 1..len(l)]` for a list, or `[n - i for i in 0..n]` to count down",
     "enumerate": "write `for i in 0..len(l) - 1`, with `l[i]`",
     "zip": "write `for i in 0..min(len(a), len(b)) - 1`, with `a[i]` and `b[i]`",
@@ -68,11 +69,13 @@ def infer_call(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
             return refuse_compound_constant(ctx, name, node.span)
     own_function = ctx.own_function(name)
     if function := own_function or known.functions.get(name):
-        if name == "abs" and ctx.scope.is_scalar_constant:  # Constants are evaluated by name, so as the built-in.
+        if (
+            name == "abs" and ctx.scope.kind == "constant" and not ctx.active
+        ):  # Constants are evaluated by name, so as the built-in.
             message = "a constant expression cannot call a function of the spec"
             ctx.findings.error("DS0502", message, node.span, advice="remove `def abs` to use the built-in function")
         ctx.usage.called.add((ctx.scope.process if own_function else "", name))
-        expansion = expand(ctx, function, node.function, node.arguments)
+        expansion = expand(ctx, function, node.function, node.arguments, expected)
         if expansion is None:
             return Unknown()
         ctx.tables.call[id(node)] = expansion
@@ -147,6 +150,7 @@ def expand(
     declaration: syntax.Function | syntax.Helper,
     name: syntax.Identifier,
     arguments: tuple[syntax.Expression, ...],
+    expected: Type | None = None,
 ) -> Expansion | None:
     """Check a call's arguments, then check the callee's body for those argument types.
 
@@ -171,7 +175,8 @@ def expand(
         for parameter, argument in zip(parameters, arguments, strict=True)
         if isinstance(declaration, syntax.Function) and ctx.is_self(argument)
     )
-    return expand_with(ctx.at(replace(ctx.scope, selves=selves)), declaration, tuple(argument_types), name.span)
+    scope = replace(ctx.scope, selves=selves, yields_key=expected == KEY)
+    return expand_with(ctx.at(scope), declaration, tuple(argument_types), name.span)
 
 
 def expand_with(
@@ -200,7 +205,7 @@ def expand_with(
     ctx.expansions[key] = expansion
     inner = _callee_context(ctx, expansion, arguments, call)
     if isinstance(declaration, syntax.Function):
-        inner.infer(declaration.body)
+        inner.infer(declaration.body, KEY if ctx.scope.yields_key else None)
     else:
         inner.statements(inner, declaration.body)
     return expansion
@@ -210,7 +215,9 @@ def _callee_context(ctx: Context, expansion: Expansion, arguments: tuple[Type, .
     """Return the context for the callee's body: its parameters and the process that declares it, if any."""
     declaration = expansion.declaration
     scope = ctx.scope
-    if declaration is ctx.declarations.functions.get(declaration.name.name):
+    known = ctx.declarations
+    is_qualified = any(declaration is function for function in known.qualified_functions.values())
+    if is_qualified or declaration is known.functions.get(declaration.name.name):
         # Counters must appear directly in the bound, where their linearity is checked.
         scope = replace(scope, lexical=False, kind="property" if scope.kind == "bound" else scope.kind)
     inner = replace(
@@ -221,6 +228,7 @@ def _callee_context(ctx: Context, expansion: Expansion, arguments: tuple[Type, .
         active=(*ctx.active, id(declaration)),
         call=call if ctx.call is None else ctx.call,
         loop=None,
+        results=None,
     )
     for parameter, a_type in zip(declaration.parameters, arguments, strict=True):
         inner = inner.bind(parameter.name, a_type, "a parameter")
@@ -231,7 +239,8 @@ def infer_arguments(ctx: Context, arguments: tuple[syntax.Expression, ...]) -> N
     """Check the arguments of an invalid call for independent errors."""
     for argument in arguments:
         if isinstance(argument, syntax.NamedArgument):
-            ctx.infer(argument.value)
+            if not isinstance(argument.value, syntax.Lambda):
+                ctx.infer(argument.value)
         # Skip message names, so that a typo such as `snet(Request)` produces only one error.
         elif not (isinstance(argument, syntax.Name) and argument.name in ctx.declarations.messages):
             ctx.infer(argument)
@@ -248,7 +257,7 @@ def _report_unknown(ctx: Context, node: syntax.Call) -> None:
     fix = None
     if name in helpers:
         label = "a helper does not return a value"
-        advice = f"call the helper as a statement, or declare a function: `def {name}(…) = …`"
+        advice = "call the helper as a statement, or make it a function: end each of its paths with `return e`"
         related = (Label(helpers[name].name.span, "declared here"),)
     elif name in {"always", "eventually"}:
         advice = "temporal operators are allowed only in `progress NAME: …`"
@@ -257,6 +266,8 @@ def _report_unknown(ctx: Context, node: syntax.Call) -> None:
     elif owners := [owner for owner, function in known.process_functions if function == name]:
         label = f"it is visible only inside `{owners[0]}`"
         advice = f"declare it at the top level, `def {name}(p) = … p.x …`, and call it as `{name}(self)` in a body"
+        if ctx.scope.sees_everything:
+            advice = f"name its process: `p.{name}(…)`"
     elif name in known.named or name in ctx.locals:
         what, span = known.named[name] if name in known.named else (ctx.locals[name].what, ctx.locals[name].span)
         label = f"`{name}` is {what}"

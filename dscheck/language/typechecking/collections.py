@@ -33,6 +33,8 @@ def infer_items(ctx: Context, node: syntax.SetOf | syntax.ListOf, expected: Type
 
 def infer_interval(ctx: Context, node: syntax.Interval, expected: Type | None) -> Type:
     """The type of `0..N`: a set of integers, or of ordered IDs if the context or both endpoints call for them."""
+    if isinstance(node, syntax.Positions):
+        ctx.infer(node.items)
     ends = [ctx.infer(end) for end in (node.low, node.high)]
     for end in (node.low, node.high):
         check(ctx, end, Int())
@@ -109,7 +111,7 @@ def infer_comprehension(ctx: Context, node: syntax.Comprehension, expected: Type
 
 def _check_list_order(ctx: Context, node: syntax.Comprehension, binder: syntax.Binder) -> None:
     refuse_counting_values(ctx, binder.over)
-    if isinstance(plain(ctx.tables.type_of[id(binder.over)]), List):
+    if id(node) in ctx.tables.in_any_order or isinstance(plain(ctx.tables.type_of[id(binder.over)]), List):
         return
     process = process_within(ctx.locals[binder.name.name].type, ctx.declarations.unordered, ctx.types.records)
     if process is not None:
@@ -118,8 +120,8 @@ def _check_list_order(ctx: Context, node: syntax.Comprehension, binder: syntax.B
             f"this list would depend on the order of `{process}` IDs, which have no order",
             node.span,
             f"`{ctx.text(binder.over)}` is unordered",
-            advice=f"declare `{process}` as `ordered`, or make it a set, `{{… for {binder.name.name} in …}}`, which "
-            "has equal values only once",
+            advice=f"write `sorted([…])`, or a set, `{{… for {binder.name.name} in …}}`, which has equal values only "
+            f"once; or declare `{process}` as `ordered`",
             note="unordered process IDs must be interchangeable, which symmetry reduction relies on",
         )
 

@@ -2,8 +2,8 @@
 
 Symmetry reduction requires such a loop to produce the same state in any order. It does if no iteration reads or
 overwrites what another writes. An iteration may write entries indexed by the loop variable, add to sets and
-counters that the loop does not read, assign a loop-invariant value, and send to the loop variable. Helpers are
-checked as if they were inlined.
+counters that the loop does not read, raise a maximum, assign or return a loop-invariant value, and send. The locals
+that outlive an iteration count as variables. Helpers are checked as if they were inlined.
 """
 
 from collections.abc import Callable, Iterator, Mapping
@@ -17,16 +17,18 @@ from dscheck.language.checked import (
     BuiltinMeaning,
     Expansion,
     OwnVariableMeaning,
+    QueuedSend,
     RemoteVariableMeaning,
     SharedVariableMeaning,
     Tables,
     ValuesMeaning,
     walk_with_callees,
 )
+from dscheck.language.named_fields import has_named
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
-from dscheck.language.typechecking.type_rules import plain, process_within
-from dscheck.language.types import Id, Int, List, Map, Set, Type, Unknown
+from dscheck.language.typechecking.type_rules import NO_ORDER, has_order, plain, process_within
+from dscheck.language.types import Int, List, Map, Set, Type, Unknown
 
 _EFFECTS = syntax.Assign | syntax.Send | syntax.StartTimer | syntax.StopTimer | syntax.EmitEvent
 _MAX_INLINED_CALLS = 1_000  # The lowering rejects a body with fewer calls than this as too long.
@@ -34,8 +36,8 @@ _MAX_INLINED_CALLS = 1_000  # The lowering rejects a body with fewer calls than 
 
 @record
 class Write:
-    """A write in a loop. `how` is "own" (indexed by the loop variable), "adds", "removes", "set", "start", "stop" or
-    "other".
+    """A write in a loop. `how` is "own" (indexed by the loop variable), "adds", "removes", "min", "max", "set",
+    "start", "stop" or "other".
     """
 
     how: str
@@ -50,6 +52,7 @@ class Frame:
     Attributes:
         elements: The names of the loop variable. A helper knows it by its parameters.
         values: The `invariant_value` of each name that is bound inside the loop.
+        carried: The assignable locals that are declared before the loop.
         in_pure_helper: Whether this is a helper without effects.
         only_warns: Whether its reads belong to `Effects.tolerated_reads`.
     """
@@ -59,6 +62,7 @@ class Frame:
     values: Mapping[str, object]
     in_pure_helper: bool = False
     only_warns: bool = False
+    carried: frozenset[str] = frozenset()
 
     def is_element(self, node: syntax.Expression) -> bool:
         """Return whether `node` is the loop variable."""
@@ -66,6 +70,8 @@ class Frame:
 
     def invariant_value(self, node: syntax.Expression) -> object:
         """Return a key that is equal only for equal values, or None if the value can differ between iterations."""
+        if id(node) in self.tables.choices:
+            return None
         if isinstance(node, syntax.Name):
             return self.values.get(node.name, node)
         names = [self.invariant_value(part) for part in walk(node) if isinstance(part, syntax.Name)]
@@ -89,6 +95,8 @@ class Effects:
         tolerated_reads: Reads that released versions overlooked. A conflict with one of them is only a warning, so
             that the spec stays valid; the lowering disables symmetry reduction for it.
         inlined: The helper calls that have been collected, so that nested helpers do not take exponential time.
+        returned: The `invariant_value` of each `return`.
+        queued: The sends whose recipient is not the loop variable.
         fault: The first statement that never commutes, and the reason.
     """
 
@@ -99,6 +107,8 @@ class Effects:
     own_reads: set[str] = field(default_factory=set)
     tolerated_reads: set[str] = field(default_factory=set)
     inlined: set[object] = field(default_factory=set)
+    returned: set[object] = field(default_factory=set)
+    queued: list[Span] = field(default_factory=list)
     fault: tuple[Span, str] | None = None
 
 
@@ -107,11 +117,14 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
     over = ctx.tables.type_of[id(loop.binder.over)]
     process = process_within(element, ctx.declarations.unordered, ctx.types.records)
     values = isinstance(ctx.tables.name.get(id(loop.binder.over)), ValuesMeaning)
+    values = values and not has_order(element, NO_ORDER)
     if (process is None and not values) or isinstance(plain(over), List):
         return
     name = loop.binder.name.name
     effects = Effects(ctx.text)
-    collect_block(loop.body, Frame(ctx.tables, frozenset({name}), {name: None}), effects)
+    carried = frozenset(local for local, binding in ctx.locals.items() if binding.is_assignable)
+    collect_block(loop.body, Frame(ctx.tables, frozenset({name}), {name: None}, carried=carried), effects)
+    ctx.usage.queued_sends.extend(QueuedSend(send, loop.binder.span) for send in effects.queued)
     error = effects.fault or first_conflict(effects, effects.reads)
     conflict = error or first_conflict(effects, effects.tolerated_reads)
     if conflict is None:
@@ -125,10 +138,9 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
         declared = ctx.declarations.processes[process].declaration.name.span
         related.append(Label(declared, f"`{process}` is not declared `ordered`"))
         whose = f"`{process}` IDs"
-        sending = f", and send only to `{name}`" if isinstance(plain(element), Id) else ""
         advice = (
-            f"only write entries indexed by `{name}` or add to sets and counters{sending}; "
-            f"otherwise use `choose`, or declare `process {process}[…] ordered`"
+            f"only write entries indexed by `{name}`, add to sets and counters, or write `x = max(x, …)`; "
+            f"otherwise use `choose` or `max(…, key = …)` in a body, or declare `process {process}[…] ordered`"
         )
         note = "unordered process IDs must be interchangeable, which symmetry reduction relies on"
     message = f"this loop depends on the order of `{ctx.text(loop.binder.over)}`, but {whose} have no order"
@@ -167,6 +179,8 @@ def collect_block(block: syntax.Block, frame: Frame, effects: Effects) -> None:
             _collect_statement(statement, frame, effects)
         if isinstance(statement, syntax.LocalValue):
             frame = frame.bind(statement.name, frame.invariant_value(statement.value))
+        elif isinstance(statement, syntax.LocalVariable):
+            frame = frame.bind(statement.name, None)
 
 
 def _collect_statement(node: syntax.Statement, frame: Frame, effects: Effects) -> None:
@@ -179,10 +193,7 @@ def _collect_statement(node: syntax.Statement, frame: Frame, effects: Effects) -
             for argument in (*arguments, target):
                 collect_reads(argument, frame, effects)
             if not frame.is_element(target):
-                effects.fault = effects.fault or (
-                    node.span,
-                    f"messages of several iterations to `{effects.text(target)}` could queue in any order",
-                )
+                effects.queued.append(node.span)
         case syntax.StartTimer() | syntax.StopTimer() if node.index is not None and frame.is_element(node.index):
             collect_reads(node, frame, effects)
             effects.writes.setdefault(f"timer {node.timer.name}", []).append(Write("own", node.span))
@@ -198,8 +209,19 @@ def _collect_statement(node: syntax.Statement, frame: Frame, effects: Effects) -
         case syntax.EmitEvent(label):
             why = f"the `{label.name}` events would be ordered relative to each other and to sends"
             effects.fault = effects.fault or (node.span, why)
-        case syntax.Assert(value) | syntax.Require(value) | syntax.LocalValue(_, value):
+        case (
+            syntax.Assert(value)
+            | syntax.Require(value)
+            | syntax.LocalValue(_, value)
+            | syntax.LocalVariable(_, _, value)
+        ):
             collect_reads(value, frame, effects)
+        case syntax.Return(result) if result is not None:
+            collect_reads(result, frame, effects)
+            returned = frame.invariant_value(result)
+            effects.returned.add(returned)
+            if returned is None or len(effects.returned) > 1:
+                effects.fault = effects.fault or (node.span, "the first iteration that returns decides the value")
         case syntax.InvokeOperation() | syntax.Respond():
             effects.fault = effects.fault or (node.span, "the operations would be ordered relative to each other")
         case syntax.CallHelper():
@@ -235,6 +257,14 @@ def _collect_helper(call: syntax.CallHelper, frame: Frame, effects: Effects) -> 
 
 
 def _collect_assignment(node: syntax.Assign, frame: Frame, effects: Effects) -> None:
+    if node.root.name in frame.values:  # A local of one iteration.
+        collect_reads(node, frame, effects)
+        return
+    if accumulated := _accumulation(node, frame):
+        how, operands = accumulated
+        collect_reads(operands, frame, effects)
+        effects.writes.setdefault(node.root.name, []).append(Write(how, node.span))
+        return
     collect_reads(node.value, frame, effects)
     own_entry = False
     target = node.target
@@ -259,6 +289,27 @@ def _collect_assignment(node: syntax.Assign, frame: Frame, effects: Effects) -> 
             written.append(Write("set", node.span, frame.invariant_value(node.value)))
         case _:
             written.append(Write("other", node.span))
+
+
+def _accumulation(node: syntax.Assign, frame: Frame) -> tuple[str, tuple[syntax.Expression, ...]] | None:
+    """Return the kind of write and the other operands, for `x = max(x, e)`, `x = min(x, e)` or `x = x + e`."""
+    target = node.target
+    if node.operator != "=" or not isinstance(target, syntax.Name):
+        return None
+    is_commutative = isinstance(plain(frame.tables.type_of.get(id(target), Unknown())), Set | Int)
+    how: str
+    match node.value, frame.tables.call.get(id(node.value)):
+        case syntax.Call(_, operands), BuiltinMeaning("min" | "max" as how) if len(operands) > 1:
+            if has_named(operands):
+                return None
+        case syntax.Binary("+", left, right), _ if is_commutative:
+            how, operands = "adds", (left, right)
+        case _:
+            return None
+    if target not in operands:
+        return None
+    position = operands.index(target)
+    return how, operands[:position] + operands[position + 1 :]
 
 
 def _variable_of(node: syntax.Expression) -> syntax.Name | None:
@@ -312,7 +363,7 @@ def _reads(node: object, frame: Frame) -> Iterator[tuple[str, bool]]:
                 own_bases.add(id(base))
             case syntax.Name(variable):
                 meaning = tables.name.get(id(child))
-                if isinstance(meaning, OwnVariableMeaning | SharedVariableMeaning):
+                if isinstance(meaning, OwnVariableMeaning | SharedVariableMeaning) or variable in frame.carried:
                     yield variable, id(child) in own_bases
             case syntax.Attribute(_, attribute):
                 if isinstance(tables.attribute.get(id(child)), RemoteVariableMeaning):

@@ -1,5 +1,7 @@
 """Typing rules for equality, ordering and membership."""
 
+from collections.abc import Sequence
+
 from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import LiteralMeaning
@@ -39,6 +41,7 @@ from dscheck.language.types import (
     Tuple,
     Type,
     Vector,
+    describe,
 )
 
 _UNSET_STAMP = "for a timestamp that is not set yet, use the type `stamp?` and the value `none`"
@@ -101,7 +104,8 @@ def record_for_tuple(record: Record) -> str:
 def _check_equality(ctx: Context, node: syntax.Comparison, position: int, left: Type, right: Type) -> None:
     if comparable(left, right, ctx.declarations.ordered):
         return
-    if ctx.active and isinstance(plain(left), Enumeration) and isinstance(plain(right), Enumeration):
+    enums = [side for side in (plain(left), plain(right)) if isinstance(side, Enumeration)]
+    if ctx.active and len(enums) == 2 and not all(enum.ordered for enum in enums):
         return  # the callee is specialised per enum value, and other calls may pass a matching one
     one, other = node.operands[position : position + 2]
     operator = node.operators[position]
@@ -123,6 +127,8 @@ def _check_equality(ctx: Context, node: syntax.Comparison, position: int, left: 
             advice = f"`{ctx.text(value)}` is never `none`; declare it with `?` if it may be"
         case (Record() as record, Tuple()) | (Tuple(), Record() as record):
             advice = record_for_tuple(record)
+        case Enumeration(_, first), Enumeration(_, second) if first and second:
+            advice = f"two `ordered` enums do not mix; convert with a map from `{first}` to `{second}`"
         case Enumeration(), Enumeration():
             advice = "the two enums have no value in common"
         case (Set() | Map() | List(), Int()):
@@ -147,6 +153,7 @@ def _check_order(ctx: Context, node: syntax.Comparison, position: int, left: Typ
     operator = node.operators[position]
     operands = node.operands[position : position + 2]
     ordered = ctx.declarations.ordered
+    left, right = share_enum_order(ctx, operands, [left, right])
     inclusion = all(isinstance(plain(actual), Set | Empty) for actual in (left, right))
     for operand, actual in zip(operands, (left, right), strict=True):
         if not inclusion and not check_ordered(ctx, operand, actual, f"`{operator}` compares"):
@@ -173,6 +180,31 @@ def _check_order(ctx: Context, node: syntax.Comparison, position: int, left: Typ
         _unwrap_all(ctx, operand, actual)
 
 
+def share_enum_order(ctx: Context, operands: Sequence[syntax.Expression], actual: list[Type]) -> list[Type]:
+    """Give the enum values among compared operands the `ordered` enum of the others. Return the resulting types.
+
+    A value that several enums have takes its order from here, and later stages read it from the operand's type.
+    """
+    common: Type | None = plain(actual[0])
+    for other in actual[1:]:
+        common = common and join(common, plain(other), ctx.declarations.ordered)
+    if common is None:
+        return actual
+    return [_with_enum_order(ctx, operand, one, common) for operand, one in zip(operands, actual, strict=True)]
+
+
+def _with_enum_order(ctx: Context, node: syntax.Expression, actual: Type, common: Type) -> Type:
+    match node, plain(actual), plain(common):
+        case _, Enumeration(), Enumeration(_, name) as whole if name:
+            actual = Optional(whole) if isinstance(actual, Optional) else whole
+        case syntax.TupleOf(items), Tuple(own), Tuple(parts):
+            actual = Tuple(tuple(_with_enum_order(ctx, *item) for item in zip(items, own, parts, strict=True)))
+        case _:
+            return actual
+    ctx.tables.type_of[id(node)] = actual
+    return actual
+
+
 def check_ordered(ctx: Context, node: syntax.Expression, actual: Type, does: str) -> bool:
     """Return whether `actual`, the type of `node`, is ordered, and report an error if not.
 
@@ -195,10 +227,7 @@ def check_ordered(ctx: Context, node: syntax.Expression, actual: Type, does: str
         case Bool():
             advice = "combine Booleans with `and`, `or`, `not` or `implies`"
         case Enumeration():
-            whole = whole_enum(ctx, value)
-            assert isinstance(whole, Enumeration)
-            ranks = ", ".join(f"{literal}: {rank}" for rank, literal in enumerate(whole.literals))
-            advice = f"enum values have no order; declare `def rank(v) = {{{ranks}}}[v]`, and compare their ranks"
+            advice = _enum_order_advice(ctx, value)
         case Record(name):
             advice = f"compare its fields, or declare `record {name}(…) ordered` to compare them from left to right"
         case Nothing():
@@ -208,6 +237,15 @@ def check_ordered(ctx: Context, node: syntax.Expression, actual: Type, does: str
     message = f"{does} ordered values, but `{ctx.text(node)}` has no order"
     report_wrong_type(ctx, "DS0304", message, node, actual, advice)
     return False
+
+
+def _enum_order_advice(ctx: Context, part: Enumeration) -> str:
+    enums = [ctx.declarations.enum_type(name) for name in ctx.declarations.enums]
+    if owners := [enum.ordered for enum in enums if enum.ordered and set(part.literals) <= set(enum.literals)]:
+        return f"other enums share these values with `{owners[0]}`; declare the variable or parameter as `{owners[0]}`"
+    whole = whole_enum(ctx, part)
+    name = next((name for name, enum in zip(ctx.declarations.enums, enums, strict=True) if enum == whole), "Level")
+    return f"declare `enum {name} = {describe(whole)} ordered`, with the values in ascending order"
 
 
 def _unwrap_all(ctx: Context, node: syntax.Expression, actual: Type) -> None:
@@ -221,7 +259,7 @@ def _unwrap_all(ctx: Context, node: syntax.Expression, actual: Type) -> None:
 
 def whole_enum(ctx: Context, part: Type) -> Type:
     """Widen some values of an enum to all values of the enums that have them. Return any other type unchanged."""
-    if not isinstance(part, Enumeration):
+    if not isinstance(part, Enumeration) or part.ordered:
         return part
     allowed: dict[str, None] = {}
     for enums in (ctx.declarations.enums.values(), ctx.declarations.inline_enums):

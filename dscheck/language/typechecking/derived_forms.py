@@ -18,7 +18,6 @@ from dataclasses import replace
 from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning
 from dscheck.language.named_fields import in_field_order
-from dscheck.language.omitted_features import BY_KEY
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import copied
 from dscheck.language.typechecking.expectations import check, infer_unwrapped, report_wrong_type
@@ -31,7 +30,8 @@ _FOR_A_LIST = {
 }
 
 
-def _infer_as(ctx: Context, node: syntax.Expression, core: syntax.Expression, expected: Type | None = None) -> Type:
+def infer_as(ctx: Context, node: syntax.Expression, core: syntax.Expression, expected: Type | None = None) -> Type:
+    """Record that `node` abbreviates `core`, and return its type."""
     # A node can be typed repeatedly. Its first expansion must stay alive, because the tables are keyed by identity.
     return ctx.infer(ctx.tables.core.setdefault(id(node), core), expected)
 
@@ -49,7 +49,7 @@ def infer_absolute_value(ctx: Context, node: syntax.Call) -> Type:
         return Unknown()
     is_natural = syntax.Comparison((copied(operand), syntax.Number(0)), (">=",))
     negated = syntax.Unary("-", copied(operand), span=node.span)
-    return _infer_as(ctx, node, syntax.IfElse(operand, is_natural, negated, span=node.span))
+    return infer_as(ctx, node, syntax.IfElse(operand, is_natural, negated, span=node.span))
 
 
 def infer_map_function(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
@@ -67,13 +67,11 @@ def infer_map_function(ctx: Context, node: syntax.Call, expected: Type | None) -
         key, default = other_arguments
         entry = syntax.Index(mapping, key, span=node.span)
         lookup = syntax.IfElse(entry, syntax.Binary("in", copied(key), copied(mapping)), default, span=node.span)
-        return _infer_as(ctx, node, lookup, expected)
-    name = f"key{node.span.start}"
-    while name in ctx.source.text:
-        name += "_"
+        return infer_as(ctx, node, lookup, expected)
+    name = ctx.fresh_name("key", node)
     element = syntax.Name(name) if function == "keys" else syntax.Index(mapping, syntax.Name(name), span=node.span)
     binder = syntax.Binder(syntax.Identifier(name), mapping)
-    return _infer_as(ctx, node, syntax.Comprehension("set", element, binder, None, span=node.span))
+    return infer_as(ctx, node, syntax.Comprehension("set", element, binder, None, span=node.span))
 
 
 def refuse_counting_values(ctx: Context, collection: syntax.Expression) -> None:
@@ -94,7 +92,7 @@ def check_position(ctx: Context, items: syntax.Expression, position: syntax.Expr
     check(ctx, position, Int())
     match position:
         case syntax.Unary("-", syntax.Number(distance) as number) if distance > 0:
-            _infer_as(ctx, position, syntax.Binary("-", _length(items), number))
+            infer_as(ctx, position, syntax.Binary("-", _length(items), number))
 
 
 def infer_with_default(
@@ -112,13 +110,13 @@ def infer_with_default(
         extreme = replace(node, arguments=node.arguments[:1])
         is_nonempty = syntax.Comparison((_length(node.arguments[0]), syntax.Number(0)), (">",))
     if not takes_default or default.name.name != "default":
-        return refuse_named_argument(ctx, default, BY_KEY if default.name.name == "key" else "")
-    return _infer_as(ctx, node, syntax.IfElse(extreme, is_nonempty, default.value, span=node.span), expected)
+        return refuse_named_argument(ctx, default)
+    return infer_as(ctx, node, syntax.IfElse(extreme, is_nonempty, default.value, span=node.span), expected)
 
 
 def refuse_named_argument(ctx: Context, node: syntax.NamedArgument, remedy: str = "") -> Type:
     """Report a named argument in a call that does not take it."""
-    advice = "only records and messages have named fields, and `min` and `max` take `(s, default = 0)`"
+    advice = "only records and messages have named fields, and only `sorted`, `min` and `max` have options"
     ctx.findings.error(
         "DS0309",
         f"this call has no named argument `{node.name.name}`",
@@ -134,7 +132,7 @@ def infer_named_fields(ctx: Context, node: syntax.Call, record: syntax.RecordTyp
     values = in_field_order(node.function, node.arguments, record, ctx.findings)
     if values is None:
         return Record(record.name.name)
-    return _infer_as(ctx, node, replace(node, arguments=values))
+    return infer_as(ctx, node, replace(node, arguments=values))
 
 
 def infer_alias_values(ctx: Context, node: syntax.Name, expected: Type | None) -> Type | None:
@@ -144,11 +142,11 @@ def infer_alias_values(ctx: Context, node: syntax.Name, expected: Type | None) -
     outside = replace(ctx, locals={}, scope=replace(ctx.scope, lexical=False))
     match ctx.declarations.aliases[node.name].type:
         case syntax.RangeType(low, high):
-            return _infer_as(outside, node, syntax.Interval(low, high, span=node.span), expected)
+            return infer_as(outside, node, syntax.Interval(low, high, span=node.span), expected)
         case syntax.InlineEnum(literals):
             names = tuple(syntax.Name(literal.name, span=literal.span) for literal in literals)
-            return _infer_as(outside, node, syntax.SetOf(names, span=node.span))
+            return infer_as(outside, node, syntax.SetOf(names, span=node.span))
         case syntax.NamedType(name):
-            return _infer_as(outside, node, syntax.Name(name, span=node.span), expected)
+            return infer_as(outside, node, syntax.Name(name, span=node.span), expected)
         case _:
             return None

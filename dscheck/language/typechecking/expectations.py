@@ -118,12 +118,11 @@ def refuse_compound_constant(ctx: Context, name: str, span: Span) -> Type:
     """Report a constant collection, record or process ID in an expression that is evaluated before these exist."""
     ctx.findings.error(
         "DS0217",
-        f"`{name}` cannot determine a type, a size, a declared duration or a scalar constant",
+        f"`{name}` cannot determine a type, a size, a declared duration or a decimal constant",
         span,
         "this constant is a collection, a record or a process ID",
         related=(Label(ctx.declarations.named[name][1], "declared here"),),
-        advice=f"declare `const N = 3` or `type T = 0..2`, and use that here and in `{name}`; "
-        f"a function can also name a value, as in `def size() = len({name})`, for bodies and properties",
+        advice=f"name the number first, as in `const SIZE = len({name})`, and use that here",
     )
     return Unknown()
 
@@ -176,6 +175,8 @@ def _advice(text: str, actual: Type, want: Type) -> str:
     match actual, plain(want):
         case Nothing(), _:
             return f"only a `{describe(want)}?` can be `none`"
+        case Enumeration(_, have), Enumeration(_, wanted) if have and wanted:
+            return f"two `ordered` enums do not mix; convert with a map from `{have}` to `{wanted}`"
         case Enumeration(), Enumeration(literals):
             return f"the allowed values are {', '.join(f'`{literal}`' for literal in literals)}"
         case ((Set() | Map() | List()), Int()):

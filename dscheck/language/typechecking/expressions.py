@@ -23,12 +23,14 @@ from dscheck.language.typechecking.derived_forms import (
     refuse_named_argument,
 )
 from dscheck.language.typechecking.exact import infer_scaled, refuse_decimal
-from dscheck.language.typechecking.expectations import bind_all
+from dscheck.language.typechecking.expectations import bind_all, infer_unwrapped
+from dscheck.language.typechecking.functions import infer_function_body
 from dscheck.language.typechecking.names import infer_name
 from dscheck.language.typechecking.operators import infer_binary, infer_if_else, infer_unary
-from dscheck.language.typechecking.temporal import refuse_action_call, refuse_temporal
+from dscheck.language.typechecking.sorting import KEY, infer_key, refuse_lambda
+from dscheck.language.typechecking.temporal import refuse_temporal
 from dscheck.language.typechecking.type_rules import plain
-from dscheck.language.types import Bool, Int, Optional, Record, Time, Type, Unknown
+from dscheck.language.types import Bool, Int, Optional, Record, Time, Tuple, Type, Unknown
 
 
 def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | None) -> Type:
@@ -50,6 +52,8 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
             return infer_slice(ctx, node)
         case syntax.Call():
             return infer_call(ctx, node, expected)
+        case syntax.TupleOf(items) if expected == KEY:
+            return Tuple(tuple(infer_unwrapped(ctx, item) for item in items))
         case syntax.TupleOf():
             return _tuple(ctx, node, expected)
         case syntax.SetOf() | syntax.ListOf():
@@ -97,10 +101,18 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
             return infer_if_else(ctx, node, expected)
         case syntax.Temporal():
             return refuse_temporal(ctx, node)
-        case syntax.ActionCall():
-            return refuse_action_call(ctx, node)
+        case syntax.MemberCall():
+            from dscheck.language.typechecking.member_calls import infer_member_call
+
+            return infer_member_call(ctx, node, expected)
         case syntax.LetBlock():
-            return _let_block(ctx, node)
+            return _let_block(ctx, node, expected)
+        case syntax.FunctionBody():
+            return infer_function_body(ctx, node, expected)
+        case syntax.SortKey():
+            return infer_key(ctx, node)
+        case syntax.Lambda():
+            return refuse_lambda(ctx, node)
         case _:
             assert_never(node)
 
@@ -117,12 +129,12 @@ def _start_time(ctx: Context, node: syntax.Number) -> Type:
     return Time()
 
 
-def _let_block(ctx: Context, node: syntax.LetBlock) -> Type:
+def _let_block(ctx: Context, node: syntax.LetBlock, expected: Type | None) -> Type:
     for local in node.values:
         if ctx.is_self(local.value):
             ctx = ctx.at(replace(ctx.scope, selves=ctx.scope.selves | {local.name.name}))
         ctx = ctx.bind(local.name, ctx.infer(local.value), "a value named by `let`")
-    return ctx.infer(node.result)
+    return ctx.infer(node.result, KEY if expected == KEY else None)
 
 
 def _text(ctx: Context, node: syntax.Text) -> Type:

@@ -63,7 +63,7 @@ def infer_name(ctx: Context, node: syntax.Name, expected: Type | None) -> Type:
         return refuse_decimal(ctx, node) if declared == Decimal() else declared
     if name in known.literals:
         ctx.tables.name[id(node)] = LiteralMeaning(name)
-        return _literal_type(name, expected)
+        return _literal_type(ctx, name, expected)
     if name in known.processes and not ctx.scope.is_scalar_constant:
         if known.processes[name].singleton:
             ctx.tables.name[id(node)] = SingletonMeaning(name)
@@ -74,7 +74,7 @@ def infer_name(ctx: Context, node: syntax.Name, expected: Type | None) -> Type:
         ctx.tables.name[id(node)] = ValuesMeaning(name)
         if name == "bool":
             return Set(Bool())
-        return Set(Enumeration(tuple(literal.name for literal in known.enums[name].literals)))
+        return Set(known.enum_type(name))
     if name in known.records and not ctx.scope.is_scalar_constant:
         return _record_set(ctx, node)
     if (
@@ -105,9 +105,11 @@ def _record_set(ctx: Context, node: syntax.Name) -> Type:
     return Set(Record(node.name))
 
 
-def _literal_type(name: str, expected: Type | None) -> Type:
+def _literal_type(ctx: Context, name: str, expected: Type | None) -> Type:
     wanted = None if expected is None else plain(expected)
-    return wanted if isinstance(wanted, Enumeration) and name in wanted.literals else Enumeration((name,))
+    if isinstance(wanted, Enumeration) and name in wanted.literals:
+        return wanted
+    return ctx.declarations.ordered_literals.get(name, Enumeration((name,)))
 
 
 def _variable_type(ctx: Context, node: syntax.Name, variable: syntax.Variable, process: str) -> Type:
@@ -244,6 +246,8 @@ def _report_unknown(ctx: Context, node: syntax.Name, expected: Type | None) -> N
         advice = f"a `choose` ends with its block; indent the statements that use `{name}` below it"
     if any(isinstance(local, syntax.LocalValue) and local.name.name == name for local in nearby):
         advice = f"a `let` ends with its block; to use it after an `if`, write `let {name} = a if c else b`"
+    if any(isinstance(local, syntax.LocalVariable) and local.name.name == name for local in nearby):
+        advice = f"a `var` ends with its block; declare `{name}` before the `if` or `for` that assigns it"
     if name in {"all", "everyone", "everybody", "everything"}:
         first = next(iter(known.processes), "Node")
         advice = f"write `{first}` for all its processes, or `others` for all except `self`"

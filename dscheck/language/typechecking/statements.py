@@ -20,6 +20,8 @@ from dscheck.language.typechecking.expectations import (
     infer_unwrapped,
     report_wrong_type,
 )
+from dscheck.language.typechecking.functions import FUNCTION_STATEMENTS, check_return, refuse_effect
+from dscheck.language.typechecking.local_types import local_type
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.language.types import Id, Int, List, Map, Set, Unknown
 
@@ -29,14 +31,22 @@ _GHOST_CODE = (*_GHOST_UPDATES, syntax.Assert, syntax.InvokeOperation, syntax.Re
 
 def check_block(ctx: Context, block: syntax.Block) -> None:
     """Check every statement of `block`."""
-    for statement in block:
-        is_compound = isinstance(statement, syntax.If | syntax.For | syntax.CallHelper)
+    for position, statement in enumerate(block):
+        if ctx.results is not None and not isinstance(statement, FUNCTION_STATEMENTS):
+            refuse_effect(ctx, statement.span, f"contain `{ctx.source.slice(statement.span).split()[0]}`")
+            continue
+        is_compound = ctx.results is None and isinstance(statement, syntax.If | syntax.For | syntax.CallHelper)
         is_ghost_code = is_compound and _is_ghost_code(ctx, statement, _GHOST_CODE)
         if is_ghost_code and _is_ghost_code(ctx, statement, _GHOST_UPDATES):
             ctx.tables.ghost_updates.add(id(statement))
         check_statement(ctx.with_ghosts() if is_ghost_code else ctx, statement)
         if isinstance(statement, syntax.LocalValue):
+            if ctx.results is not None and ctx.is_self(statement.value):
+                ctx = ctx.at(replace(ctx.scope, selves=ctx.scope.selves | {statement.name.name}))
             ctx = ctx.bind(statement.name, ctx.tables.type_of[id(statement.value)], "a value named by `let`")
+        elif isinstance(statement, syntax.LocalVariable):
+            ctx.tables.local_scope[id(statement)] = block[position + 1 :]
+            ctx = ctx.bind(statement.name, ctx.tables.type_of[id(statement)], "a local variable", is_assignable=True)
 
 
 def _is_ghost_code(ctx: Context, statement: syntax.Statement, allowed: tuple[type, ...]) -> bool:
@@ -61,7 +71,9 @@ def check_statement(ctx: Context, node: syntax.Statement) -> None:
             for item in items:
                 check_assign(ctx, item)
         case syntax.LocalValue(_, value):
-            ctx.infer(value)
+            ctx.for_value(value).infer(value)
+        case syntax.LocalVariable(_, _, value):
+            ctx.tables.type_of[id(node)] = local_type(ctx.for_value(value), node)
         case syntax.Send():
             refuse_in_crash(ctx, node.span, "sends")
             _check_send(ctx, node)
@@ -97,6 +109,8 @@ def check_statement(ctx: Context, node: syntax.Statement) -> None:
             _check_guard_place(ctx, node, "defer", ("handler",))
         case syntax.CallHelper():
             _check_helper_call(ctx, node)
+        case syntax.Return(value) if value is not None or ctx.results is not None:
+            check_return(ctx, node)
         case syntax.Return() if ctx.loop is not None:
             ctx.findings.error(
                 "DS0406",

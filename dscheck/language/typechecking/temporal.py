@@ -86,14 +86,6 @@ def refuse_temporal(ctx: Context, node: syntax.Temporal) -> Type:
     return Unknown()
 
 
-def refuse_action_call(ctx: Context, node: syntax.ActionCall) -> Type:
-    """Report the arguments of an action in a call of a function that the spec names `enabled`."""
-    message = "only the built-in `enabled` takes an action"
-    advice = "rename the spec's own `enabled`, which hides the built-in"
-    ctx.findings.error("DS0428", message, node.span, "not a value", advice=advice)
-    return Unknown()
-
-
 def check_enabled(ctx: Context, node: syntax.Call, process: str, name: syntax.Identifier) -> None:
     """Check the action and the arguments of `enabled(p.name)` or `enabled(p.name(…))`."""
     actions = ctx.declarations.processes[process].actions
@@ -105,7 +97,7 @@ def check_enabled(ctx: Context, node: syntax.Call, process: str, name: syntax.Id
         return
     ctx.tables.call[id(node)] = BuiltinMeaning("enabled", action=(process, name.name))
     (call,) = node.arguments
-    if not isinstance(call, syntax.ActionCall):
+    if not isinstance(call, syntax.MemberCall):
         return
     action = actions[name.name]
     if len(call.arguments) != len(action.parameters):
@@ -115,7 +107,7 @@ def check_enabled(ctx: Context, node: syntax.Call, process: str, name: syntax.Id
             call.span,
             "give a value for each parameter",
             related=(Label(action.name.span, "declared here"),),
-            advice=f"for any values, write `enabled({ctx.text(call.action)})`",
+            advice=f"for any values, write `enabled({ctx.text(call.member)})`",
         )
         return
     # The action's own errors are reported where it is declared.

@@ -38,8 +38,8 @@ def fits(have: Type, want: Type, ordered: frozenset[str]) -> bool:
     match have, want:
         case (Unknown(), _) | (_, Unknown()) | (Nothing(), Optional()) | (Empty(), Set() | Map() | List()):
             return True
-        case Enumeration(some), Enumeration(all_of_them):
-            return set(some) <= set(all_of_them)
+        case Enumeration(some) as one, Enumeration(all_of_them) as other:
+            return set(some) <= set(all_of_them) and not _orders_differ(one, other)
         case (Int(), Id(process)) | (Id(process), Int()):
             return process in ordered
         case Optional(inner), Optional(wanted):
@@ -59,6 +59,10 @@ def join(left: Type, right: Type, ordered: frozenset[str]) -> Type | None:
     match left, right:
         case (Unknown(), _) | (_, Unknown()):
             return Unknown()
+        case (Enumeration(_, name), Enumeration()) if name:
+            return left if fits(right, left, ordered) else None
+        case (Enumeration(), Enumeration(_, name)) if name:
+            return right if fits(left, right, ordered) else None
         case Enumeration(some), Enumeration(others):
             return Enumeration(some + tuple(literal for literal in others if literal not in some))
         case (Int(), Id(process)) | (Id(process), Int()):
@@ -100,8 +104,8 @@ def comparable(left: Type, right: Type, ordered: frozenset[str]) -> bool:
             return isinstance(other, Optional | Nothing | Unknown)
         case (Optional(), _) | (_, Optional()):
             return comparable(plain(left), plain(right), ordered)
-        case Enumeration(some), Enumeration(others):
-            return not set(some).isdisjoint(others)
+        case Enumeration(some) as one_enum, Enumeration(others) as other_enum:
+            return not set(some).isdisjoint(others) and not _orders_differ(one_enum, other_enum)
         case (Set(one), Set(other)) | (List(one), List(other)):
             return comparable(one, other, ordered)
         case Map(key, value), Map(other_key, other_value):
@@ -112,6 +116,10 @@ def comparable(left: Type, right: Type, ordered: frozenset[str]) -> bool:
             )
         case _:
             return join(left, right, ordered) is not None
+
+
+def _orders_differ(left: Enumeration, right: Enumeration) -> bool:
+    return bool(left.ordered and right.ordered) and left.ordered != right.ordered
 
 
 def plain(a_type: Type) -> Type:
@@ -131,6 +139,8 @@ def has_order(a_type: Type, ordered: frozenset[str], tie_breaker: str = "") -> b
             return True
         case Id(name) | Record(name):
             return name in ordered
+        case Enumeration(_, name):
+            return bool(name)
         case Tuple(items):
             return all(
                 has_order(item, ordered, tie_breaker) or breaks_tie(items, position, tie_breaker)
@@ -157,6 +167,11 @@ def process_within(a_type: Type, processes: frozenset[str], records: Mapping[str
     """One of `processes` whose IDs occur in values of this type, or None."""
     ids = (part.process for part in parts_of(a_type, records) if isinstance(part, Id))
     return next((process for process in ids if process in processes), None)
+
+
+def holds_ordered_enum(a_type: Type, records: Mapping[str, tuple[Type, ...]]) -> bool:
+    """Return whether values of an `ordered` enum occur in values of this type."""
+    return any(isinstance(part, Enumeration) and part.ordered for part in parts_of(a_type, records))
 
 
 def parts_of(a_type: Type, records: Mapping[str, tuple[Type, ...]]) -> Iterator[Type]:
@@ -199,6 +214,8 @@ def phrase(a_type: Type) -> str:
             return "an int"
         case Bool() | Stamp() | Time() | Difference():
             return f"a {describe(a_type)}"
+        case Enumeration(_, name) if name:
+            return f"a `{name}`"
         case Enumeration((literal,)):
             return f"the enum value `{literal}`"
         case Enumeration():

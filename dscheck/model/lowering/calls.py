@@ -5,6 +5,7 @@ from typing import Literal as OneOf
 from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning
+from dscheck.language.types import Type
 from dscheck.model import domains
 from dscheck.model.analysis.intervals import as_interval, hull, join, max_elements
 from dscheck.model.domains import Int, element_of
@@ -12,6 +13,7 @@ from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expr
 from dscheck.model.lowering.byzantine import honest, signed
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, negation
 from dscheck.model.lowering.enabled import is_enabled
+from dscheck.model.lowering.enum_order import ranked, unranked
 from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sets import subsets
 from dscheck.model.lowering.time_arithmetic import clamped_difference
@@ -25,8 +27,8 @@ FAULT_PREDICATES = frozenset({"up", "crashed", "paused", "linked", "honest", "si
 def value_arguments(call: syntax.Call, builtin: BuiltinMeaning) -> tuple[syntax.Expression, ...]:
     """Return the arguments to evaluate. A timer or action contributes its owner and index, and a message its fields."""
     first, *rest = call.arguments
-    if isinstance(first, syntax.ActionCall):
-        return first.action.base, *first.arguments
+    if isinstance(first, syntax.MemberCall):
+        return first.member.base, *first.arguments
     if builtin.timer or builtin.action:
         named, index = syntax.timer_and_index(first)
         return (*([named.base] if isinstance(named, syntax.Attribute) else []), *([] if index is None else [index]))
@@ -45,7 +47,7 @@ def lower_builtin(
     """Lower a call of a built-in function, given its lowered value arguments."""
     span = call.span
     declared = builtin.timer or builtin.action
-    has_owner = isinstance(syntax.timer_and_index(call.arguments[0])[0], syntax.Attribute | syntax.ActionCall)
+    has_owner = isinstance(syntax.timer_and_index(call.arguments[0])[0], syntax.Attribute | syntax.MemberCall)
     if declared and has_owner and declared[0] in lowering.configuration.byzantine:
         lowering.approximate(f"`{builtin.name}` is false for a Byzantine {declared[0]}")
     match builtin.name:
@@ -56,9 +58,11 @@ def lower_builtin(
         case "subsets":
             return subsets(lowering, arguments[0], span)
         case "min" | "max" as name if len(arguments) == 1:
-            return _extreme_element(name, arguments[0], lowering.checked.source.slice(span), span)
+            return _extreme_element(lowering, name, arguments[0], scope.tables.type_of[id(call)], span)
         case "min" | "max" as name:
-            return _least_or_greatest(name, arguments, span)
+            static = scope.tables.type_of[id(call)]
+            ranks = tuple(ranked(lowering, argument, static) for argument in arguments)
+            return unranked(lowering, _least_or_greatest(name, ranks, span), static)
         case "sum":
             member = Bound("sum·", element_of(arguments[0].domain))
             return total(member.name, arguments[0], None, member, span)
@@ -105,12 +109,16 @@ def _least_or_greatest(name: str, arguments: tuple[Expression, ...], span: Span)
     return Apply(name, arguments, of, span=span)
 
 
-def _extreme_element(name: OneOf["min", "max"], collection: Expression, text: str, span: Span) -> Expression:
+def _extreme_element(
+    lowering: Lowering, name: OneOf["min", "max"], collection: Expression, static: Type, span: Span
+) -> Expression:
     """Lower `min` or `max` of a collection, which fails if the collection is empty."""
+    text = lowering.checked.source.slice(span)
     element = Bound(f"{name}·", element_of(collection.domain))
     failure = Failure("choice", f"`{text}`: there is nothing to choose from", span)
-    value = unwrap(element, f"an element of `{text}`", span)
-    return Collected(name, element.name, collection, None, value, value.domain, failure, span)
+    value = ranked(lowering, unwrap(element, f"an element of `{text}`", span), static)
+    best = Collected(name, element.name, collection, None, value, value.domain, failure, span)
+    return unranked(lowering, best, static)
 
 
 def total(name: str, over: Expression, condition: Expression | None, element: Expression, span: Span) -> Expression:

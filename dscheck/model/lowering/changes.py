@@ -9,7 +9,9 @@ replies are followed for three messages only, and the result lists that assumpti
 """
 
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 
 from dscheck.language import syntax
 from dscheck.language.checked import walk_with_callees
@@ -38,7 +40,7 @@ from dscheck.model.system import EffectTest, Rule
 from dscheck.model.timer_entries import is_start
 
 _MAX_RELAYS = 3  # From this many replies on, a reply of a kind that the chain already has counts as an effect.
-_ASSIGNABLE = frozenset({"variable", "shared", "timer"})  # The roles of the variables that a step can set back.
+_ASSIGNABLE = frozenset({"variable", "shared", "local", "timer"})  # The roles of variables that a step can set back.
 _COPY = "copy of "
 
 
@@ -69,6 +71,15 @@ def changes(lowering: Lowering, effects: Effects, of_write: Callable[[Write], Ex
             case LetIn(name, value) if inner != FALSE:
                 result = disjunction(Let(name, value, inner, BOOL), result)
     return result
+
+
+def changes_state(lowering: Lowering, effects: Effects) -> Expression:
+    """Like `changes`, but a write to the cell of a local is no change, unless that is too complex to determine."""
+    assignable = {name for name, variable in lowering.variables.items() if variable.role in _ASSIGNABLE}
+    if any(lowering.variables[write.variable].role == "local" for write in writes_in(effects)):
+        with suppress(GuardTooLarge):
+            return _net_change(lowering, effects, assignable, partial(_is_new, lowering))
+    return changes(lowering, effects)
 
 
 def _requirements_hold(lowering: Lowering, effect: Effect) -> Expression:

@@ -15,7 +15,7 @@ from dscheck.model.effects import Effects, If, Note, Write
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read
 from dscheck.model.lowering.byzantine import bare, every_message, payload, record_byzantine_message
 from dscheck.model.lowering.calls import cut_variable, is_linked
-from dscheck.model.lowering.changes import changes
+from dscheck.model.lowering.changes import changes_state
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, conjunction, negation
 from dscheck.model.lowering.expressions import lower_condition
 from dscheck.model.lowering.failure_conditions import true_or_failing
@@ -217,7 +217,7 @@ def redelivery(
     """
     if not mark:
         return step.varied(condition, first, "repeat")
-    has_effect = true_or_failing(changes(lowering, step.rule.body), lowering.unordered)
+    has_effect = true_or_failing(changes_state(lowering, step.rule.body), lowering.unordered)
     again = step.varied(condition, (*first, If(has_effect, mark, ())), "repeat")
     lowering.effect_tests.append(EffectTest(again.rule.parameters, again.rule.guard, has_effect))
     return again

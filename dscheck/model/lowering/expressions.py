@@ -30,6 +30,7 @@ from dscheck.model.expressions import (
     Literal,
     Quantified,
     Read,
+    as_computed,
     empty_collection,
     fields_of,
     tuple_of,
@@ -37,6 +38,7 @@ from dscheck.model.expressions import (
 from dscheck.model.lowering.byzantine import if_honest
 from dscheck.model.lowering.calls import FAULT_PREDICATES, lower_builtin, total, value_arguments
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, conjunction
+from dscheck.model.lowering.enum_order import in_declared_order, ranked, unranked
 from dscheck.model.lowering.flattening import flat_map, merged_maps
 from dscheck.model.lowering.happens_before import Event, compare
 from dscheck.model.lowering.repeated_calls import repeated_calls, should_hoist
@@ -52,6 +54,8 @@ def lower_expression(lowering: Lowering, expression: syntax.Expression, scope: L
     """Lower an expression in a scope."""
     if core := scope.tables.core.get(id(expression)):
         lowered = lower_expression(lowering, core, scope)
+        if isinstance(core, syntax.LetBlock):  # `sorted`, or a key
+            lowered = as_computed(lowered, expression.span)
     else:
         audit_expression(lowering, expression, scope.tables)
         lowered = _lower(lowering, expression, scope)
@@ -86,6 +90,10 @@ def _lower(lowering: Lowering, expression: syntax.Expression, scope: LoweringSco
         case syntax.Slice(base, low, high):
             places = [None if end is None else lower(end) for end in (low, high)]
             return lower_slice(lower(base), places[0], places[1], lowering.checked.source.slice(span), span)
+        case syntax.Positions(items=items):
+            listed = lower(items)
+            size = max_elements(listed.domain)
+            return Apply("positions", (listed,), domains.List(Int(0, max(size - 1, 0)), size))
         case syntax.Interval(first, last):
             return strictly((lower(first), lower(last)), partial(lower_range, lowering, span=span))
         case syntax.Call():
@@ -136,10 +144,12 @@ def _lower(lowering: Lowering, expression: syntax.Expression, scope: LoweringSco
             return _binary(lower(expression.left), lower(expression.right), expression, lowering)
         case syntax.Comparison(operands, operators):
             values = unified(map(lower, operands))
-            pairs_: list[Expression] = [
-                _comparison(operator, a, b, span if len(operators) == 1 else a_.span.to(b_.span))
-                for operator, a, b, a_, b_ in zip(operators, values, values[1:], operands, operands[1:], strict=False)
-            ]
+            pairs_: list[Expression] = []
+            for operator, a, b, a_, b_ in zip(operators, values, values[1:], operands, operands[1:], strict=False):
+                is_order = operator not in {"==", "!="} and not isinstance(a.domain, domains.Set)
+                static = scope.tables.type_of.get(id(a_), types.Int()) if is_order else types.Int()
+                where = span if len(operators) == 1 else a_.span.to(b_.span)
+                pairs_.append(_comparison(operator, ranked(lowering, a, static), ranked(lowering, b, static), where))
             chain = reduce(lambda x, y: Connective("and", x, y, BOOL), pairs_)
             return replace(chain, span=span)
         case syntax.Unary("not", operand):
@@ -159,17 +169,27 @@ def _lower(lowering: Lowering, expression: syntax.Expression, scope: LoweringSco
             return compare(lowering, operator, *ends, old=scope.old, span=span)
         case syntax.LetBlock():
             return _let_block(lowering, expression, scope)
+        case syntax.FunctionBody():
+            from dscheck.model.lowering.functions import lower_function_body
+
+            return as_computed(lower_function_body(lowering, expression, scope), Span(span.start, span.start))
         case (
             syntax.Text() | syntax.Decimal() | syntax.Quantity() | syntax.Placeholder()
             | syntax.EventQuantifier() | syntax.NamedArgument()
-            | syntax.Temporal() | syntax.ActionCall()
+            | syntax.Temporal() | syntax.MemberCall() | syntax.Lambda() | syntax.SortKey()
         ):  # fmt: skip
             raise AssertionError(f"the type checker allows no {type(expression).__name__} here")
 
 
+def lower_iterated(lowering: Lowering, collection: syntax.Expression, scope: LoweringScope) -> Expression:
+    """Lower a collection whose members are visited in order."""
+    static = scope.tables.type_of.get(id(collection), types.Unknown())
+    return in_declared_order(lowering, lower_expression(lowering, collection, scope), static)
+
+
 def bind(lowering: Lowering, binder: syntax.Binder, scope: LoweringScope) -> tuple[str, Expression, LoweringScope]:
     """Lower the binder `name in collection`. Return the IR name, the collection and the inner scope."""
-    over = lower_expression(lowering, binder.over, scope)
+    over = lower_iterated(lowering, binder.over, scope)
     inner, name = scope.bind(binder.name.name, element_of(over.domain))
     return name, over, inner
 
@@ -250,7 +270,8 @@ def _name(lowering: Lowering, expression: syntax.Name, scope: LoweringScope) -> 
         case checked.LocalMeaning(name):
             local = scope.local[name]
             is_field = isinstance(local, Apply) and local.operator == "payload"
-            return replace(local, span=span) if is_field or isinstance(local, Bound | Literal) else local
+            is_cell = isinstance(local, Read) and lowering.variables[local.variable].role == "local"
+            return replace(local, span=span) if is_field or isinstance(local, Bound | Literal) or is_cell else local
         case checked.OwnVariableMeaning(process, name):
             return read_variable(lowering, process, name, (scope.local["self"],), scope, span)
         case checked.SharedVariableMeaning(name):
@@ -448,9 +469,11 @@ def _quantifier(
 
 
 def _aggregate(lowering: Lowering, expression: syntax.Aggregate, scope: LoweringScope) -> Expression:
+    static = scope.tables.type_of.get(id(expression.element), types.Int())
+
     def build(position: int, inside: LoweringScope) -> Expression:
         if position == len(expression.generators):
-            return lower_expression(lowering, expression.element, inside)
+            return ranked(lowering, lower_expression(lowering, expression.element, inside), static)
         generator = expression.generators[position]
         name, over, inner = bind(lowering, generator.binder, inside)
         test = None if generator.condition is None else lower_expression(lowering, generator.condition, inner)
@@ -475,7 +498,7 @@ def _aggregate(lowering: Lowering, expression: syntax.Aggregate, scope: Lowering
                     test = conjunction(test or TRUE, nonempty)
                 return Collected(kind, name, over, test, rest, rest.domain, failure, span)
 
-    return build(0, scope)
+    return unranked(lowering, build(0, scope), static)
 
 
 def _event(lowering: Lowering, operand: syntax.Expression, scope: LoweringScope) -> Event:
@@ -510,9 +533,11 @@ def _comparison(operator: str, left: Expression, right: Expression, span: Span) 
 
 def _field_by_field(operator: str, left: Expression, right: Expression, span: Span) -> Expression:
     """Compare tuples by the first field that differs. The IR's order on tuples is total, unlike that of vectors."""
-    assert isinstance(left, Apply)
-    assert isinstance(right, Apply)
-    size = len(left.arguments)
+    lefts, rights = (
+        side.arguments if isinstance(side, Apply) and side.operator == "tuple" else fields_of(side)
+        for side in (left, right)
+    )
+    size = len(lefts)
 
     def build(*values: Expression) -> Expression:
         *earlier, last = zip(values[:size], values[size:], strict=True)
@@ -521,7 +546,7 @@ def _field_by_field(operator: str, left: Expression, right: Expression, span: Sp
             result = Conditional(Apply("==", pair, BOOL), result, Apply(operator, pair, BOOL, span=span), BOOL, span)
         return result
 
-    return strictly((*left.arguments, *right.arguments), build)
+    return strictly((*lefts, *rights), build)
 
 
 def _scaled(lowering: Lowering, operand: Expression, product: syntax.Scaled) -> Expression:

@@ -11,13 +11,14 @@ from dscheck.language import syntax
 from dscheck.language.typechecking.referenced_specs import mapped_variable
 from dscheck.model import domains
 from dscheck.model.effects import Write
-from dscheck.model.expressions import Apply, Bound, Collected, Expression, Let, Read, fields_of, tuple_of
+from dscheck.model.expressions import Apply, Bound, Collected, Expression, Let, Literal, Read, fields_of, tuple_of
 from dscheck.model.lowering.context import BOOL, Lowering, conjunction, disjunction, negation
 from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.failure_conditions import failure_condition
+from dscheck.model.lowering.locals import blank_of
 from dscheck.model.lowering.scope import LoweringScope, internal
 from dscheck.model.range_checks import fit, with_typed_empties
-from dscheck.model.system import Property, Refinement, Variable
+from dscheck.model.system import Property, Refinement, System, Variable
 
 
 def _refinements(lowering: Lowering) -> Iterator[syntax.Refines]:
@@ -69,6 +70,9 @@ def _mapping(lowering: Lowering, item: syntax.Refines, *, old: bool = False) -> 
     scope = LoweringScope(lowering.checked.tables, old=old)
     values = []
     for variable in lowering.referenced[item.name.name].variables:
+        if variable.role == "local":
+            values.append(_blank_cells(lowering.referenced[item.name.name], variable))
+            continue
         line = lines[variable.name]
         if line.index is None:
             values.append(with_typed_empties(lower_expression(lowering, line.value, scope), variable.domain))
@@ -80,6 +84,15 @@ def _mapping(lowering: Lowering, item: syntax.Refines, *, old: bool = False) -> 
         everyone = lowering.all_ids(ids.process)
         values.append(Collected("map", name, everyone, None, entry, domains.Map(ids, value.domain)))
     return tuple_of(values)
+
+
+def _blank_cells(abstract: System, cell: Variable) -> Expression:
+    """Return the value that the cell of a local has in every abstract state."""
+    blank = blank_of(cell.domain)
+    (ids,) = cell.indices
+    if ids.process in abstract.singletons:
+        return blank
+    return Literal(tuple((member, blank.value) for member in range(ids.size)), domains.Map(ids, cell.domain))
 
 
 def _with_state(state: Bound, mapping: Expression, formula: Expression) -> Expression:

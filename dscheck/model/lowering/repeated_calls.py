@@ -13,13 +13,14 @@ from dscheck.model.analysis.failures import can_fail
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.expressions import Expression
 
+_BINDERS = (syntax.Binder, syntax.LocalValue, syntax.LocalVariable, syntax.Lambda)
 _HOIST_THRESHOLD = 100  # In nodes. Copying a smaller expression is cheaper than naming it.
 
 
 def repeated_calls(body: syntax.Expression) -> list[syntax.Call]:
     """Return the calls that occur more than once in a function body with the same meaning, innermost first."""
     calls = Counter(node for node in walk(body) if isinstance(node, syntax.Call))
-    bound = {node.name.name for node in walk(body) if isinstance(node, syntax.Binder | syntax.LocalValue)}
+    bound = {node.name.name for node in walk(body) if isinstance(node, _BINDERS)}
     return [
         call
         for call, times in reversed(calls.items())

@@ -37,6 +37,7 @@ class LoweringScope:
         old: Whether variables are read in the state before the step.
         repeated: The lowered form of calls that the enclosing function makes more than once.
         old_arguments: For each parameter of that function, lowers its argument in the state before the step.
+        growing: The assignable locals without a declared range, whose domain grows to hold what they are assigned.
     """
 
     tables: Tables
@@ -47,6 +48,7 @@ class LoweringScope:
     notes: RuleNotes = field(default_factory=RuleNotes)
     repeated: Mapping[syntax.Call, Expression] = field(default_factory=dict)
     old_arguments: Mapping[str, Callable[[], Expression]] = field(default_factory=dict)
+    growing: frozenset[str] = frozenset()
 
     def with_local(self, name: str, meaning: Expression) -> "LoweringScope":
         """Return this scope with an additional name."""

@@ -1,25 +1,27 @@
 """Lowers statements to effects.
 
-Helpers are inlined, and `return` is turned into branches, so effects need no jumps.
+Helpers are inlined, and `return` is turned into branches, so effects need no jumps. For locals, see `locals`.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 
 from dscheck.base.source import Span
 from dscheck.language import checked, syntax
-from dscheck.model import domains
 from dscheck.model.analysis.folding import constant_truth
-from dscheck.model.domains import Int, element_of
+from dscheck.model.domains import element_of
 from dscheck.model.effects import Assert, Choose, Effect, Effects, ForEach, If, LetIn, Require, Write
-from dscheck.model.expressions import Apply, Expression, Failure, Literal, Narrow, Read
+from dscheck.model.expressions import Bound, Expression, Failure, Read
+from dscheck.model.lowering.assignments import assigned, local_binding
 from dscheck.model.lowering.context import FALSE, Lowering
-from dscheck.model.lowering.expressions import inside, lower_additive, lower_expression
+from dscheck.model.lowering.expressions import inside, lower_expression, lower_iterated
+from dscheck.model.lowering.locals import blank_of, cell_for, cells_in, needs_cell, value_in
 from dscheck.model.lowering.probabilistic_choice import validate_probabilistic_choices, weighted_choice, with_key_checks
 from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sending import lower_send
 from dscheck.model.lowering.symmetry_whitelist import audit_loop
-from dscheck.model.range_checks import fit, unwrap
+from dscheck.model.range_checks import without_checks
 
 
 def lower_block(lowering: Lowering, block: syntax.Block, scope: LoweringScope, *, torn: bool = False) -> Effects:
@@ -28,6 +30,9 @@ def lower_block(lowering: Lowering, block: syntax.Block, scope: LoweringScope, *
     validate_probabilistic_choices(lowering, effects)
     return with_key_checks(effects)
 
+
+_Statement = syntax.Statement | syntax.Assign
+_Binding = syntax.LocalValue | syntax.LocalVariable | syntax.Assign
 
 MAX_STATEMENTS = 250  # Later passes recurse through the whole body.
 
@@ -40,33 +45,81 @@ class _Body:
         self.torn = torn
         self.length = 0
 
-    def block(self, statements: Sequence[syntax.Statement], scope: LoweringScope) -> Effects:
+    def block(self, block: Sequence[_Statement], scope: LoweringScope) -> Effects:
         effects: list[Effect] = []
-        for position, statement in enumerate(statements):
-            if isinstance(statement, syntax.Return):
-                break
-            if isinstance(statement, syntax.LocalValue):
-                return (*effects, self.local_value(statement, statements[position + 1 :], scope))
-            if isinstance(statement, syntax.If) and _returns(statement):
-                # What follows runs only in the branches that did not return.
-                effects.extend(self.branch(statement, scope, tuple(statements[position + 1 :])))
-                break
-            if isinstance(statement, syntax.Choose) and _returns(statement):
-                whole = replace(statement, body=(*statement.body, *statements[position + 1 :]))
-                return (*effects, *self.statement(whole, scope))
-            effects.extend(self.statement(statement, scope))
+        for position, statement in enumerate(block):
+            rest = tuple(block[position + 1 :])
+            match statement:
+                case syntax.Return():
+                    break
+                case syntax.Assignments(items) if any(_binds(item, scope) for item in items):
+                    return (*effects, *self.block((*items, *rest), scope))
+                case syntax.LocalValue() | syntax.LocalVariable() | syntax.Assign() if _binds(statement, scope):
+                    self.grow(statement.span)
+                    return (*effects, *self.with_choice(statement, scope, partial(self.binding, statement, rest)))
+                case syntax.If() if _returns(statement):
+                    # What follows runs only in the branches that did not return.
+                    return (*effects, *self.branch(statement, scope, rest))
+                case syntax.Choose(_, body) if _returns(statement):
+                    self.grow(statement.span)
+                    return (*effects, *self.choice(statement, (*body, *rest), scope))
+                case syntax.Assign():
+                    effects.extend(self.assign(statement, scope))
+                case _:
+                    effects.extend(self.statement(statement, scope))
         return tuple(effects)
 
-    def local_value(
-        self, statement: syntax.LocalValue, rest: Sequence[syntax.Statement], scope: LoweringScope
-    ) -> Effect:
-        """Lower a `let` together with the rest of its block."""
-        self.grow(statement.span)
-        value = lower_expression(self.lowering, statement.value, scope)
-        inner, name = scope.bind_statement(statement.name.name, value.domain)
-        return LetIn(name, value, self.block(rest, inner))
+    def binding(self, statement: _Binding, rest: Sequence[_Statement], scope: LoweringScope) -> Effects:
+        """Lower a statement that gives a local a value, together with the rest of its block."""
+        lowering = self.lowering
+        name, value, domain, scope = local_binding(lowering, statement, scope)
+        if isinstance(statement, syntax.LocalVariable) and needs_cell(statement, scope):
+            cell, domain = cell_for(lowering, statement, domain, scope)
+            # An assignment in a loop may have a wider interval than the cell, but its value is always within.
+            inner = replace(scope.with_local(name, value_in(cell, domain)), growing=scope.growing - {name})
+            return (_write(cell, value), *self.block(rest, inner), _write(cell, blank_of(cell.domain)))
+        inner, bound = scope.bind_statement(name, domain)
+        return (LetIn(bound, value, self.block(rest, inner)),)
 
-    def branch(self, statement: syntax.If, scope: LoweringScope, rest: syntax.Block) -> Effects:
+    def with_choice(
+        self, statement: _Binding, scope: LoweringScope, lower: Callable[[LoweringScope], Effects]
+    ) -> Effects:
+        """Lower a statement once for each best element, if its value is a `min` or `max` with open ties."""
+        best = scope.tables.choices.get(id(statement.value))
+        if best is None:
+            return lower(scope)
+        over = lower_expression(self.lowering, best.over, scope)
+        written = statement.root.name if isinstance(statement, syntax.Assign) else statement.name.name
+        _, name = scope.bind_statement(written, element_of(over.domain))
+        inner = scope.with_local(best.name.name, Bound(name, element_of(over.domain)))
+        text = self.lowering.checked.source.slice(best.span)
+        failure = Failure("choice", f"`{text}`: there is nothing to choose from", best.span)
+        return (Choose(name, over, lower(inner), failure, written=written),)
+
+    def assign(self, item: syntax.Assign, scope: LoweringScope) -> Effects:
+        """Lower an assignment to a variable or to the cell of a local."""
+
+        def write(inner: LoweringScope) -> Effects:
+            root = lower_expression(self.lowering, item.root, replace(inner, old=False))
+            place = without_checks(root)  # `assigned` unwraps an optional where necessary.
+            assert isinstance(place, Read), "the type checker lets only variables be assigned"
+            current = inner.local[item.root.name] if _is_local(item, inner) else place
+            value, _ = assigned(self.lowering, item, current, inner)
+            return (Write(place.variable, place.indices, value, item.span),)
+
+        return self.with_choice(item, scope, write)
+
+    def choice(self, statement: syntax.Choose, body: Sequence[_Statement], scope: LoweringScope) -> Effects:
+        """Lower a `choose` with the given statements as its block."""
+        binder = statement.binder
+        over = lower_expression(self.lowering, binder.over, scope)
+        inner, name = scope.bind_statement(binder.name.name, element_of(over.domain))
+        text = self.lowering.checked.source.slice(binder.over.span)
+        failure = Failure("choice", f"there is nothing to choose from in `{text}`", binder.span)
+        choice = Choose(name, over, self.block(body, inner), failure, written=binder.name.name)
+        return (weighted_choice(choice) if statement.by_chance else choice,)
+
+    def branch(self, statement: syntax.If, scope: LoweringScope, rest: Sequence[_Statement]) -> Effects:
         """Lower an `if`, appending `rest` to every branch that does not return."""
         lowering = self.lowering
         notes = scope.notes
@@ -119,7 +172,7 @@ class _Body:
         self.grow(statement.span)
         match statement:
             case syntax.Assignments(items):
-                return tuple(self.assign(item, scope) for item in items)
+                return tuple(effect for item in items for effect in self.assign(item, scope))
             case syntax.Send():
                 return lower_send(lowering, statement, scope, torn=self.torn)
             case syntax.StartTimer() | syntax.StopTimer():
@@ -144,26 +197,22 @@ class _Body:
                 return (Require(FALSE),)
             case syntax.CallHelper():
                 return self.helper(statement, scope)
-            case syntax.Pass() | syntax.Return() | syntax.LocalValue():  # `block` handles the last two.
+            case syntax.Pass() | syntax.Return() | syntax.LocalValue() | syntax.LocalVariable():
+                # `block` handles all but the first.
                 return ()
             case syntax.If():
                 return self.branch(statement, scope, ())
             case syntax.For(binder, body):
-                over = lower_expression(lowering, binder.over, scope)
+                over = lower_iterated(lowering, binder.over, scope)
                 inner, name = scope.bind_statement(binder.name.name, element_of(over.domain))
                 before = scope.notes.sends
                 effects = self.block(body, inner)
                 scope.notes.sends += scope.notes.sends - before  # The loop may run more than once.
                 loop = ForEach(name, over, effects)
-                audit_loop(lowering, loop, binder.span)
+                audit_loop(lowering, loop, binder.span, cells_in(inner))
                 return (loop,)
-            case syntax.Choose(binder, body):
-                over = lower_expression(lowering, binder.over, scope)
-                inner, name = scope.bind_statement(binder.name.name, element_of(over.domain))
-                text = lowering.checked.source.slice(binder.over.span)
-                failure = Failure("choice", f"there is nothing to choose from in `{text}`", binder.span)
-                choice = Choose(name, over, self.block(body, inner), failure, written=binder.name.name)
-                return (weighted_choice(choice) if statement.by_chance else choice,)
+            case syntax.Choose(_, body):
+                return self.choice(statement, body, scope)
 
     def helper(self, statement: syntax.CallHelper, scope: LoweringScope) -> Effects:
         """Inline a helper call."""
@@ -176,69 +225,20 @@ class _Body:
             effects = (LetIn(name, value, effects),)
         return effects
 
-    # Assignment
 
-    def assign(self, item: syntax.Assign, scope: LoweringScope) -> Write:
-        lowering = self.lowering
-        path: list[syntax.Index | syntax.Attribute] = []
-        target = item.target
-        while isinstance(target, syntax.Index) or (
-            isinstance(target, syntax.Attribute)
-            and isinstance(scope.tables.attribute[id(target)], checked.FieldMeaning)
-        ):
-            path.append(target)
-            target = target.base
-        root = lower_expression(lowering, target, replace(scope, old=False))
-        if isinstance(root, Narrow):
-            root = root.value  # The target is an optional variable. `updated` unwraps it where necessary.
-        assert isinstance(root, Read), "the type checker lets only variables be assigned"
-        text = lowering.checked.source.slice(item.target.span)
-        value = lower_expression(lowering, item.value, scope)
-        new = self.updated(root, list(reversed(path)), item, value, scope)
-        return Write(root.variable, root.indices, fit(new, root.domain, text, item.span), item.span)
+def _write(cell: Read, value: Expression) -> Write:
+    return Write(cell.variable, cell.indices, value)
 
-    def updated(
-        self,
-        container: Expression,
-        path: list[syntax.Index | syntax.Attribute],
-        item: syntax.Assign,
-        value: Expression,
-        scope: LoweringScope,
-    ) -> Expression:
-        """Return `container` with the assignment applied to the element at `path`."""
-        if path or item.operator != "=":
-            written = path[0].base if path else item.target
-            container = unwrap(container, f"`{self.lowering.checked.source.slice(written.span)}`", written.span)
-        if not path:
-            return value if item.operator == "=" else lower_additive(item.operator[0], container, value, item.span)
-        step = path[0]
-        rest = path[1:]
-        text = self.lowering.checked.source.slice(step.span)
-        match container.domain, step:
-            case domains.Map(keys, of), syntax.Index(_, index):
-                at = fit(lower_expression(self.lowering, index, scope), keys, f"the key of {text}", index.span)
-                read = "lookup"
-                write = "put"
-                lacks = "the map has no key {value}"
-            case domains.List(of, _), syntax.Index(_, index):
-                at = lower_expression(self.lowering, index, scope)
-                read = "item"
-                write = "replace"
-                lacks = "the list has no element {value}"
-            case domains.Record(_, fields), syntax.Attribute():
-                meaning = scope.tables.attribute[id(step)]
-                assert isinstance(meaning, checked.FieldMeaning)
-                at = Literal(meaning.position, Int(meaning.position, meaning.position))
-                of = fields[meaning.position][1]
-                read = "field"
-                write = "replace"
-                lacks = "the record has no such field"
-            case _:
-                raise AssertionError("the type checker lets only maps, lists and records be assigned inside")
-        missing = Failure("absent", f"`{text}`: {lacks}", step.span)
-        inner = Apply(read, (container, at), of, missing, step.span)
-        new = value if not rest and item.operator == "=" else self.updated(inner, rest, item, value, scope)
-        return Apply(write, (container, at, fit(new, of, text, item.span)), container.domain, missing, step.span)
+
+def _is_local(item: syntax.Assign, scope: LoweringScope) -> bool:
+    return isinstance(scope.tables.name[id(item.root)], checked.LocalMeaning)
+
+
+def _binds(statement: _Binding, scope: LoweringScope) -> bool:
+    """Return whether a statement declares a local, or assigns one that has no cell and so is bound again."""
+    if not isinstance(statement, syntax.Assign):
+        return True
+    return _is_local(statement, scope) and isinstance(scope.local[statement.root.name], Bound)
 
 
 def _returns(statement: syntax.Statement) -> bool:

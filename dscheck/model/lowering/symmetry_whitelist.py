@@ -7,7 +7,7 @@ disables the reduction for their process set, and the spec stays valid.
 This module considers values and successor states. `engines.reductions.symmetry` handles the order of failures.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from dscheck.base.source import Span
@@ -17,15 +17,17 @@ from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.type_rules import breaks_tie, plain
 from dscheck.model.analysis.read_sets import reads_in, writes_in
 from dscheck.model.analysis.traversal import children_of, effects_in, mentions
-from dscheck.model.domains import element_of, holds_ids, iteration_order_depends_on
+from dscheck.model.domains import Bag, element_of, holds_ids, iteration_order_depends_on
 from dscheck.model.effects import Choose, ForEach, LetIn, Write
-from dscheck.model.expressions import Apply, Bound, Expression, Literal, Narrow, Read
+from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read
 from dscheck.model.lowering.context import Lowering
 from dscheck.model.lowering.preconditions import is_indexed_by
+from dscheck.model.range_checks import without_checks
 
 _SYMMETRIC_NODES = (
     syntax.Number | syntax.Name | syntax.TupleOf | syntax.SetOf | syntax.ListOf | syntax.MapOf
     | syntax.Quantifier | syntax.Count | syntax.IfElse | syntax.EventOrder | syntax.LetBlock
+    | syntax.Positions | syntax.FunctionBody
 )  # fmt: skip
 _SYMMETRIC_OPERATORS = frozenset({"and", "or", "implies", "iff", "in", "not in", "&", "==", "!="})
 # `next` and `previous` exist only on rings, whose symmetry is limited to rotations.
@@ -49,7 +51,8 @@ _SYMMETRIC_BUILTINS = frozenset(
     }
 )
 _SET_UPDATES = frozenset({"union", "difference", "remove_keys"})
-_COMMUTING_UPDATES = _SET_UPDATES | {"+", "-"}
+_COMMUTATIVE = frozenset({"union", "+", "min", "max"})
+_COMMUTING_UPDATES = _SET_UPDATES | _COMMUTATIVE | {"-"}
 
 
 def audit_expression(lowering: Lowering, node: syntax.Expression, tables: Tables) -> None:
@@ -101,6 +104,8 @@ def _order_sensitive_operands(node: syntax.Expression, tables: Tables) -> Iterab
     match node:
         case _ if isinstance(node, _SYMMETRIC_NODES):
             return ()
+        case syntax.Comprehension("list") if id(node) in tables.in_any_order:
+            return ()
         case syntax.Attribute() if not isinstance(tables.attribute[id(node)], EndMeaning):
             return ()
         case syntax.Index(base, index) if isinstance(type_of(base), types.Map | types.List):
@@ -133,12 +138,19 @@ def _ignores_order(node: syntax.Comprehension | syntax.MapComprehension, binder:
     return value_follows_key or node.key == syntax.Name(binder.name.name)
 
 
-def audit_loop(lowering: Lowering, loop: ForEach, span: Span) -> None:
-    """Disable symmetry for the process sets that determine the order of a loop, unless its iterations commute."""
+def audit_loop(lowering: Lowering, loop: ForEach, span: Span, outer_cells: Collection[str] = ()) -> None:
+    """Disable symmetry for the process sets that determine the order of a loop, unless its iterations commute.
+
+    `outer_cells` are those of the locals that are declared before the loop. Any other belongs to one iteration.
+    """
     processes = [name for name in lowering.unordered if iteration_order_depends_on(loop.over.domain, {name})]
     # A send may spend the loss budget, but every choice of the lost messages is explored.
     written = {write.variable for write in writes_in(loop.body) if lowering.variables[write.variable].role != "budget"}
-    if processes and not all(_accesses_commute(loop, variable) for variable in written):
+    private = {name for name in written if lowering.variables[name].role == "local" and name not in outer_cells}
+    # An unordered channel holds the same messages in any order, and is too small for them in all orders or in none.
+    bags = {name for name in written if isinstance(lowering.variables[name].domain, Bag)}
+    checked = written - private - (set() if lowering.configuration.full == "drop" else bags)
+    if processes and not all(_accesses_commute(loop, variable, private) for variable in checked):
         for process in processes:
             lowering.asymmetric.setdefault(process, span)
 
@@ -157,7 +169,7 @@ class _Update(NamedTuple):
     operands: tuple[Expression, ...]
 
 
-def _accesses_commute(loop: ForEach, variable: str) -> bool:
+def _accesses_commute(loop: ForEach, variable: str, private: set[str]) -> bool:
     """Return whether the accesses of different iterations to one variable commute."""
     element = Bound(loop.name, element_of(loop.over.domain))
     writes = [write for write in writes_in(loop.body) if write.variable == variable]
@@ -176,24 +188,35 @@ def _accesses_commute(loop: ForEach, variable: str) -> bool:
         return False
     if operations == {"assign"}:
         names = [effect.name for effect in effects_in((loop,)) if isinstance(effect, ForEach | Choose | LetIn)]
-        return len(set(writes)) == 1 and not any(mentions(writes[0].value, name) for name in names)
+        value = writes[0].value
+        varies = any(mentions(value, name) for name in names) or any(
+            read.variable in private for read in reads_in(value)
+        )
+        return len(set(writes)) == 1 and not varies
     return len(operations) == 1
 
 
 def _classify(value: Expression, variable: str, element: Bound, place: Expression | None = None) -> _Update:
     """Classify the new `value` of `place`, which is a part of `variable`, or all of it by default."""
     assignment = _Update("assign", value, (value,))
-    update = _unchecked(value)
+    update = without_checks(value)
     if not isinstance(update, Apply) or len(update.arguments) < 2:
         return assignment
-    base, key, *rest = map(_unchecked, update.arguments)
-    if not (base == place if place else isinstance(base, Read) and base.variable == variable):
+
+    def is_place(part: Expression) -> bool:
+        return part == place if place else isinstance(part, Read) and part.variable == variable
+
+    operands = list(map(without_checks, update.arguments))
+    if update.operator in _COMMUTATIVE:
+        operands.sort(key=is_place, reverse=True)
+    base, key, *rest = operands
+    if not is_place(base):
         return assignment
     is_own_member = isinstance(key, Apply) and key.operator == "set" and key.arguments == (element,)
     if (update.operator == "put" and key == element) or (update.operator in _SET_UPDATES and is_own_member):
         return _Update("entry", base, tuple(rest))
     if update.operator in _COMMUTING_UPDATES:
-        return _Update(update.operator, base, (key,))
+        return _Update(update.operator, base, (key, *rest))
     match update.operator, rest:
         case "put" | "replace", [Apply(_, (Apply("lookup" | "item" | "field") as part, *_)) as new]:
             inner = _classify(new, variable, element, part)
@@ -216,7 +239,3 @@ def _other_reads(expression: Expression, places: Sequence[Expression], element: 
             yield expression
     for child in children_of(expression):
         yield from _other_reads(child, places, element)
-
-
-def _unchecked(expression: Expression) -> Expression:
-    return _unchecked(expression.value) if isinstance(expression, Narrow) else expression

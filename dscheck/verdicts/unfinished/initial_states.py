@@ -82,9 +82,11 @@ def _choices(checked: CheckedSpec, system: System) -> Iterator[str]:
 
     for process, info in checked.processes.items():
         yield from (located(f"{process}.{name}", one) for name, one in info.variables.items() if one.several)
-        for node, _ in walk_with_callees(info.hooks.get("start"), checked.tables):
+        for node, tables in walk_with_callees(info.hooks.get("start"), checked.tables):
             if isinstance(node, syntax.Choose):
                 yield located(f"choose {node.binder.name.name}", node)
+            elif best := tables.choices.get(id(node)):
+                yield located(checked.source.words(best.span), best)
     yield from (located(name, one) for name, one in checked.shared.items() if one.several)
     if any(variable.role == "honest" for variable in system.variables):
         yield "the Byzantine processes"

@@ -13,6 +13,7 @@ from dataclasses import replace
 
 from dscheck.language import syntax, types
 from dscheck.language.checked import CheckedSpec, Tables
+from dscheck.language.syntax.traversal import assigned_outside
 from dscheck.language.typechecking.commuting import Effects, Frame, Write, collect_block, collect_reads, first_conflict
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.model.constants import NotConstantError, evaluate_constant
@@ -31,7 +32,8 @@ def order_dependence(
     name = loop.binder.name.name
     rules = _Rules(settings)
     effects = Effects(lambda node: checked.source.words(node.span), rules.collect)
-    collect_block(loop.body, Frame(tables, frozenset({name} if is_distinct else ()), {name: None}), effects)
+    elements = frozenset({name} if is_distinct else ())
+    collect_block(loop.body, Frame(tables, elements, {name: None}, carried=assigned_outside(loop)), effects)
     rules.merge_single_iterations(effects)
     _generalise_own_members(effects)
     for variable, writes in effects.writes.items():
@@ -78,7 +80,7 @@ class _Rules:
                 self._collect_send(node, frame, effects)
             case syntax.If():
                 self._collect_branches(node, frame, effects)
-            case syntax.Assign():
+            case syntax.Assign() if node.root.name not in frame.values:
                 return _collect_accumulation(node, frame, effects) or _collect_entry(node, frame, effects)
             case _:
                 return False

@@ -17,7 +17,7 @@ from dscheck.model.settings import Configuration, referenced_configuration
 from dscheck.results.verdict import Caution
 
 _MAX_LISTED = 6
-_IGNORE_ORDER = frozenset({"len", "sum", "min", "max"})
+_IGNORE_ORDER = frozenset({"len", "sum", "min", "max", "sorted"})
 
 
 def unordered_iterations(checked: CheckedSpec, settings: Configuration) -> list[Caution]:
@@ -154,7 +154,14 @@ class _Finder:
         values = _values(element)
         items = ", ".join(values) if 0 < len(values) <= _MAX_LISTED else "…"
         condition = "" if over in self._checked.enumerations else f", with `if {name} in {over}`"
-        return f"state the order that you mean, as in `for {name} in [{items}]`{condition}"
+        remedy = f"state the order that you mean, as in `for {name} in [{items}]`{condition}"
+        if isinstance(element, types.Enumeration):
+            named = (enum for enum, literals in self._checked.enumerations.items() if literals == element.literals)
+            declaration = (
+                f"enum {next(named, 'Name')} = {' | '.join(values) if len(values) <= _MAX_LISTED else '…'} ordered"
+            )
+            return f"declare `{declaration}` to visit them as declared, or {remedy}"
+        return remedy
 
 
 def _used_without_order(node: object, tables: Tables) -> tuple[syntax.Expression, ...]:

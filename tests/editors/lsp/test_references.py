@@ -120,3 +120,23 @@ def test_completion_offers_a_bound_name_and_no_cut_keyword(head):
     offered = completions(analyse_document(SourceFile("x.dsc", text)), len(text))
     assert "peer" in offered
     assert head.split()[0].rstrip(":")[1:] not in offered
+
+
+COMPUTATION = """protocol Computation
+def weight(entry) = entry
+process Node[2]:
+    var log: list[0..1, 2] = []
+    def ones():
+        var total = 0
+        for e in sorted(log, key = weight):
+            total += min(log, key = lambda item: item + e)
+        return total
+invariant few: forall p in Node: p.ones() <= 2
+"""
+
+
+@pytest.mark.parametrize(("name", "uses"), [("total", 3), ("item", 2), ("ones", 2), ("weight", 2), ("log", 3)])
+def test_rename_finds_the_names_in_a_computation(name, uses):
+    document = analyse_document(SourceFile("c.dsc", COMPUTATION))
+    spans = rename_spans(document, name_at(document.parsed, COMPUTATION.rindex(name)), "other")
+    assert [COMPUTATION[span.start : span.end] for span in spans] == [name] * uses

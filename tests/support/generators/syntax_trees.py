@@ -64,7 +64,7 @@ small = st.recursive(words | numbers, larger, max_leaves=2)
 maybe_small = st.none() | small
 binders = st.builds(syntax.Binder, identifiers, small)
 let_blocks = st.builds(syntax.LetBlock, tuples(st.builds(syntax.LocalValue, identifiers, small), 1, 2), small)
-action_calls = st.builds(syntax.ActionCall, st.builds(syntax.Attribute, small, identifiers), tuples(small))
+action_calls = st.builds(syntax.MemberCall, st.builds(syntax.Attribute, small, identifiers), tuples(small))
 
 
 def temporal(inner: st.SearchStrategy) -> st.SearchStrategy:
@@ -114,6 +114,7 @@ simple_statements = st.one_of(
     st.builds(syntax.CallHelper, identifiers, tuples(small)),
     st.builds(syntax.Pass),
     st.builds(syntax.Return),
+    st.builds(syntax.LocalVariable, identifiers, st.none() | types, small),
 )
 
 
@@ -132,6 +133,11 @@ statements = st.recursive(
     max_leaves=5,
 )
 blocks = blocks_of(statements)
+keys = st.builds(syntax.NamedArgument, st.just(syntax.Identifier("key")), st.builds(syntax.Lambda, identifiers, small))
+sortings = st.builds(syntax.Call, st.just(syntax.Identifier("sorted")), st.tuples(small, keys))
+function_bodies = st.builds(
+    lambda block, result: syntax.FunctionBody((*block, syntax.Return(result))), blocks, small | sortings | action_calls
+)
 fairness = st.sampled_from(["", "fair", "strong fair"])
 variables = st.builds(
     syntax.Variable, st.sampled_from(["", "durable", "ghost"]), identifiers, types, small, st.booleans()
@@ -155,6 +161,7 @@ members = st.one_of(
     st.builds(syntax.Hook, st.sampled_from(["start", "recover", "crash"]), blocks),
     st.builds(syntax.Timeout, identifiers, maybe_small, blocks, fairness),
     st.builds(syntax.Helper, identifiers, tuples(parameters), blocks),
+    st.builds(syntax.Function, identifiers, tuples(parameters), function_bodies),
 )
 option_names = st.sampled_from(["order", "loss", "cut", "heal", "torn", "crash"]).map(syntax.Identifier)
 policies = st.sampled_from(["drop", "wait"]).map(syntax.Identifier)

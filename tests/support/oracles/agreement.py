@@ -18,7 +18,7 @@ from dscheck.semantics.step import initial_states, transitions
 from tests.support.oracles import interpreter as oracle
 from tests.support.oracles.interpreter import tallies
 from tests.support.oracles.interpreter.search import MAX_BOUND_STEPS
-from tests.support.oracles.interpreter.values import Record, Timestamp, sort_key
+from tests.support.oracles.interpreter.values import Ranked, Record, Timestamp, sort_key
 
 ENGINES = ("definition", "reference")
 
@@ -108,6 +108,8 @@ def _plain(value):
     match value:
         case Record():
             return _plain(value.fields)
+        case Ranked():
+            return str(value)
         case Timestamp():
             return value.components if value.process else value.components[0]
         case frozenset():

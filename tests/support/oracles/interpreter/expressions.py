@@ -15,6 +15,7 @@ from dscheck.language import syntax
 from tests.support.oracles.interpreter.values import (
     Failure,
     ProcessId,
+    Ranked,
     Record,
     Timestamp,
     arithmetic,
@@ -36,6 +37,14 @@ class Argument(NamedTuple):
     expression: syntax.Expression
     type: syntax.Type | None
     caller: "Evaluator"
+
+
+class Local(NamedTuple):
+    """The key under which the state holds an assignable local until its block ends."""
+
+    kind: str
+    offset: int
+    type: syntax.Type | None
 
 
 @dataclass(frozen=True)
@@ -121,6 +130,13 @@ class Evaluator:
                 for local in values:
                     scope = scope.bind(local.name.name, Argument(scope.value(local.value), local.value, None, scope))
                 return scope.value(result)
+            case syntax.FunctionBody(statements):
+                from tests.support.oracles.interpreter.statements import function_result
+
+                return function_result(self, statements)
+            case syntax.MemberCall(syntax.Attribute(base, name), arguments):
+                owner = self.required(base)
+                return self._function(self.program.member(owner.process, syntax.Function, name.name), arguments, owner)
         return self._iteration(node)
 
     def index_into(self, collection, node):
@@ -133,6 +149,9 @@ class Evaluator:
         program = self.program
         if name in self.names:
             return self._local(self.names[name])
+        is_byzantine = self.pid in self.state.get("byzantine", ())  # in `p.f(a)`
+        if is_byzantine and program.member(self.pid.process, syntax.Variable, name):
+            raise Failure("absent")
         for owner in (self.pid, None):
             if ("var", owner, name) in self.state:
                 return self.state["var", owner, name]
@@ -143,7 +162,7 @@ class Evaluator:
         if name in program.aliases or name in program.records:
             return frozenset(program.values_of(syntax.NamedType(name)))
         if name in program.enums:
-            return frozenset(literal.name for literal in program.enums[name].literals)
+            return frozenset(self._name(literal.name) for literal in program.enums[name].literals)
         match name:
             case "self":
                 return self.pid
@@ -157,9 +176,11 @@ class Evaluator:
                 return self.system.is_quiet(self.state)
             case "silence":
                 return self.system.is_silent(self.state)
-        return KEYWORD_VALUES.get(name, name)
+        return KEYWORD_VALUES.get(name, program.ranked.get(name, name))
 
     def _local(self, bound):
+        if isinstance(bound, Local):
+            return self.state[bound]
         if not isinstance(bound, Argument):
             return bound
         if bound.caller.state is self.state:
@@ -260,6 +281,8 @@ class Evaluator:
             named = {given.name: given.value for given in arguments if isinstance(given, syntax.NamedArgument)}
             ordered = [named.get(declared.name, given) for declared, given in zip(fields, arguments, strict=True)]
             return Record(name, self.stored(ordered, fields))
+        if name == "sorted" or (name in {"min", "max"} and "key" in _options(arguments)):
+            return self._sorted(arguments) if name == "sorted" else self._best(name, arguments)[0]
         match name, arguments:
             case "get", [mapping, key, default]:
                 wanted = self.value(key)
@@ -276,13 +299,65 @@ class Evaluator:
                 return self.state["timer", self.required(owner), timer.name]
             case "enabled", [syntax.Attribute(owner, action)]:
                 return self.system.is_enabled(self.state, self.required(owner), action.name)
-            case "enabled", [syntax.ActionCall(syntax.Attribute(owner, action), given)]:
+            case "enabled", [syntax.MemberCall(syntax.Attribute(owner, action), given)]:
                 return self.system.is_enabled(self.state, self.required(owner), action.name, *map(self.value, given))
             case "signed" | "said", [claim, signer]:
                 return self._signature(name, claim, signer)
             case "sent" | "delivered" | "fired", _:
                 return sum(self.counted.count((name, _dotted_name(argument))) for argument in set(arguments))
         return self._builtin(name, list(map(self.required, arguments)))
+
+    def _keyed(self, arguments):
+        """The (key, element) pairs of a call of `sorted`, `min` or `max`."""
+        operands = [one for one in arguments if not isinstance(one, syntax.NamedArgument)]
+        items = elements(self.required(operands[0])) if len(operands) == 1 else list(map(self.value, operands))
+        key = _options(arguments).get("key")
+        if key is None:
+            return [(present(one), one) for one in items]
+        keys = [self.bind(key.name.name, one).required(key.body) for one in items]
+        return [
+            (tuple(map(present, key)) if type(key) is tuple else key, one) for key, one in zip(keys, items, strict=True)
+        ]
+
+    def _sorted(self, arguments):
+        reverse = _options(arguments).get("reverse")
+        pairs = sorted(
+            self._keyed(arguments), key=operator.itemgetter(0), reverse=bool(reverse) and self.holds(reverse)
+        )
+        return tuple(one for _, one in pairs)
+
+    def _best(self, name, arguments):
+        pairs = self._keyed(arguments)
+        if not pairs and (default := _options(arguments).get("default")):
+            return [self.value(default)]
+        best = _aggregate(name, [key for key, _ in pairs])
+        return [one for key, one in pairs if key == best]
+
+    def alternatives(self, node):
+        """The values of the right side of a statement. A tie in a collection without an order gives several."""
+        match node:
+            case syntax.Call(syntax.Identifier("min" | "max" as name), arguments) if "key" in _options(arguments):
+                best = self._best(name, arguments)
+                is_one_collection = len(arguments) - len(_options(arguments)) == 1
+                return best if is_one_collection and not self._has_order(arguments[0]) else best[:1]
+        return [self.value(node)]
+
+    def _has_order(self, node):
+        if isinstance(node, syntax.Comprehension | syntax.MapComprehension):
+            generators = syntax.generators_of(node)
+            for depth, generator in enumerate(generators):
+                if not all(scope._has_order(generator.binder.over) for scope in self._scopes(generators[:depth])):
+                    return False
+        collection = self.required(node)
+        return isinstance(collection, tuple) or all(map(self._is_ordered, elements(collection)))
+
+    def _is_ordered(self, value):
+        match value:
+            case ProcessId():
+                return "ordered" in self.program.processes[value.process].modifiers
+            case Record(name):
+                return self.program.records[name].ordered
+        return isinstance(value, Ranked | Timestamp) or type(value) is int
 
     def _function(self, function, arguments, pid=None):
         names = {}
@@ -345,6 +420,10 @@ class Evaluator:
             return False
         is_before = first in self.state["past", second]
         return is_before if symbol == "->" else not is_before and second not in self.state["past", first]
+
+
+def _options(arguments):
+    return {one.name.name: one.value for one in arguments if isinstance(one, syntax.NamedArgument)}
 
 
 def _dotted_name(node):

@@ -15,6 +15,7 @@ from tests.support.oracles.interpreter.expressions import Evaluator
 from tests.support.oracles.interpreter.values import (
     Failure,
     ProcessId,
+    Ranked,
     Record,
     Timestamp,
     Undecided,
@@ -28,6 +29,16 @@ def _by_name(declarations):
     return {declaration.name.name: declaration for declaration in declarations}
 
 
+def _ranked_values(spec):
+    enums = [node for node in walk(spec) if isinstance(node, syntax.EnumType | syntax.InlineEnum)]
+    names = [literal.name for enum in enums for literal in enum.literals]
+    ordered = [enum for enum in enums if getattr(enum, "ordered", False)]
+    ranked = {one.name: Ranked(one.name, rank) for enum in ordered for rank, one in enumerate(enum.literals)}
+    if any(names.count(name) > 1 for name in ranked):
+        raise Undecided("an ordered enum that shares a value, whose order depends on static types")
+    return ranked
+
+
 class Program:
     """A spec with the default values of its constants."""
 
@@ -39,6 +50,7 @@ class Program:
         self._routes = checked.senders
         self.constants = _by_name(self.declared(syntax.Constant))
         self.enums = _by_name(self.declared(syntax.EnumType))
+        self.ranked = _ranked_values(self.spec)
         self.records = _by_name(self.declared(syntax.RecordType))
         self.aliases = _by_name(self.declared(syntax.TypeAlias))
         self.functions = _by_name(self.declared(syntax.Function))
@@ -109,10 +121,12 @@ class Program:
 
     def _updates_only_ghosts(self, process, statement):
         inert = syntax.Assignments | syntax.If | syntax.For | syntax.CallHelper | syntax.LocalValue | syntax.Pass
-        for node in self.expansion(process, statement):
+        nodes = self.expansion(process, statement)
+        in_functions = {id(part) for node in nodes if isinstance(node, syntax.Function) for part in walk(node)}
+        for node in (node for node in nodes if id(node) not in in_functions):
             if isinstance(node, syntax.Assign):
-                name = next(part.name for part in walk(node.target) if isinstance(part, syntax.Name))
-                if (self.member(process, syntax.Variable, name) or self.shared[name]).kind != "ghost":
+                variable = self.member(process, syntax.Variable, node.root.name) or self.shared.get(node.root.name)
+                if variable is None or variable.kind != "ghost":
                     return False
             elif isinstance(node, syntax.Statement) and not isinstance(node, inert):
                 return False

@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 from dscheck.language import syntax
 from tests.support.oracles.interpreter import countdowns, network
-from tests.support.oracles.interpreter.expressions import Evaluator
+from tests.support.oracles.interpreter.expressions import Evaluator, Local
 from tests.support.oracles.interpreter.values import (
     CollidedMap,
     Entry,
@@ -37,6 +37,7 @@ class Path(NamedTuple):
     returned: bool = False
     choices: tuple = ()  # one (weight, value) per choice; the weight is 0 if the choice is nondeterministic
     facts: frozenset = frozenset()  # what fairness and fault status depend on; see `behaviours.py`
+    result: Any = None  # what a function has returned
 
     def noting(self, *facts):
         return self._replace(facts=self.facts.union(facts))
@@ -74,8 +75,11 @@ class Executor:
     names: dict = field(default_factory=dict)
     torn: bool = False  # whether each message may also fail to leave
     may_block: bool = True  # `on start` cannot wait for room in a channel
+    caller: Evaluator | None = None  # in a function
 
     def evaluator(self, path):
+        if self.caller is not None:
+            return replace(self.caller, state=path.state, names=self.names)
         return Evaluator(self.program, path.state, self.pid, self.names)
 
     def bind(self, name, value):
@@ -112,13 +116,36 @@ class Executor:
     def _block(self, statements, path):
         paths = [path]
         for position, statement in enumerate(statements):
+            if isinstance(statement, syntax.LocalVariable):
+                return extend(paths, partial(self._var, statement, statements[position + 1 :]))
             if isinstance(statement, syntax.LocalValue):
                 return extend(paths, partial(self._let, statement, statements[position + 1 :]))
             paths = extend(paths, partial(self._statement, statement))
         return paths
 
     def _let(self, node, rest, path):
-        return self.bind(node.name.name, self.evaluator(path).value(node.value))._block(rest, path)
+        def run(value, chosen):
+            return self.bind(node.name.name, value)._block(rest, chosen)
+
+        return self._with_each_value(node.value, path, run)
+
+    def _var(self, node, rest, path):
+        def run(value, chosen):
+            # Without a declared type, only an ID and the fields of a record have bounds.
+            declared = node.type or (syntax.NamedType(value.process) if isinstance(value, ProcessId) else None)
+            local = Local("local", node.span.start, declared)
+            ends = self.bind(node.name.name, local)._block(
+                rest, chosen.updated({local: self.program.store(value, declared)})
+            )
+            return [end._replace(state={key: held for key, held in end.state.items() if key != local}) for end in ends]
+
+        return self._with_each_value(node.value, path, run)
+
+    def _with_each_value(self, node, path, run):
+        values = distinct(self.evaluator(path).alternatives(node))
+        if len(values) == 1:
+            return run(values[0], path)
+        return [end for value in values for end in extend([path.chose(value)], partial(run, value))]
 
     def _statement(self, node, path):
         evaluator = self.evaluator(path)
@@ -126,7 +153,12 @@ class Executor:
             case syntax.Assignments(items):
                 return self._block(items, path)
             case syntax.Assign():
-                return [self._assign(node, path)]
+                if not isinstance(node.value, syntax.Call) or node.value.function.name not in {"min", "max"}:
+                    return [self._assign(node, path)]
+                chosen = replace(node, value=syntax.Name("chosen value"))
+                return self._with_each_value(
+                    node.value, path, lambda value, end: [self.bind("chosen value", value)._assign(chosen, end)]
+                )
             case syntax.Send():
                 return self._send(node, path)
             case syntax.StartTimer(timer) | syntax.StopTimer(timer) if (
@@ -148,8 +180,8 @@ class Executor:
                 return []
             case syntax.Pass() | syntax.InvokeOperation() | syntax.Respond():
                 return [path]
-            case syntax.Return():
-                return [path._replace(returned=True)]
+            case syntax.Return(value):
+                return [path._replace(returned=True, result=value and evaluator.value(value))]
             case syntax.CallHelper(name, arguments):
                 helper = self.program.member(self.pid.process, syntax.Helper, name.name)
                 values = evaluator.stored(arguments, helper.parameters)
@@ -189,9 +221,13 @@ class Executor:
         while not isinstance(target, syntax.Name):
             selectors.insert(0, target)
             target = target.base
-        own = self.program.member(self.pid.process, syntax.Variable, target.name)
-        key = ("var", self.pid if own else None, target.name)
-        declared = (own or self.program.shared[target.name]).type
+        if target.name in self.names:
+            key = self.names[target.name]
+            declared = key.type
+        else:
+            own = self.program.member(self.pid.process, syntax.Variable, target.name)
+            key = ("var", self.pid if own else None, target.name)
+            declared = (own or self.program.shared[target.name]).type
         return path.updated({key: self._replaced(path.state[key], declared, selectors, node, self.evaluator(path))})
 
     def _replaced(self, current, declared, selectors, node, evaluator):
@@ -204,6 +240,9 @@ class Executor:
         selector, *rest = selectors
         is_overwritten = not rest and node.operator == "="
         match declared:
+            case None if not isinstance(present(current), Record):  # a local without a declared type
+                of = syntax.MapType(None, None) if isinstance(current, frozenset) else syntax.ListType(None, None)
+                return self._replaced(current, of, selectors, node, evaluator)
             case syntax.NamedType(name) if name in self.program.aliases:
                 return self._replaced(current, self.program.aliases[name].type, selectors, node, evaluator)
             case syntax.OptionalType(inner):
@@ -287,6 +326,15 @@ class Executor:
         state["past", event] = state["knows", self.pid]
         state["knows", self.pid] |= {event}
         return path._replace(state=state)
+
+
+def function_result(caller, statements):
+    """Run the statements of a function, whose parameters are the names of `caller`."""
+    names = {name: caller.value(syntax.Name(name)) for name in caller.names}
+    [path] = Executor(caller.program, caller.pid, names, caller=caller)._block(statements, Path(caller.state))
+    if path.failure:
+        raise Failure(path.failure)
+    return path.result
 
 
 def _choices(options):

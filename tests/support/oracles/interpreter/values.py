@@ -37,6 +37,27 @@ class ProcessId(int):
         return f"{self.process}[{int(self)}]"
 
 
+class Ranked(str):  # noqa: SLOT000  (a subclass of str can have no slots)
+    """A value of an `ordered` enum, which is compared by its position in the declaration."""
+
+    def __new__(cls, name, rank):
+        instance = super().__new__(cls, name)
+        instance.rank = rank
+        return instance
+
+    def __lt__(self, other):
+        return self.rank < other.rank
+
+    def __le__(self, other):
+        return self.rank <= other.rank
+
+    def __gt__(self, other):
+        return self.rank > other.rank
+
+    def __ge__(self, other):
+        return self.rank >= other.rank
+
+
 class Entry(NamedTuple):
     key: Any
     value: Any
@@ -110,6 +131,8 @@ def sort_key(value):
             return ([sort_key(part) for part in value],)
         case Timestamp():
             return (value.components,)
+        case Ranked():
+            return (value.rank,)
         case int():
             return (int(value),)
     return (value,)

@@ -1,0 +1,318 @@
+"""Typing rules for `sorted`, and for `min` and `max` with a key. All three are derived forms.
+
+Each lists its elements and their keys once. `sorted` then places an element by the number of those that precede it,
+which is a stable sort. A collection without an order cannot break ties, so there `sorted` takes no key, and `min` and
+`max` become a choice among all best elements.
+"""
+
+from collections.abc import Callable, Collection
+from dataclasses import replace
+
+from dscheck.base.diagnostics import Label
+from dscheck.language import syntax
+from dscheck.language.builtins import BUILTINS
+from dscheck.language.scopes import Context
+from dscheck.language.syntax.traversal import substituted, walk
+from dscheck.language.typechecking.comparisons import check_ordered
+from dscheck.language.typechecking.derived_forms import infer_as, refuse_counting_values, refuse_named_argument
+from dscheck.language.typechecking.expectations import check_condition, check_iterable, unwrapped
+from dscheck.language.typechecking.type_rules import element_of, has_order, parts_of, phrase, plain
+from dscheck.language.types import Difference, Empty, List, Time, Tuple, Type, Unknown, Vector
+
+KEY = Tuple(())
+"""The expected type under which an expression may be a tuple."""
+
+_WITH_KEY = frozenset({"sorted", "min", "max"})
+
+_Options = dict[str, syntax.Expression]
+_Directed = Callable[[Callable[[str], syntax.Expression]], syntax.Expression]  # applies `reverse` to a comparison
+
+
+def has_key(node: syntax.Call) -> bool:
+    """Return whether a call has the argument `key`."""
+    return any(isinstance(one, syntax.NamedArgument) and one.name.name == "key" for one in node.arguments)
+
+
+def with_lambdas_as_keys(spec: syntax.Spec) -> syntax.Spec:
+    """Replace each `key = f` by `key = lambda x: f(x)`, so that later stages find the call."""
+    if not any(isinstance(node, syntax.NamedArgument) and node.name.name == "key" for node in walk(spec)):
+        return spec
+    functions = {node.name.name for node in walk(spec) if isinstance(node, syntax.Function)}
+    records = {node.name.name for node in walk(spec) if isinstance(node, syntax.RecordType | syntax.Message)}
+    names = {node.name for node in walk(spec) if isinstance(node, syntax.Name | syntax.Identifier)}
+    parameter = "x"
+    while parameter in names:
+        parameter += "_"
+
+    def converted(argument: syntax.Expression) -> syntax.Expression:
+        match argument:
+            case syntax.NamedArgument(syntax.Identifier("key"), syntax.Name(name, span=span)) if (
+                name in functions or name in BUILTINS
+            ):
+                call = syntax.Call(syntax.Identifier(name, span=span), (syntax.Name(parameter),), span=span)
+                return replace(argument, value=syntax.Lambda(syntax.Identifier(parameter), call, span=span))
+        return substituted(argument, convert)
+
+    def convert(node: object) -> object | None:
+        if isinstance(node, syntax.Call) and node.function.name in _WITH_KEY - records - functions:
+            return replace(node, arguments=tuple(map(converted, node.arguments)))
+        return None
+
+    return substituted(spec, convert)
+
+
+def infer_sorted(ctx: Context, node: syntax.Call) -> Type:
+    """The type of `sorted(c, key = k, reverse = b)`."""
+    operands, options = _arguments(ctx, node, ("key", "reverse"))
+    if options is None:
+        return Unknown()
+    if len(operands) != 1:
+        advice = "write `sorted([a, b, c])`, or `sorted(l, key = …)`"
+        ctx.findings.error("DS0309", "`sorted` takes one collection", node.function.span, advice=advice)
+        return Unknown()
+    form = _Expansion(ctx, node, operands[0], options.get("key"))
+    if "reverse" in options:
+        check_condition(ctx, options["reverse"])
+    if not form.is_valid():
+        return Unknown()
+    if "key" in options and (unordered := form.source_without_order()):
+        advice = (
+            "drop `key` and sort what decides: `sorted([f(x) for x in s])`, or records that are declared `ordered`; "
+            "to take one best element, write `let best = min(s, key = …)` in a body"
+        )
+        _refuse_ties(ctx, node, unordered, advice)
+        return Unknown()
+    return infer_as(ctx, node, form.sorted(options.get("reverse")))
+
+
+def infer_best(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
+    """The type of `min(c, key = k, default = d)` or `min(a, b, key = k)`, and likewise for `max`."""
+    operands, options = _arguments(ctx, node, ("key", "default"))
+    if options is None:
+        return Unknown()
+    name = node.function.name
+    if not operands:
+        ctx.findings.error("DS0309", f"`{name}` needs a collection", node.span, advice=f"write `{name}(s, key = …)`")
+        return Unknown()
+    listed = syntax.ListOf(operands, span=operands[0].span.to(operands[-1].span))
+    form = _Expansion(ctx, node, operands[0] if len(operands) == 1 else listed, options["key"])
+    if not form.is_valid():
+        return Unknown()
+    unordered = form.source_without_order()
+    if unordered is None:
+        return infer_as(ctx, node, form.first_best(options.get("default")), expected)
+    if ctx.choosing is not node:
+        advice = (
+            f"in an action, handler or helper, write `let best = {name}(…)`, which explores every best element; "
+            f"elsewhere use all of them: `{{x for x in s if f(x) == {name}(f(y) for y in s)}}`"
+        )
+        _refuse_ties(ctx, node, unordered, advice)
+        return Unknown()
+    chosen = syntax.Identifier(ctx.fresh_name("best", node))
+    best = syntax.Binder(chosen, form.all_best(options.get("default")), span=node.span)
+    best = ctx.tables.choices.setdefault(id(node), best)
+    inner = ctx.bind(chosen, check_iterable(ctx, best.over), "a best element")
+    return infer_as(inner, node, syntax.Name(chosen.name, span=node.span))
+
+
+def infer_key(ctx: Context, node: syntax.SortKey) -> Type:
+    """The type of the key of one element."""
+    ctx.tables.core[id(node)] = node.value
+    return unwrapped(ctx, node.value, ctx.infer(node.value, KEY))
+
+
+def refuse_lambda(ctx: Context, node: syntax.Lambda) -> Type:
+    """Report a `lambda` that is not a key."""
+    message = "`lambda` is allowed only as the `key` of `sorted`, `min` and `max`"
+    advice = "declare `def f(x) = …`, and call it"
+    ctx.findings.error("DS0309", message, node.span, "a function is not a value", advice=advice)
+    return Unknown()
+
+
+def _arguments(
+    ctx: Context, node: syntax.Call, allowed: Collection[str]
+) -> tuple[tuple[syntax.Expression, ...], _Options | None]:
+    """Return the positional and the named arguments. The latter are None after an error."""
+    operands = tuple(one for one in node.arguments if not isinstance(one, syntax.NamedArgument))
+    options: _Options = {}
+    for argument in node.arguments:
+        if not isinstance(argument, syntax.NamedArgument):
+            continue
+        name = argument.name.name
+        if name not in allowed or name in options:
+            takes = " and ".join(f"`{option}`" for option in allowed)
+            refuse_named_argument(ctx, argument, f"`{node.function.name}` takes {takes}, each at most once")
+            return operands, None
+        if name == "key" and not isinstance(argument.value, syntax.Lambda):
+            advice = "write `key = lambda x: …`, or the name of a function with one parameter"
+            ctx.findings.error("DS0309", "this key is not a function", argument.value.span, advice=advice)
+            return operands, None
+        options[name] = argument.value
+    return operands, options
+
+
+def _refuse_ties(ctx: Context, node: syntax.Call, unordered: syntax.Expression, advice: str) -> None:
+    ctx.findings.error(
+        "DS0441",
+        f"`{node.function.name}` cannot decide between elements with equal keys",
+        node.function.span,
+        "a tie can go either way",
+        related=(Label(unordered.span, "this has no order"),),
+        advice=advice,
+        note="a fixed winner would make processes agree that need not",
+    )
+
+
+class _Expansion:
+    """Builds the expression that a call abbreviates. It shares the operands, and each name is a new node."""
+
+    def __init__(
+        self, ctx: Context, call: syntax.Call, source: syntax.Expression, key: syntax.Expression | None
+    ) -> None:
+        self._ctx = ctx
+        self._call = call
+        self._source = source
+        self._key = key if isinstance(key, syntax.Lambda) else None
+
+    # --- Checks ---
+
+    def is_valid(self) -> bool:
+        """Type the collection and the key. Return whether the keys have a total order, and report an error if not."""
+        ctx = self._ctx
+        ctx.tables.in_any_order[id(self._source)] = self._source
+        element = check_iterable(ctx, self._source)
+        if self._call.function.name == "sorted":
+            refuse_counting_values(ctx, self._source)
+        if isinstance(ctx.tables.type_of[id(self._source)], Empty):
+            message = f"`{ctx.text(self._source)}` has no type of elements"
+            ctx.findings.error("DS0310", message, self._source.span, advice="declare the type of this collection")
+        if self._key is None:
+            return _is_totally_ordered(ctx, self._call, self._source, plain(element))
+        key = ctx.bind(self._key.name, element, "the parameter of the key").infer(self._key.body, KEY)
+        return element != Unknown() and _is_totally_ordered(ctx, self._call, self._key.body, plain(key))
+
+    def source_without_order(self) -> syntax.Expression | None:
+        """Return the collection, or one that its comprehension ranges over, if that has no order."""
+        return _without_order(self._ctx, self._source)
+
+    # --- Expansions ---
+
+    def sorted(self, reverse: syntax.Expression | None) -> syntax.Expression:
+        """Return the sorted list."""
+
+        def directed(precedes: Callable[[str], syntax.Expression]) -> syntax.Expression:
+            if reverse is None:
+                return precedes("<")
+            return syntax.IfElse(precedes(">"), self._name("reverse"), precedes("<"))
+
+        lets = self._items_and_keys()
+        if reverse is not None:
+            lets.insert(1, self._let("reverse", reverse))
+        placed, element = self._placed_by_value(directed) if self._key is None else self._placed_by_key(directed)
+        result = syntax.Comprehension("list", element, self._each_position("i"), None, span=self._call.span)
+        return syntax.LetBlock((*lets, self._let("placed", placed)), result)
+
+    def _placed_by_key(self, directed: _Directed) -> tuple[syntax.Expression, syntax.Expression]:
+        """Return the map from each place to its element, and the element at the place `i`."""
+
+        def precedes(sign: str) -> syntax.Expression:
+            is_earlier = syntax.Comparison((self._name("j"), self._name("i")), ("<",))
+            return syntax.IfElse(self._compared("j", f"{sign}=", "i"), is_earlier, self._compared("j", sign, "i"))
+
+        place = syntax.Count((self._each_position("j"),), directed(precedes))
+        placed = syntax.MapComprehension(place, self._at("items", "i"), self._each_position("i"), None)
+        return placed, self._at("placed", "i")
+
+    def _placed_by_value(self, directed: _Directed) -> tuple[syntax.Expression, syntax.Expression]:
+        """Likewise, but faster: elements that tie are equal, so the map needs only the first place of each."""
+
+        def precedes(sign: str) -> syntax.Expression:
+            return syntax.Comparison((self._name("y"), self._name("x")), (sign,), span=self._call.span)
+
+        place = syntax.Count((self._each("y", "keys"),), directed(precedes))
+        placed = syntax.MapComprehension(place, self._name("x"), self._each("x", "keys"), None)
+        is_reached = syntax.Comparison((self._name("j"), self._name("i")), ("<=",))
+        first = syntax.Aggregate("max", self._name("j"), (syntax.Generator(self._each("j", "placed"), is_reached),))
+        return placed, syntax.Index(self._name("placed"), first, span=self._call.span)
+
+    def first_best(self, default: syntax.Expression | None) -> syntax.Expression:
+        """Return the first best element."""
+        best = syntax.Generator(self._each_position("i"), self._is_best())
+        first = syntax.Aggregate("min", self._name("i"), (best,), span=self._call.span)
+        return self._or_default(syntax.Index(self._name("items"), first, span=self._call.span), default)
+
+    def all_best(self, default: syntax.Expression | None) -> syntax.Expression:
+        """Return the set of the best elements."""
+        best = syntax.Comprehension("set", self._at("items", "i"), self._each_position("i"), self._is_best())
+        return self._or_default(best, None if default is None else syntax.SetOf((default,)))
+
+    def _or_default(self, result: syntax.Expression, default: syntax.Expression | None) -> syntax.Expression:
+        if default is not None:
+            is_nonempty = syntax.Comparison((self._length(), syntax.Number(0)), (">",))
+            result = syntax.IfElse(result, is_nonempty, default, span=self._call.span)
+        return syntax.LetBlock(tuple(self._items_and_keys()), result, span=self._call.span)
+
+    def _items_and_keys(self) -> list[syntax.LocalValue]:
+        items = self._source
+        if not isinstance(plain(self._ctx.tables.type_of[id(items)]), List):
+            members = syntax.Binder(self._identifier("item"), items)
+            items = syntax.Comprehension("list", self._name("item"), members, None, span=items.span)
+            self._ctx.tables.in_any_order[id(items)] = items
+        key = self._key or syntax.Lambda(self._identifier("item"), replace(self._name("item"), span=items.span))
+        each = syntax.Binder(key.name, self._name("items"))
+        keys = syntax.Comprehension("list", syntax.SortKey(key.body, span=key.body.span), each, None)
+        return [self._let("items", items), self._let("keys", keys)]
+
+    def _is_best(self) -> syntax.Expression:
+        sign = "<=" if self._call.function.name == "min" else ">="
+        return syntax.Quantifier("forall", (self._each_position("j"),), self._compared("i", sign, "j"))
+
+    def _compared(self, left: str, sign: str, right: str) -> syntax.Expression:
+        return syntax.Comparison((self._at("keys", left), self._at("keys", right)), (sign,), span=self._call.span)
+
+    def _each(self, stem: str, collection: str) -> syntax.Binder:
+        return syntax.Binder(self._identifier(stem), self._name(collection))
+
+    def _each_position(self, stem: str) -> syntax.Binder:
+        last = syntax.Binary("-", self._length(), syntax.Number(1))
+        return syntax.Binder(self._identifier(stem), syntax.Positions(syntax.Number(0), last, self._name("items")))
+
+    def _length(self) -> syntax.Expression:
+        return syntax.Call(syntax.Identifier("len"), (self._name("items"),))
+
+    def _at(self, collection: str, index: str) -> syntax.Expression:
+        return syntax.Index(self._name(collection), self._name(index), span=self._call.span)
+
+    def _let(self, stem: str, value: syntax.Expression) -> syntax.LocalValue:
+        return syntax.LocalValue(self._identifier(stem), value)
+
+    def _identifier(self, stem: str) -> syntax.Identifier:
+        return syntax.Identifier(self._ctx.fresh_name(stem, self._call))
+
+    def _name(self, stem: str) -> syntax.Name:
+        return syntax.Name(self._identifier(stem).name)
+
+
+def _is_totally_ordered(ctx: Context, call: syntax.Call, node: syntax.Expression, key: Type) -> bool:
+    name = call.function.name
+    for part in parts_of(key, ctx.types.records):
+        if isinstance(part, Vector | Time | Difference):
+            advice = "compare them in pairs, or use `min` or `max` of the values themselves, without a key"
+            reason = "vectors have only a partial order" if isinstance(part, Vector) else "times cannot be sorted"
+            ctx.findings.error("DS0304", f"`{name}` cannot order by {phrase(part)}", node.span, reason, advice=advice)
+            return False
+    if key == Unknown() or has_order(key, ctx.declarations.ordered_types):
+        return key != Unknown()
+    parts = key.items if isinstance(key, Tuple) else (key,)
+    culprit = next(part for part in parts if not has_order(part, ctx.declarations.ordered_types))
+    return check_ordered(ctx, node, culprit, f"`{name}` compares")
+
+
+def _without_order(ctx: Context, collection: syntax.Expression) -> syntax.Expression | None:
+    if isinstance(collection, syntax.Comprehension | syntax.MapComprehension):
+        for generator in syntax.generators_of(collection):
+            if unordered := _without_order(ctx, generator.binder.over):
+                return unordered
+    actual = plain(ctx.tables.type_of[id(collection)])
+    element = element_of(actual) or Unknown()
+    return None if isinstance(actual, List) or has_order(element, ctx.declarations.ordered_types) else collection
