@@ -88,6 +88,7 @@ KEYWORDS = (
             "forall",
             "exists",
             "count",
+            "lambda",
             "expect",
         }
     )
@@ -152,7 +153,7 @@ TYPES = frozenset({"bool", "int", "stamp", "set", "map", "list", "vector"})
 RULE_WORDS = frozenset({"rule", "optional", "as", "elapsed", "remaining"})
 """The words that have a meaning only in rule files."""
 
-WORDS = KEYWORDS | {"lambda"} | VALUES | FUNCTIONS | TYPES | RULE_WORDS
+WORDS = KEYWORDS | VALUES | FUNCTIONS | TYPES | RULE_WORDS
 """All keywords and built-in names, except contextual keywords."""
 
 RESERVED_CALLABLES = frozenset(

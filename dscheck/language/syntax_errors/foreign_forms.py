@@ -199,8 +199,8 @@ _FORMS = (
         "write `let y = …`, or `var y = …` for one that changes",
     ),
     _form(
-        r"\s+(?:.*: *)?(?P<it>durable|ghost|shared) $", r"var\b", "a local is not part of the state",
-        "declared in a body", "remove this word, or move the variable into the process",
+        r"\s+(?P<it>)$", r"(durable|ghost) +var\b", "a local is not part of the state", "declared in a body",
+        "remove this word, or move the variable into the process",
     ),
     _form(
         r".*[=(,] *(?P<it>lambda) *(?:\w+ *)?$", r"[\w,:(]", "`lambda` is allowed only as a `key`, with one parameter",
