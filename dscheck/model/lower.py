@@ -38,6 +38,7 @@ from dscheck.model.lowering.faults import (
     start_effects,
     validate_connection_resets,
 )
+from dscheck.model.lowering.functions import lower_function_body
 from dscheck.model.lowering.happens_before import comparisons, initial_knowledge, knowledge_variables
 from dscheck.model.lowering.locals import blank_of
 from dscheck.model.lowering.pauses import pause_variables, unless_paused, with_pauses
@@ -90,7 +91,9 @@ def lower(
     Raises:
         SpecError: The spec is invalid under this configuration, for example because a range is empty.
     """
-    lowering = Lowering(checked, configuration, probe, link_format_1, for_traces, expired or {})
+    lowering = Lowering(
+        checked, configuration, probe, link_format_1, for_traces, expired or {}, function_body=lower_function_body
+    )
     traffic = [pair for pairs in checked.senders.values() for pair in pairs]
     lowering.tracking = tracking_of(comparisons_of(lowering), traffic)
     lowering.message_domains.clear()  # Tracked events add fields to messages.

@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 
 from dscheck.base.record import record
 from dscheck.language import syntax
@@ -74,6 +74,7 @@ class Context:
     """One check on its way to TLA+. The tables are filled by `declarations.declare`.
 
     Attributes:
+        function_value: translates the statements of a function; a callback, since they contain expressions.
         names: the TLA+ names of the spec's constants, types, processes and functions.
         variables: all variables by TLA+ name, in the order in which an action assigns them.
         slots: the spec's variables by process set (empty if shared) and name.
@@ -89,7 +90,8 @@ class Context:
         enabled: the operator for `enabled`, by process set, action and number of arguments.
     """
 
-    def __init__(self, spec: CheckedSpec, settings: Configuration) -> None:
+    def __init__(self, spec: CheckedSpec, settings: Configuration, function_value: Callable[..., str]) -> None:
+        self.function_value = function_value
         self.spec = spec
         self.settings = settings
         self.features = Features(spec, settings)

@@ -20,6 +20,7 @@ from dscheck.tla.context import Context
 from dscheck.tla.document import comment, identifier
 from dscheck.tla.effects import kinds_sent
 from dscheck.tla.features import Features, contents, is_liveness
+from dscheck.tla.functions import function_value
 from dscheck.tla.properties import Interface, Properties, Property
 
 MAX_TICKS = 100_000  # in one countdown; TLC stores a state for each
@@ -217,7 +218,7 @@ def section(keyword: str, entries: Sequence[str]) -> str:
 def _translate(
     spec: CheckedSpec, plan: Plan, max_steps: int | None, abstract: Mapping[str, Interface], *, may_fail: bool
 ) -> tuple[Context, Properties]:
-    context = Context(spec, plan.configuration)
+    context = Context(spec, plan.configuration, function_value)
     context.document.declare("CONSTANTS", "")  # holds its place until it is known which limits are used
     declarations.declare(context, may_fail=may_fail)
     catalogue = define_behaviour(context, max_steps)

@@ -147,9 +147,7 @@ def _translate(scope: ExportScope, node: syntax.Expression) -> Value:
         case syntax.TupleOf(items):
             return Value(tla.tuple_of(text_of(scope, item) for item in items))
         case syntax.FunctionBody():
-            from dscheck.tla.functions import function_value
-
-            return function_value(scope, node)
+            return Value(scope.context.function_value(scope, node))
         case _:
             raise AssertionError(f"the type checker allows no {type(node).__name__} here")
 

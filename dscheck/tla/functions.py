@@ -9,11 +9,11 @@ from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context, Hazard
 from dscheck.tla.expressions import translate
 from dscheck.tla.flow import Flow, Fork, Leaf, as_outcomes
-from dscheck.tla.scope import ExportScope, Value
+from dscheck.tla.scope import ExportScope
 from dscheck.tla.statements import Body
 
 
-def function_value(scope: ExportScope, node: syntax.FunctionBody) -> Value:
+def function_value(scope: ExportScope, node: syntax.FunctionBody) -> str:
     """Translate the statements of a function, and record in `scope` when they fail."""
     body = _FunctionBody(scope.context, scope.tables.type_of[id(node)])
     start = replace(scope.assuming(), store={**scope.store, body.result: tla.NONE, body.has_returned: tla.FALSE})
@@ -24,7 +24,7 @@ def function_value(scope: ExportScope, node: syntax.FunctionBody) -> Value:
     if flow.contains(Hazard):
         fails = tla.exists(outcome, outcomes, rf'"failure" \in DOMAIN {outcome}')
         scope.add(Hazard(fails, tla.image(outcome, outcomes, f"{outcome}.failure")))
-    return Value(rf"(CHOOSE {outcome} \in {outcomes} : TRUE).value")
+    return rf"(CHOOSE {outcome} \in {outcomes} : TRUE).value"
 
 
 class _FunctionBody(Body):

@@ -1,13 +1,10 @@
 """Syntax nodes for expressions and types."""
 
 from dataclasses import field
-from typing import TYPE_CHECKING, Literal
+from typing import Any, Literal
 
 from dscheck.base.record import record
 from dscheck.base.source import Span
-
-if TYPE_CHECKING:
-    from dscheck.language.syntax.statements import Block
 
 NOWHERE = Span(0, 0)
 
@@ -350,7 +347,7 @@ class LetBlock(Node):
 class FunctionBody(Node):
     """The statements of `def f(a):`, of which every path ends in `return e`"""
 
-    statements: "Block"
+    statements: tuple[Any, ...]  # A `Block`, whose module imports this one.
 
 
 Expression = (

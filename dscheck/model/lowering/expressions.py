@@ -170,9 +170,8 @@ def _lower(lowering: Lowering, expression: syntax.Expression, scope: LoweringSco
         case syntax.LetBlock():
             return _let_block(lowering, expression, scope)
         case syntax.FunctionBody():
-            from dscheck.model.lowering.functions import lower_function_body
-
-            return as_computed(lower_function_body(lowering, expression, scope), Span(span.start, span.start))
+            assert lowering.function_body is not None, "only `lower` lowers expressions"
+            return as_computed(lowering.function_body(lowering, expression, scope), Span(span.start, span.start))
         case (
             syntax.Text() | syntax.Decimal() | syntax.Quantity() | syntax.Placeholder()
             | syntax.EventQuantifier() | syntax.NamedArgument()
