@@ -20,7 +20,7 @@ from ast import literal_eval
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import fields, replace
 from pathlib import Path
 from typing import Any
 
@@ -209,9 +209,9 @@ def replayed(call: dict[str, Any]) -> Result:
     return {"code": report.exit_code(), "report": json.loads(report_as_json(report), object_hook=without_timings)}
 
 
-def without_timings(fields: dict[str, Any]) -> dict[str, Any]:
+def without_timings(members: dict[str, Any]) -> dict[str, Any]:
     """Set the duration in a JSON object to zero. Its key stays, since it could be lost."""
-    return {**fields, "seconds": 0} if "seconds" in fields else fields
+    return {**members, "seconds": 0} if "seconds" in members else members
 
 
 def label_of(case: Path) -> str:
@@ -226,8 +226,15 @@ def call_in(case: Path) -> dict[str, Any]:
 
 
 def with_changes(options: Any, changes: dict[str, Any]) -> Any:
-    """Set fields from their Python literals, or from nested changes."""
+    """Set fields from their Python literals, or from nested changes.
+
+    A name may also be that of a field in a nested record, so that a saved input fits versions that group it or not.
+    """
     for name, change in changes.items():
+        if not hasattr(options, name):
+            group = next(field.name for field in fields(options) if hasattr(getattr(options, field.name), name))
+            options = with_changes(options, {group: {name: change}})
+            continue
         value = with_changes(getattr(options, name), change) if isinstance(change, dict) else literal_eval(change)
         options = replace(options, **{name: value})
     return options

@@ -115,7 +115,7 @@ def _read(paths: list[str], form: str | None, options: ReadOptions) -> tuple[tup
     """Return the executions, and the reason why the files were not merged, if they were not."""
     skipped: list[str] = []
     names = trace_files(paths, skipped)
-    runs = Runs(replace(options, separates_systems=True), len(names), raised)
+    runs = Runs(options.with_needs(separates_systems=True), len(names), raised)
     with GoCache(form, options).watching() as cache:
         parts = list(runs.of(names, lambda name: read_files([name], form, runs.reading)))
     executions = Counter(part.file for part in parts)

@@ -88,7 +88,7 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
             if target is not None:
                 target.protect(files)
             # The converted trace may be verified with --durations.
-            reading = replace(reading_from(given), separates_systems=True, needs_last_lines=True)
+            reading = reading_from(given).with_needs(separates_systems=True, needs_last_lines=True)
             parts, apart = _read_with_true_times(files, given["source_format"], reading)
             read = [_moved(with_repeat_doubts(run.trace), run.file, folder) for run in parts]
             _refuse_stacks(read)

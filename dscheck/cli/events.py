@@ -2,7 +2,6 @@
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -57,7 +56,7 @@ def events(logs: tuple[str, ...], rules: str | None, **given: Any) -> int:
     """
     reject_specs(logs)
     files = trace_files(logs, [])
-    options = replace(reading_from(given), files=tuple(files), among_others=len(files) > 1)
+    options = reading_from(given).with_run(files=tuple(files), among_others=len(files) > 1)
     try:
         mapping = mapping_of(options)
         describes_only_lines = bool(mapping.parts or mapping.times.layout) and not (mapping.rules or mapping.pattern)

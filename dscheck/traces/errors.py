@@ -41,3 +41,8 @@ def shortened(text: str, width: int = 60) -> str:
 
 class PipeNotKept(MemoryError):
     """A pipe must be read again, but there was no space for its copy. Like any lack of memory, that gives unknown."""
+
+
+def no_event(file: str, what: str) -> TraceError:
+    """Return the error for a file without events, which must never be accepted."""
+    return TraceError(Place(file, 0), f"the file has no events: {what}")

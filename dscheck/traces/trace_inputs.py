@@ -51,7 +51,7 @@ def trace_sources(given: TraceLike, options: ReadOptions) -> tuple[list[str | Tr
     """
     if isinstance(given, OneRun):
         sources, _ = trace_sources(given.inputs, options)
-        return sources, replace(options, presumes_one_run=len(sources) > 1)
+        return sources, options.with_run(presumes_one_run=len(sources) > 1)
     if isinstance(given, CapturedLog) and not isinstance(given, Iterable | TraceRecorder):
         return [_captured(given.records)], options
     items: list[Any] = [given] if isinstance(given, str | PathLike | Trace | TraceRecorder | Mapping) else list(given)
@@ -61,7 +61,7 @@ def trace_sources(given: TraceLike, options: ReadOptions) -> tuple[list[str | Tr
     if items and all(isinstance(item, LogRecord) for item in items):
         return [_captured(items)], options
     if any(isinstance(item, TraceRecorder) for item in items):
-        options = replace(options, presumes_one_run=True)
+        options = options.with_run(presumes_one_run=True)
     return [_source(item) for item in items], options
 
 

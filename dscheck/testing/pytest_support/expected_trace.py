@@ -141,7 +141,7 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
                 f"{sidecar_of(shown)} belongs to {path.name}, so `trace` cannot name other files; rename it"
             )
     traces = tuple(file for file in matches if file in folders or not file.is_dir())
-    reading = replace(_parsed(table, shown).reading, presumes_one_run=len(traces) > 1)
+    reading = _parsed(table, shown).reading.with_run(presumes_one_run=len(traces) > 1)
     files = trace_files(map(str, traces))
     found = [(file, header) for file in files for header in headers_in(file, table.get("format"), reading)]
     specs = {resolve_spec_path(file, header.spec) for file, header in found if header.spec}

@@ -6,7 +6,7 @@ the path of a spec is relative to the mapping file.
 """
 
 import os.path
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from math import inf
 from pathlib import Path, PurePath
@@ -15,8 +15,10 @@ from typing import Any
 from dscheck.base.wording import listed
 from dscheck.traces.durations import NANOSECONDS, in_unit
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import ORDERS, OrderKind, Place, TraceHeader
+from dscheck.traces.events.event import ORDERS, Event, OrderKind, Place, TraceHeader
+from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.formats.json_text import DECODER
+from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 FORMAT_FAMILY = "dscheck-trace/"
@@ -44,6 +46,11 @@ HEADER_FIELDS = {
     "by": "text",
     "line": "number",
 }
+
+
+def header_of(events: Sequence[Event], order: OrderKind, options: ReadOptions) -> TraceHeader:
+    """Build the header for a format that has none."""
+    return TraceHeader(options.order or order, nodes_in(events))
 
 
 def _is_text(value: Any) -> bool:

@@ -124,7 +124,7 @@ def choose(source: Source, name: str | None = None, options: ReadOptions = NO_OP
         if source.name == CAPTURED_LOG:
             raise TraceError(file, "no record was captured", "call `caplog.set_level(logging.INFO)` first")
         raise TraceError(file, "the file is empty")
-    has_options = (options.pattern, options.mapping, options.system) != (None, None, None)
+    has_options = (options.pattern, options.mapping, options.part.system) != (None, None, None)
     if has_options and (implied := _implied_by_options(source, options)) is not None:
         return implied
     has_header = json_lines.HEADER_LINE.match(source.head)
@@ -229,12 +229,12 @@ def _read_unsplit(source: Source, name: str | None, options: ReadOptions) -> tup
     reader, why = choose(source, name, options)
     is_export = reader.name == "export" and options.pattern is None
     may_be_stack = is_export or (name is None and reader.name == "log")
-    may_have_systems = may_be_stack and options.separates_systems
+    may_have_systems = may_be_stack and options.needs.separates_systems
     if may_have_systems and not mapping_of(options).describes_layout:
         from dscheck.traces.readers.stacks import has_containers, read_stack
 
         def read_part(part: Source, given: ReadOptions) -> Trace:
-            chosen = choose(part, name, given) if given.system else (reader, why)
+            chosen = choose(part, name, given) if given.part.system else (reader, why)
             return _read_with(*chosen, part, name, given)[0]
 
         if is_export or has_containers(source.head):
@@ -245,20 +245,20 @@ def _read_unsplit(source: Source, name: str | None, options: ReadOptions) -> tup
 def _read_with(reader: Reader, why: str, source: Source, name: str | None, options: ReadOptions) -> tuple[Trace, ...]:
     note = ""
     is_log = reader.name in EXPORTS or (name is None and reader.name == "log")
-    has_own_head = not options.omitted_writers  # Otherwise `source.head` may show the lines of an omitted system.
+    has_own_head = not options.part.omitted_writers  # Otherwise `source.head` may show the lines of an omitted system.
     has_stated_layout = mapping_of(options).describes_layout or options.pattern is not None
     if is_log and has_own_head and not has_stated_layout:
         options, note = _with_recognized_mapping(source, options, is_export=reader.name in EXPORTS)
-        if options.system is not None:
+        if options.part.system is not None:
             reader, why = choose(source, name, options)
-    if options.reads_entries and reader.name in ("log", *EXPORTS):
+    if options.needs.reads_entries and reader.name in ("log", *EXPORTS):
         options = with_entry_rule(options)
-    if system := options.system:
+    if system := options.part.system:
         note = Assumption(AssumptionKind.READING, f"Recognized a log of {system}, and used --mapping {system}.")
     mapping = mapping_of(options)
     options = with_mapped_settings(options)
     if mapping.names_a_spec:
-        options = replace(options, unread=frozenset())
+        options = options.with_needs(unread=frozenset())
     try:
         with gc_paused():  # collecting among millions of live events would take a third of the time
             traces = [replace(trace, events=packed(trace.events)) for trace in reader.read(source, options, why)]
@@ -283,7 +283,7 @@ def _with_recognized_mapping(source: Source, options: ReadOptions, *, is_export:
     head = source.head.replace("\\n", "\n") if is_export else source.head  # a message in JSON may have several lines
     names = recognized_mappings(head)
     if len(names) == 1 and covers(names[0], head):
-        return replace(options, system=names[0]), ""
+        return options.with_part(system=names[0]), ""
     choices = " or ".join(f"--mapping {name}" for name in names)
     return (
         options,

@@ -113,8 +113,8 @@ def read_parts(source: Source, form: str, options: ReadOptions, read: Read) -> t
         return tuple(read(source, options))
     keeps_delimiter = form not in _ONLY_EVENTS
     blocks = source.line_blocks("backslashreplace" if keeps_delimiter else "strict")
-    if options.possible_runs:
-        selected = _selected(source, blocks, options.possible_runs)
+    if options.part.possible_runs:
+        selected = _selected(source, blocks, options.part.possible_runs)
         of_runs = (trace for one in selected for trace in _traces_of(one, options, read))
         return tuple(replace(trace, execution_of=source.name) for trace in of_runs)
     delimiter = compiled(delimiter_of(options), Place(source.name, 0), ())
@@ -155,7 +155,7 @@ def _read_part(source: Source, part: Part, options: ReadOptions, read: Read) -> 
 
 
 def _traces_of(part: LogPart, options: ReadOptions, read: Read) -> Iterator[Trace]:
-    for trace in read(part, replace(options, may_lack_events=True, possible_runs=())):
+    for trace in read(part, options.with_part(may_lack_events=True, possible_runs=())):
         edges = replace(trace.edges, line_numbers=part.numbers)
         yield replace(trace, name=trace.name.replace(part.name, part.run, 1), edges=edges)
 

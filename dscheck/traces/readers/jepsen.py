@@ -20,17 +20,18 @@ from types import NoneType
 from typing import Any
 
 from dscheck.traces.account import Cause
-from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.errors import TraceError, no_event, shortened
 from dscheck.traces.events.event import Event, EventKind, Place, Trace, draft, finished
 from dscheck.traces.events.packed_events import EventColumns, EventList, marks_of, nodes_in, times_of
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.bulk_reading import irregular_lines
 from dscheck.traces.formats.edn import values
 from dscheck.traces.formats.edn_names import EdnNames
+from dscheck.traces.formats.header_fields import header_of
 from dscheck.traces.formats.independent_keys import with_independent_keys
 from dscheck.traces.formats.json_text import STRICT_RECORD_DECODER, JsonCursor
 from dscheck.traces.formats.numbering import Pairing, numbered
-from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
+from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import encode
@@ -241,7 +242,7 @@ class _History:
     def __init__(
         self, source: Source, options: ReadOptions, parse_line: Callable[[str], dict[str, Any] | None]
     ) -> None:
-        self.events = EventList(options.unread)
+        self.events = EventList(options.needs.unread)
         self.names = EdnNames()
         self._source = source
         self._file = source.name

@@ -12,7 +12,7 @@ from typing import Any
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.durations import has_unit
-from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.errors import TraceError, no_event, shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import (
     GROUP_SYNONYMS,
@@ -58,7 +58,7 @@ from dscheck.traces.formats.json_text import (
     repeated_keys,
     starts_array_of_objects,
 )
-from dscheck.traces.formats.reading import ReadOptions, no_event
+from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.saved_replays import with_restored_replays
 from dscheck.traces.formats.service_logs.log_lines import StackTraces
 from dscheck.traces.formats.skipped_lines import SkippedLines, is_truncated
@@ -287,12 +287,12 @@ class _NativeReader:
         times = self._options.times
         self._builder = EventBuilder(times=times) if header is None else EventBuilder(header.nodes, header.unit, times)
         has_spec = header is not None and header.spec is not None
-        self.events = EventList(frozenset() if has_spec else self._options.unread)
+        self.events = EventList(frozenset() if has_spec else self._options.needs.unread)
 
     def _finish_execution(self) -> None:
         if self._header is None and not len(self.events):
             return
-        among_others = self._options.among_others
+        among_others = self._options.run.among_others
         timing = timing_of(self.events.events(), self._builder.times, self._header.unit if self._header else None)
         header = self._header or TraceHeader(self._options.order or "per-node", unit=timing.unit)
         if self._sorts and _can_be_sorted(timing.events, header):

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Subject
-from dscheck.traces.errors import NothingRecognized, TraceError, shortened
+from dscheck.traces.errors import NothingRecognized, TraceError, no_event, shortened
 from dscheck.traces.events.event import (
     ENTRY,
     REPORTED_LEADER,
@@ -31,8 +31,8 @@ from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import EventBuilder, typed
 from dscheck.traces.formats.file_names import node_of_file, service_of_file
-from dscheck.traces.formats.header_fields import header_with_field, omitted_node_notes
-from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
+from dscheck.traces.formats.header_fields import header_of, header_with_field, omitted_node_notes
+from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_envelopes import STREAM
 from dscheck.traces.formats.service_logs.log_lines import FILE, PID, LogRecord, TextRecord
 from dscheck.traces.formats.signals import may_change_lock, resembles_event
@@ -141,11 +141,11 @@ class MappedReader:
         named = {*groups, *(field for _, field in columns)} if self.mapping.is_partial else self.mapping.fields
         has_result = "result" in named or self.mapping.maps_result
         self._value_is_result = bool(named) and not has_result
-        self._may_lack_results = not (named or has_result or options.among_others)  # decided after the last record
-        self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.unread
+        self._may_lack_results = not (named or has_result or options.run.among_others)  # decided after the last record
+        self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.needs.unread
         self._guards = Guards(self.mapping, self.skipped, self._spellings, is_service_log=has_chatter)
         self._reading = ReadingSummary(self.mapping)
-        self.needs_last_lines = options.needs_last_lines
+        self.needs_last_lines = options.needs.needs_last_lines
         self._node_logs = NodeLogs(self.mapping, options.times)
         if has_chatter or self.mapping.detect is not None:
             self.skipped.prose = {}
@@ -199,10 +199,10 @@ class MappedReader:
             entries = with_comparable_times(entries, self.mapping, options.times)
         events = self._events(entries, keeps_direction=format_name == JOURNAL)
         self.skipped.settle()
-        service = service_of_file(self._file, options.files)
+        service = service_of_file(self._file, options.run.files)
         unrelated = unrelated_containers(self.skipped, self._node_logs, events)
         quiet = settle_prose(self.skipped, self._file, self._quiet_sources(events, service), unrelated)
-        if not (events or options.may_lack_events):
+        if not (events or options.part.may_lack_events):
             self._report_no_events()
         for problem in mapping_doubts(self.mapping):
             self.skipped.doubt(0, problem, Cause.SETUP)
@@ -219,7 +219,7 @@ class MappedReader:
         events, order_facts = in_order_of_time(
             timing.events, self._builder, declared, keeps_direction=format_name == JOURNAL or timing.mixes_periods
         )
-        events, clock_notes = with_names(events, declared.nodes, self._file, among_others=options.among_others)
+        events, clock_notes = with_names(events, declared.nodes, self._file, among_others=options.run.among_others)
         inferred = replace(header_of(events, declared.order, options), unit=timing.unit)
         header = self._header(inferred)
         header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *inferred.nodes))))
@@ -246,7 +246,7 @@ class MappedReader:
             claims=claims,
             node_logs=logs_of(trace, self._node_key, service),
             quiet_sources=quiet,
-            system=options.system or "",
+            system=options.part.system or "",
             unread_time=self._guards.unread_times.first_fall(),
             edges=self._edges(events),
             mentioned=frozenset(self._mentioned) if self.mapping.detect or self.mapping.mentions else None,
@@ -261,7 +261,7 @@ class MappedReader:
             if name not in self._node_logs.containers:
                 yield QuietSource(name, service_of(name))
         is_quiet_file = not events and not self.skipped.containers()
-        needs_excuse = self._options.among_others and not self._options.may_lack_events
+        needs_excuse = self._options.run.among_others and not self._options.part.may_lack_events
         if is_quiet_file and needs_excuse:
             yield QuietSource(self._file, service)
 
@@ -278,7 +278,7 @@ class MappedReader:
 
     def _edges(self, events: Sequence[Event]) -> FileOrigins:
         """Return what is needed to join this file with the others of its run, and to report how it was read."""
-        texts = map(str, self._skipped_times if self._options.among_others else ())
+        texts = map(str, self._skipped_times if self._options.run.among_others else ())
         times = [(found.time, found.scale) for text in texts if (found := parse_time(text, self._options.times))]
         is_mapped = bool(self.mapping.rules or self.mapping.pattern or self._options.pattern)
         edges = replace(self.skipped.edges(), node_key=self._node_key, constants=self._constants, named=self._named)
@@ -316,7 +316,7 @@ class MappedReader:
         is_log = have_structure(self._sample.records)
         is_log |= self._has_chatter and ".log" in Path(self._file).suffixes
         may_be_quiet = is_log or self.skipped.permitted
-        if self._options.among_others and may_be_quiet:
+        if self._options.run.among_others and may_be_quiet:
             self.skipped.doubt(0, "contains no recognized event", Cause.VACUOUS)
         elif self._header_record is not None:
             raise no_event(self._file, "the mapping keeps no record")
@@ -334,9 +334,9 @@ class MappedReader:
         mapping = self.mapping
         uses_defaults = mapping.is_partial
         maps_context = self._detects_fields and any(one.name in _CONTEXT_FIELDS for one in mapping.rules)
-        file_node = self._file_node = node_of_file(self._file, self._options.files)
+        file_node = self._file_node = node_of_file(self._file, self._options.run.files)
         prefers_line_times = self._chooses_time and (
-            self._options.prefers_line_times or ("ts", "lc") in mapping.sources
+            self._options.needs.prefers_line_times or ("ts", "lc") in mapping.sources
         )
         reads_process = PID in mapping.source_keys
         carries_nodes = mapping.carry and "node" in mapping.fields
@@ -396,7 +396,7 @@ class MappedReader:
 
     def _check_line_of_system(self, line: int, text: str) -> None:
         plan = plan_of_line(text)
-        if plan.may_have_signal and is_overlooked(self.mapping, text, is_chosen=self._options.system is None):
+        if plan.may_have_signal and is_overlooked(self.mapping, text, is_chosen=self._options.part.system is None):
             problem = f"looks like an event that {self.mapping.file} does not know: {shortened(text)}"
             self.skipped.doubt_text(line, problem, text)
         if joins_two_events(self.mapping, text, plan):
@@ -493,7 +493,7 @@ class MappedReader:
         """Give every entry a node, and skip those for which there is none."""
         if "node" not in self.mapping.fields:
             entries = self._with_detected_nodes(entries)
-            if self._has_chatter and has_several_logs(self._options.files):  # A single log is that of all nodes.
+            if self._has_chatter and has_several_logs(self._options.run.files):  # A single log is that of all nodes.
                 entries = self._with_nodes_of_sources(entries)
         elif self.mapping.carry:
             entries = with_carried_nodes(list(entries), self.skipped, self._carried_among_several, self._named)
@@ -555,7 +555,7 @@ class MappedReader:
         has_unrelated = self._has_chatter and not self.skipped.has_spec and any(map(self._is_checked, decisive))
         decisive = list(filter(self._is_checked, decisive)) if has_unrelated else decisive
         sample = [entry.native | dict(entry.logged) for entry in decisive]
-        key = node_key(sample, among_others=self._options.among_others)
+        key = node_key(sample, among_others=self._options.run.among_others)
         is_meaningless = all(EVENT_FIELDS.isdisjoint(entry.native) for entry in first) and not self._has_chatter
         has_nothing_to_check = is_meaningless and ENTRY not in self.mapping.names
         is_object = key is not None and isinstance(sample[0].get(key), dict)
@@ -569,10 +569,10 @@ class MappedReader:
             self.skipped.assume(
                 Assumption(AssumptionKind.READING, f"The node is taken from {source_name(key)}.", EVERY_SUBJECT)
             )
-        among_others = has_several_logs(self._options.files)
-        distinct = DistinctNames(key, sample, self._options.known_writers, among_others=among_others)
+        among_others = has_several_logs(self._options.run.files)
+        distinct = DistinctNames(key, sample, self._options.run.known_writers, among_others=among_others)
         self.skipped.writer_names.append(distinct.given)
-        keeps_streams = self._options.keeps_streams and normalized(key) not in NODE_KEYS
+        keeps_streams = self._options.needs.keeps_streams and normalized(key) not in NODE_KEYS
         hosts = [name for name in sample[0] if table_key(name) in HOST_KEYS]
         # If the file name is the node, a later event with another `node` or `host` puts that choice in doubt.
         identity = {name: sample[0].get(name) for name in ("node", *HOST_KEYS, *hosts)} if key == FILE else {}
@@ -609,7 +609,7 @@ class MappedReader:
         Entries are sorted by time, if at all, before they are numbered and before operations are paired. Entries that
         hold whole operations are always sorted.
         """
-        unread = frozenset[str]() if self.mapping.names_a_spec else self._options.unread
+        unread = frozenset[str]() if self.mapping.names_a_spec else self._options.needs.unread
         events = EventList(unread)
         to_sort: list[tuple[dict[str, Any], Place]] = []
         operations: list[tuple[Endpoint, Endpoint]] = []

@@ -16,16 +16,16 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.account import Cause
-from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.errors import TraceError, no_event, shortened
 from dscheck.traces.events.event import Event, Fact, FileOrigins, OrderKind, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import clock_in_text, with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
-from dscheck.traces.formats.header_fields import omitted_node_notes
+from dscheck.traces.formats.header_fields import header_of, omitted_node_notes
 from dscheck.traces.formats.json_text import parse, parse_object, repeated_keys
-from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
+from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_lines import FILE, TextRecord
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
@@ -139,7 +139,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             timing = reader.timing(events)
             ordered, order_facts = reader.in_order(timing.events, options.order)
             declared = mapping.header(reader.header or TraceHeader()).nodes
-            named, assumed = with_names(ordered, declared, source.name, among_others=options.among_others)
+            named, assumed = with_names(ordered, declared, source.name, among_others=options.run.among_others)
             header = reader.header or replace(header_of(named, "per-node", options), unit=timing.unit)
             header = mapping.header(header, order=options.order)
             header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(named)))))
@@ -225,7 +225,7 @@ class _Execution:
         self.last_line = last_line
         self.skip = options.unmatched != "refuse"  # skipping is ShiViz's own behaviour
         self.mapping = mapping
-        self._file_node = node_of_file(file, options.files) if FILE in mapping.source_paths else ""
+        self._file_node = node_of_file(file, options.run.files) if FILE in mapping.source_paths else ""
         self.file_names = ((file, self._file_node, True),) if self._file_node else ()
         self.builder = EventBuilder(times=options.times)
         self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")

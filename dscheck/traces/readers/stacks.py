@@ -49,26 +49,26 @@ def read_stack(source: Source, options: ReadOptions, read: _Read, *, is_export: 
             return read(stack.whole(), options)
         known = {container for containers in systems.values() for container in containers}
         if len(systems) == 1 and stack.has_only(known):
-            return read(stack.whole(), replace(options, system=next(iter(systems))))
+            return read(stack.whole(), options.with_part(system=next(iter(systems))))
         application = None
         try:
-            application = read(*stack.without(known, replace(options, may_lack_events=True)))
+            application = read(*stack.without(known, options.with_part(may_lack_events=True)))
         except TraceError:
             if len(systems) > 1:
                 raise
         is_only_system = application is not None and len(systems) == 1 and not _has_checked_events(application, options)
         if application is None or is_only_system:
             # Any other container may be a member of the system too. The mapping doubts events that it does not know.
-            return read(stack.whole(), replace(options, system=next(iter(systems))))
+            return read(stack.whole(), options.with_part(system=next(iter(systems))))
         # The header that a mapping file gives is that of the application.
-        options = replace(with_mapped_settings(options), mapping=None, may_lack_events=True)
-        companions = [read(*stack.only(own, replace(options, system=name))) for name, own in systems.items()]
+        options = replace(with_mapped_settings(options), mapping=None).with_part(may_lack_events=True)
+        companions = [read(*stack.only(own, options.with_part(system=name))) for name, own in systems.items()]
         return replace(application, companions=tuple(companions))
 
 
 def _has_checked_events(trace: Trace, options: ReadOptions) -> bool:
     """Whether a trace has more than the stray `action` or `term` of some container."""
-    if not options.unread or trace.header.spec:  # A spec may read any field.
+    if not options.needs.unread or trace.header.spec:  # A spec may read any field.
         return bool(len(trace.events))
     return any(one.role or one.holds is not None or one.kind != "internal" or one.vector for one in trace.events)
 
@@ -182,4 +182,4 @@ class _ExportedStack(_Stack):
         return self.without(self._heads.keys() - containers, options)
 
     def without(self, containers: Collection[str], options: ReadOptions) -> _Part:
-        return self.whole(), replace(options, omitted_writers=frozenset(containers))
+        return self.whole(), options.with_part(omitted_writers=frozenset(containers))

@@ -78,7 +78,7 @@ def _row_entries(
         columns = sorted(filter(None, table.names), key=lambda name: name.lower() not in _MESSAGE_COLUMNS)
         message = next((name for name in columns if name.lower() in _MESSAGE_COLUMNS), None)
         origins = (_origin(row, labels) for _, row, _ in first)
-        namesakes = Namesakes(options.known_writers | {ScopedName(origin.name, origin.scope) for origin in origins})
+        namesakes = Namesakes(options.run.known_writers | {ScopedName(origin.name, origin.scope) for origin in origins})
         skipped.writer_names.append(namesakes.given)
         for line, row, text in chain(first, rows):
             entry = LogEntry(line, text, row)

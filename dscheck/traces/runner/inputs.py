@@ -80,14 +80,14 @@ class Inputs:
         supervisor.announce(name_of(source), "reading")
         try:
             if isinstance(source, Trace):
-                trace = to_join(source) if reading.among_others else replace(source, events=packed(source.events))
+                trace = to_join(source) if reading.run.among_others else replace(source, events=packed(source.events))
                 return (with_mapped_header(trace, reading),)
             if is_directory(source):
                 help_text = "check the path and its permissions, or name the files"
                 raise TraceError(Place(source, 0), "no trace file was found in this directory", help_text)
             with supervisor.limits.enforced(), supervisor.reporting_progress(source, "reading"):
                 traces = self.parse(source, reading)
-            if reading.unread and any(trace.format != "native" and trace.header.spec is None for trace in traces):
+            if reading.needs.unread and any(trace.format != "native" and trace.header.spec is None for trace in traces):
                 self.read_without_spec.add(source)
             return traces
         except TraceError as error:
@@ -115,7 +115,7 @@ class Inputs:
             is_trial: the run joins logs that were taken for separate runs, which may well repeat a file.
         """
         if is_trial:
-            return with_repeat_doubts(trace) if self.reading.presumes_one_run else trace
+            return with_repeat_doubts(trace) if self.reading.run.presumes_one_run else trace
         trace = with_repeat_doubts(trace)
         errors = self._supervisor.errors
         if not (trace.files and errors):
@@ -169,8 +169,7 @@ def _reading_for(options: VerifyOptions) -> ReadOptions:
     """Return the options for reading, with what the selected checks need."""
     # Only conformance and rules read these fields. A reader keeps them anyway if the header names a spec.
     reads_all_fields = CONFORMANCE in options.checks or options.spec is not None or options.rules is not None
-    return replace(
-        options.reading,
+    return options.reading.with_needs(
         unread=frozenset() if reads_all_fields else _CONFORMANCE_FIELDS,
         reads_entries=replicated_log.CHECK in options.checks,
         separates_systems=options.rules is None,

@@ -29,13 +29,13 @@ class Rereader:
         """Read a run again if one of its files names a spec, which decides what the events of the others are."""
         if trace.header.spec is None or self._inputs.read_without_spec.isdisjoint(trace.files):
             return trace
-        again = self._run_again(trace, sources, replace(reading, unread=frozenset()))
+        again = self._run_again(trace, sources, reading.with_needs(unread=frozenset()))
         return again or replace(trace, notes=(*trace.notes, _READ_WITHOUT_SPEC))
 
     def by_line_times(self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions) -> Trace | None:
         """Read a run again with the logger's times. Return None if that is impossible."""
-        unread = frozenset[str]() if trace.header.spec else reading.unread
-        reading = replace(reading, prefers_line_times=True, unread=unread)
+        unread = frozenset[str]() if trace.header.spec else reading.needs.unread
+        reading = reading.with_needs(prefers_line_times=True, unread=unread)
         try:
             dated = self._run_again(trace, sources, reading)
             dated = dated or self._run_again(trace, sources, replace(reading, merge=True))
@@ -53,16 +53,16 @@ class Rereader:
         def read(source: str | Trace) -> Sequence[Trace]:
             if isinstance(source, Trace):
                 return (to_join(source),)
-            return self._inputs.parse(source, replace(reading, known_writers=runs.reading.known_writers))
+            return self._inputs.parse(source, reading.with_run(known_writers=runs.reading.run.known_writers))
 
         with self._limits.enforced():
-            sources = with_empty_rotations(sources, reading.files)
+            sources = with_empty_rotations(sources, reading.run.files)
             runs = Runs(replace(reading, merge=merge), len(sources), raised)
             return list(runs.of(sources, read))
 
     def _run_again(self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions) -> Trace | None:
         """Read a run with other options. Return None if it is then no longer one run."""
-        if trace.execution_of in reading.files:
+        if trace.execution_of in reading.run.files:
             return self._part_again(trace, reading)
         files = {file for one in (trace, *trace.companions) for file in one.files or (one.name,)}
         own = [source for source in sources if not files.isdisjoint((name_of(source), *files_of(source)))]
@@ -73,6 +73,7 @@ class Rereader:
         """Return one run of a delimited log, which is read again only once for all its runs."""
         key = (trace.execution_of, reading)
         if key not in self._latest_parts:
-            runs = self.runs_in([file for file in reading.files if file == trace.execution_of], reading, merge=False)
+            log = [file for file in reading.run.files if file == trace.execution_of]
+            runs = self.runs_in(log, reading, merge=False)
             self._latest_parts = {key: {run.trace.name: run.trace for run in runs}}
         return self._latest_parts[key].get(trace.name)

@@ -75,9 +75,9 @@ class Runs:
             refuse: called with the error if a run cannot be merged. It may raise it.
         """
         self.apart = ""
-        self.reading = replace(options, among_others=files > 1 and options.merge is not False)
+        self.reading = options.with_run(among_others=files > 1 and options.merge is not False)
         self._merge = options.merge
-        self._is_presumed = options.merge is None and options.presumes_one_run
+        self._is_presumed = options.merge is None and options.run.presumes_one_run
         self._refuse = refuse
 
     def of(
@@ -99,7 +99,7 @@ class Runs:
         sources = _without_repeated_names(list(sources)) if self._merge or self._is_presumed else list(sources)
         shared = _files_of_executions(sources)
         apart = f"{min(shared.values())} holds several executions" if shared and self._merge is None else ""
-        self.reading = replace(self.reading, files=tuple(source for source in sources if isinstance(source, str)))
+        self.reading = self.reading.with_run(files=tuple(source for source in sources if isinstance(source, str)))
         self.reading = with_located_mapping(self.reading, files_of(*sources))
         compares_nodes = self._merge is None and not self._is_presumed
         logs = [[source] for source in sources] if self._merge is False else _with_rotation_doubts(_by_log(sources))
@@ -133,7 +133,7 @@ class Runs:
 
         held_logs: list[Log] = []
         for rotations in logs:
-            if self.reading.among_others and all(map(_is_empty_file, rotations)):
+            if self.reading.run.among_others and all(map(_is_empty_file, rotations)):
                 empty += map(name_of, rotations)
                 continue
             file = name_of(_without_empty_files(rotations)[0])
@@ -143,7 +143,7 @@ class Runs:
                 if len(parts) > 1:
                     apart = f"{file} holds {len(parts):,} executions"
                 elif compares_nodes and parts:
-                    apart = _apart(parts[0], held, part_of_node, self.reading.files)
+                    apart = _apart(parts[0], held, part_of_node, self.reading.run.files)
             held += parts
             del parts
             if apart or self._merge is False:
@@ -174,7 +174,7 @@ class Runs:
                 runs = self._joined(held, _ONE_RUN) if unclear is None else []
             yield from runs
             return
-        were_separated = self.reading.among_others and is_split and not self._merge
+        were_separated = self.reading.run.among_others and is_split and not self._merge
         self.apart = (apart or _NO_LINK) if were_separated else ""
         yield from self._each(held)
 
@@ -191,7 +191,7 @@ class Runs:
         if not (any(misnamed_writers(traces)) and all(map(can_read_again, files))):
             return False
         alone = self.reading
-        self.reading = replace(alone, known_writers=alone.known_writers | writers_in(traces))
+        self.reading = alone.with_run(known_writers=alone.run.known_writers | writers_in(traces))
         try:
             parts[:] = list(read_again()) or parts
         finally:
@@ -214,12 +214,12 @@ class Runs:
         from dscheck.traces.runs.joining import joined
 
         first = parts[0].file
-        groups = by_system(parts, self.reading.files) if self.reading.separates_systems else [parts[:]]
+        groups = by_system(parts, self.reading.run.files) if self.reading.needs.separates_systems else [parts[:]]
         parts.clear()
 
         def join(group: list[Part]) -> Trace:
             doubts = SkippedLines(first, permitted=skips_unmatched(self.reading))
-            return joined(group, why, doubts, rotated=rotated, all_files=self.reading.files)
+            return joined(group, why, doubts, rotated=rotated, all_files=self.reading.run.files)
 
         try:
             trace, *companions = map(join, groups)
@@ -250,7 +250,7 @@ class Runs:
         """Finish a trace that will not be merged: name its clock entries, and drop its spans."""
         trace = part.trace
         events, nodes = trace.events, trace.declared_nodes
-        events, assumed = with_names(events, nodes, part.file) if self.reading.among_others else (events, ())
+        events, assumed = with_names(events, nodes, part.file) if self.reading.run.among_others else (events, ())
         notes = (*trace.notes, *(note for note in assumed if note not in trace.notes))
         return Part(part.file, replace(trace, events=events, notes=notes, spans=()))
 

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.reading import ReadNeeds, ReadOptions
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.readers import read_source
 from dscheck.traces.reading.thresholds import Thresholds, fast_path
@@ -138,7 +138,7 @@ def random_log(generator: random.Random) -> tuple[bytes, ReadOptions]:
         lines += with_other_data(line, generator).split("\n")
     text = "".join(f"{prefix(line, number)}\n" for number, line in enumerate(lines, 1))
     unread = generator.choice([frozenset(), frozenset({"other"})])  # The first means that there is a spec.
-    return text.encode(), ReadOptions(mapping=generator.choice(MAPPINGS), unread=unread)
+    return text.encode(), ReadOptions(mapping=generator.choice(MAPPINGS), needs=ReadNeeds(unread=unread))
 
 
 SYSTEMS = Path(__file__).parents[2] / "traces/reading/mapping/failovers"

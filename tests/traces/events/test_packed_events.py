@@ -22,7 +22,7 @@ from dscheck.traces.events.recorded_values import fast_decode
 from dscheck.traces.formats import bulk_reading
 from dscheck.traces.formats.fields import KINDS, EventBuilder
 from dscheck.traces.formats.json_text import DECODER
-from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.reading import ReadNeeds, ReadOptions
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.readers import read_source
@@ -101,7 +101,7 @@ def test_integers_beyond_64_bits_keep_their_values():
 def test_dropping_unread_fields_changes_no_finding(header: dict[str, Any], records: list[dict[str, Any]]) -> None:
     text = "".join(json.dumps(record) + "\n" for record in (header, *records))
     everything = tuple(name for name in NAMES if name != "conformance")
-    assert findings_of(read(text), everything) == findings_of(read(text, unread=OF_SPECS), everything)
+    assert findings_of(read(text), everything) == findings_of(read(text, needs=ReadNeeds(unread=OF_SPECS)), everything)
 
 
 def test_clocks_that_all_list_the_same_nodes_are_put_into_the_right_columns() -> None:
@@ -111,11 +111,11 @@ def test_clocks_that_all_list_the_same_nodes_are_put_into_the_right_columns() ->
 
 
 def test_unread_fields_are_set_aside_unless_the_header_names_a_spec() -> None:
-    (trace,) = read(NATIVE, unread=OF_SPECS)
+    (trace,) = read(NATIVE, needs=ReadNeeds(unread=OF_SPECS))
     assert all(not event.variables and not event.other for event in trace.events)
     assert trace.events.restored() == read(NATIVE)[0].events
     named = NATIVE.replace('"order"', '"spec":"x.dsc","order"', 1)
-    (kept,) = read(named, unread=OF_SPECS)
+    (kept,) = read(named, needs=ReadNeeds(unread=OF_SPECS))
     assert kept.events == read(named)[0].events
     assert any(event.variables for event in kept.events)
 

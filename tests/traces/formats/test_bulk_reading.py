@@ -9,7 +9,7 @@ import pytest
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.packed_events import PackedEvents, nodes_in
 from dscheck.traces.formats import bulk_reading
-from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.reading import ReadNeeds, ReadOptions
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.readers import json_lines, read_source
 
@@ -158,7 +158,7 @@ def test_bulk_reading_changes_nothing(name, seeds, monkeypatch):
         data = damaged_text(rng, list(FORMATS[name](rng)))
         unread = rng.choice([frozenset(), UNREAD])
         monkeypatch.setattr(bulk_reading, "BULK_FROM", rng.choice([1, 8]))
-        options = ReadOptions(unread=unread, unmatched=rng.choice([None, "skip"]))
+        options = ReadOptions(needs=ReadNeeds(unread=unread), unmatched=rng.choice([None, "skip"]))
         arguments = (data, rng.choice([300, 10_000]), name, options)
         in_bulk = outcome(*arguments)
         with monkeypatch.context() as without_runtime:
@@ -193,7 +193,9 @@ def test_each_odd_value_is_read_as_without_the_scanner(name, line, values, monke
 def test_two_values_of_a_dropped_field_are_reported(field, monkeypatch):
     monkeypatch.setattr(bulk_reading, "BULK_FROM", 1)
     text = f'{{"node":"a","{field}":1}}\n' * 6 + f'{{"node":"a","{field}":1,"{field}":2}}\n'
-    assert f"gives `{field}` two values" in str(outcome(text.encode(), 10_000, "native", ReadOptions(unread=UNREAD)))
+    assert f"gives `{field}` two values" in str(
+        outcome(text.encode(), 10_000, "native", ReadOptions(needs=ReadNeeds(unread=UNREAD)))
+    )
 
 
 @pytest.mark.parametrize(
@@ -209,4 +211,4 @@ def test_two_values_of_a_dropped_field_are_reported(field, monkeypatch):
 def test_two_values_inside_a_dropped_field_are_reported(value, monkeypatch):
     monkeypatch.setattr(bulk_reading, "BULK_FROM", 1)
     text = '{"node":"a","message":{"a":1}}\n' * 6 + f'{{"node":"a","message":{value}}}\n'
-    assert "a` two values" in str(outcome(text.encode(), 10_000, "native", ReadOptions(unread=UNREAD)))
+    assert "a` two values" in str(outcome(text.encode(), 10_000, "native", ReadOptions(needs=ReadNeeds(unread=UNREAD))))

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from dscheck.traces.formats.reading import ReadNeeds
 from tests.support.fixtures.log_reading import one, refused
 from tests.traces.readers.test_log_exports import START, lines, table
 
@@ -104,7 +105,7 @@ def test_a_rule_below_the_header_is_no_event(rule):
     ("column", "cell"), [("lc", "5"), ("term", "5"), ("vc.a", "5"), ("vc", "[5]"), ("action", "go")]
 )
 def test_a_sparse_row_above_the_header_is_no_title(column, cell):
-    assert one(f"a,{cell},,,\nnode,{column},x,y,role\nb,,,,\n", unread=frozenset()).unparsed
+    assert one(f"a,{cell},,,\nnode,{column},x,y,role\nb,,,,\n", needs=ReadNeeds(unread=frozenset())).unparsed
 
 
 def test_typed_fields_may_stand_beside_text():
@@ -223,11 +224,11 @@ def test_the_last_cursor_may_be_shown(text):
 
 def test_a_custom_role_does_not_account_for_a_further_line():
     journal = lines([entry("A", 1, 0, MESSAGE="x\nbecame leader", ROLE="leader", TERM="2")])
-    assert one(journal, unread=frozenset({"other"})).unparsed
+    assert one(journal, needs=ReadNeeds(unread=frozenset({"other"}))).unparsed
 
 
-WITH_SPEC = {"unread": frozenset()}
-WITHOUT_SPEC = {"unread": frozenset({"other"})}
+WITH_SPEC = {"needs": ReadNeeds(unread=frozenset())}
+WITHOUT_SPEC = {"needs": ReadNeeds(unread=frozenset({"other"}))}
 
 
 @pytest.mark.parametrize(

@@ -110,7 +110,7 @@ def lines(
         if maps_labels and not keeps_wrappers:  # With a rule file, a mapped label turns no line into an event.
             mapped = mapped_labels(mapping, export.records, skipped.translated)
         for record in select(export) if select else export.records():
-            if export.names[record.stream] in options.omitted_writers:
+            if export.names[record.stream] in options.part.omitted_writers:
                 continue
             envelope = export.envelope_of(record)
             if keeps_wrappers:
@@ -142,12 +142,12 @@ class Export(Source):
         with gc_paused():
             stored = self._parse(source, keeps_labels=keeps_labels)
         origins = [stream.origin for stream in self.streams]
-        if options.among_others:
-            origins = [in_export(origin, source.name, options.files) for origin in origins]
+        if options.run.among_others:
+            origins = [in_export(origin, source.name, options.run.files) for origin in origins]
         self._stored, self._unordered = oldest_first(stored, origins)
         lifetimes = self._lifetimes(origins)
         writers = [origin.scoped_name(lifetimes.get(origin, ())) for origin in origins]
-        self._given = writer_names({origins[at]: writers[at] for at in self._used_streams}, options.known_writers)
+        self._given = writer_names({origins[at]: writers[at] for at in self._used_streams}, options.run.known_writers)
         self.names = [self._given.get(writer, "") for writer in writers]
         self.head = source.head
         self.fits_in_head = source.fits_in_head

@@ -17,15 +17,16 @@ from dataclasses import replace
 from typing import Any, Literal
 
 from dscheck.traces.account import Cause
-from dscheck.traces.errors import TraceError
+from dscheck.traces.errors import TraceError, no_event
 from dscheck.traces.events.event import EventKind, FileOrigins, Place, Trace
 from dscheck.traces.events.packed_events import EventList
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
+from dscheck.traces.formats.header_fields import header_of
 from dscheck.traces.formats.json_text import conflicting_keys
 from dscheck.traces.formats.origins import AROUND_WRITER, scope_of
-from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
+from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_lines import FILE
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
@@ -299,7 +300,7 @@ def trace_of_spans(
         # `with_mapped_header` applies the header rules, and `with_unused_settings` names the other ones.
         mapping = replace(mapping, rules=tuple(rule for rule in mapping.rules if rule.kind is None), header_rules=())
         paths = mapping.source_paths
-        stem = node_of_file(file, options.files)
+        stem = node_of_file(file, options.run.files)
         spans = [_with_mapped_attributes(span, mapping, paths, stem) for span in spans]
         edges = FileOrigins(file_names=((file, stem, True),) if FILE in paths else ())
     read = tuple(spans)
@@ -312,7 +313,7 @@ def trace_of_spans(
     for problem in mapping_doubts(mapping):
         invalid.doubt(0, problem, Cause.SETUP)
     builder = EventBuilder()
-    events = EventList(options.unread)
+    events = EventList(options.needs.unread)
     messages = _messages(spans)
     ordered = sorted(_span_events(spans, messages, states.fields), key=lambda entry: entry[0])
     _alternate_tied_steps(moment for _, moment, _ in ordered)

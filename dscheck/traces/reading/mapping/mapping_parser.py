@@ -65,9 +65,9 @@ def mapping_of(options: ReadOptions) -> FieldMapping:
         return parse_mapping(named_mapping_text(options.mapping), f"the mapping `{options.mapping}`")
     text = options.mapping
     own = parse_mapping(text, options.mapping_file, options.times) if text is not None else FieldMapping()
-    if options.system is None:
+    if options.part.system is None:
         return own
-    named = mapping_of(ReadOptions(mapping=options.system))
+    named = mapping_of(ReadOptions(mapping=options.part.system))
     added = {name: getattr(own, name) for name in ("unmatched", "sort", "messages", "times", "parts")}
     file = own.file if own.header_rules else named.file  # A path in `header.spec` is relative to this file.
     header_rules = (*named.header_rules, *own.header_rules)
