@@ -37,7 +37,6 @@ def explore_natively(request: Request) -> Exploration:
     queries = queries_of(request.system)
     stepper = InterpreterStepper(request.system, queries.formulas)
     with guarded(request.remaining_limits()):
-        request.poll_watch()
         initial, failures = stepper.initial()
         if not initial or any(request.stop_at(failed.failure.property) for failed in failures):
             from dscheck.search.breadth_first import explore  # there is nothing to expand
@@ -45,7 +44,8 @@ def explore_natively(request: Request) -> Exploration:
             return replace(explore(stepper, queries, request.limits, request.stop_at, request.observer), engine=NAME)
         if is_ranked(request.system):
             initial = as_stored(request.system, initial)
-        request.poll_watch()
+        if request.guide is not None:  # The scout pays for one part of its set-up before the next.
+            request.poll_watch()
         queries = separate_formulas(queries)
         if request.recorder is None:
             compiled = compile_system(request.system, queries, initial, request.symmetry, request.precedences)

@@ -146,7 +146,8 @@ class Scout:
 
     def watch(self) -> SearchEnd | None:
         """Start the scout when it is due, and end the other lane at the cutoff."""
-        if self._start is _Start.BESIDE and self._thread is None and self._shares.is_scout_due:
+        is_waiting = self._start is _Start.BESIDE and self._thread is None
+        if is_waiting and self._shares.is_scout_due(is_equal=self._expects_to_find):
             self._launch(self._request.limits)
         if self.has_found:
             self._announce()

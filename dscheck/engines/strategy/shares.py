@@ -12,7 +12,9 @@ class Shares:
 
     def __init__(self, options: NativeOptions) -> None:
         self._options = options
+        self._workers = options.workers or usable_cores()
         self._scout_seconds = 0.0
+        self._setup_seconds: float | None = None
         self.begin_lane()
 
     def begin_lane(self) -> None:
@@ -25,10 +27,15 @@ class Shares:
         """Update the scout's account with the time of the calling thread, and that of all its helpers so far."""
         self._scout_seconds = time.thread_time() + helper_seconds
 
-    @property
-    def is_scout_due(self) -> bool:
-        """Whether the check has lasted long enough to start the scout."""
-        return self._lane_seconds() >= SCOUT_DELAY
+    def is_scout_due(self, *, is_equal: bool) -> bool:
+        """Return whether to start the scout. The first call must follow the set-up of the first search.
+
+        The scout repeats that set-up and cannot pause in it, so it waits until its share pays for it. Listing many
+        initial states may take most of a check.
+        """
+        if self._setup_seconds is None:
+            self._setup_seconds = time.process_time() - self._cpu_start
+        return self._lane_seconds() >= SCOUT_DELAY and self._setup_seconds <= self._allowance(is_equal=is_equal)
 
     @property
     def is_cutoff_due(self) -> bool:
@@ -38,11 +45,12 @@ class Shares:
 
     def may_scout_run(self, *, is_equal: bool) -> bool:
         """Return whether the scout is within its share, which `is_equal` to that of the other lane or a fraction."""
+        return self._scout_seconds - self._scout_start <= self._allowance(is_equal=is_equal)
+
+    def _allowance(self, *, is_equal: bool) -> float:
         seconds = self._lane_seconds()
-        workers = self._options.workers or usable_cores()
-        with_idle_workers = max(seconds, workers * min(seconds, self._real_seconds()))
-        share = 1 if is_equal else SCOUT_SHARE
-        return self._scout_seconds - self._scout_start <= share * with_idle_workers
+        with_idle_workers = max(seconds, self._workers * min(seconds, self._real_seconds()))
+        return with_idle_workers if is_equal else SCOUT_SHARE * with_idle_workers
 
     def _real_seconds(self) -> float:
         return time.monotonic() - self._real_start

@@ -99,9 +99,18 @@ def test_share_of_the_scout(clock, lane, own, helpers, workers, is_equal, may_ru
 )
 def test_start_and_cutoff_count_the_seconds_of_the_other_lane(clock, lane, own, real, due):
     accounts = shares.Shares(NativeOptions(workers=1))
+    assert not accounts.is_scout_due(is_equal=False)
     clock.lane, clock.scout, clock.real = lane, own, real
     accounts.charge_scout(0)
-    assert (accounts.is_scout_due, accounts.is_cutoff_due) == due
+    assert (accounts.is_scout_due(is_equal=False), accounts.is_cutoff_due) == due
+
+
+def test_the_scout_waits_until_its_share_pays_for_a_long_set_up(clock):
+    accounts = shares.Shares(NativeOptions(workers=1))
+    clock.lane = clock.real = 1
+    assert (accounts.is_scout_due(is_equal=False), accounts.is_scout_due(is_equal=True)) == (False, True)
+    clock.lane = clock.real = 8
+    assert accounts.is_scout_due(is_equal=False)
 
 
 def test_time_of_a_scout_that_goes_first_is_free(clock):
