@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping
 from dscheck.traces.causality.history_order import after_skipped_number
 from dscheck.traces.checks import causality, checks_for, chosen_checks
 from dscheck.traces.checks.definition import is_given, words_of
-from dscheck.traces.checks.workloads import is_built_in
+from dscheck.traces.checks.workload_choice import is_built_in
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import operation_names
 from dscheck.traces.events.packed_events import kinds_of, marks_of

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.log_starts import COLLECT_OR_DECLARE, cut_logs
-from dscheck.traces.checks import isolation, linearizability, workloads
+from dscheck.traces.checks import isolation, linearizability, workload_findings
 from dscheck.traces.checks.histories import assumptions_of, built_in_words, model_of
 from dscheck.traces.checks.windows import IF_LINES_ARE_MISSING, certain_parts
 from dscheck.traces.checks.windows.cut_history import CutHistory
@@ -51,7 +51,7 @@ def confirmed(
     except HistoryError:
         return rejection
     model = _built_in_model(trace, table, options)
-    if model is None and rejection.check == workloads.CHECK:
+    if model is None and rejection.check == workload_findings.CHECK:
         return rejection  # Nothing excuses a wrong total or a repeated ID.
     is_strict = rejection.check == isolation.CHECK and options.isolation in (None, STRICT)
     history = CutHistory(trace, table, begun, reads_are_fresh=is_strict or rejection.check == linearizability.CHECK)
@@ -135,7 +135,7 @@ def _parts_of(model: ObjectType | None, history: CutHistory, rejection: TraceFin
     elif model is MULTI_REGISTER:
         yield [certain_parts.Transactions(history).without_older_values()]
     elif model is COUNTER:
-        last_read_is_exact = history.reads_are_fresh or rejection.check == workloads.CHECK
+        last_read_is_exact = history.reads_are_fresh or rejection.check == workload_findings.CHECK
         if last_read_is_exact:
             blamed = _blamed(history, rejection) or history.operations[0]
             yield certain_parts.of_counter(history, blamed.key)

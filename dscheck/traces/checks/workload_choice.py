@@ -1,0 +1,68 @@
+"""Recognises a workload by the operations of a history, when the user names none."""
+
+from contextlib import suppress
+
+from dscheck.traces.checks import linearizability
+from dscheck.traces.checks.definition import words_of
+from dscheck.traces.checks.histories import (
+    assumptions_of,
+    model_of,
+    renamings,
+)
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.history import (
+    HistoryError,
+    history_of,
+    operation_names,
+)
+from dscheck.traces.histories.models.catalogue import BUILT_IN_FUNCTIONS
+from dscheck.traces.histories.models.containers import READ
+from dscheck.traces.histories.workloads.workload import (
+    Workload,
+)
+from dscheck.traces.options import VerifyOptions
+
+_BY_OPERATION = {"transfer": "bank", "generate": "unique-ids", "drain": "queue"}  # The operation reveals the workload.
+WITH_MODEL = frozenset({"queue"})  # Linearizability applies to these too.
+
+
+def workload_named(name: str) -> Workload:
+    from dscheck.traces.histories.workloads.catalogue import BY_NAME
+
+    return BY_NAME[name]
+
+
+def is_built_in(name: str) -> bool:
+    """Whether a model or a workload has an operation of this name. Any other name can only be meant for a spec."""
+    return name in BUILT_IN_FUNCTIONS or name in _BY_OPERATION
+
+
+def detected_workload(trace: Trace, options: VerifyOptions) -> str | None:
+    """Return the workload that the operations reveal, if it has all that may have taken effect."""
+    words = renamings(trace, options)
+    names = {name.lower() for name in operation_names(trace.events, words)}
+    candidates = [workload_named(workload) for name, workload in _BY_OPERATION.items() if name in names]
+    if any(names - one.updates - one.queries for one in candidates):
+        with suppress(HistoryError):
+            names = {name.lower() for name in history_of(trace.events, words).effective.functions()}
+    return next((one.name for one in candidates if names <= one.updates | one.queries), None)
+
+
+def joins(trace: Trace, options: VerifyOptions) -> tuple[str, ...] | None:
+    name = detected_workload(trace, options)
+    if name is None or model_of(trace, options) is not None or options.isolation is not None:
+        return None
+    return () if name in WITH_MODEL or _has_only_reads_to_explain(trace, options) else (linearizability.CHECK,)
+
+
+def _has_only_reads_to_explain(trace: Trace, options: VerifyOptions) -> bool:
+    """Whether all other operations failed, so that the built-in models apply, and some balances may be wrong."""
+    try:
+        operations = history_of(trace.events, words_of(trace, options)).effective
+    except HistoryError:
+        return False
+    if not operations or not READ.issuperset(name.lower() for name in operations.functions()):
+        return False
+    initial = assumptions_of(trace, options).value
+    results = {(read.key, read.result) for read in operations if read.outcome == "ok"}
+    return not isinstance(initial, int | float | None) or len(results) > len({key for key, _ in results})
