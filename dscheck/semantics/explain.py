@@ -32,10 +32,10 @@ from dscheck.model.expressions import (
 )
 from dscheck.model.layout import State
 from dscheck.model.physical_time import LIVENESS_FLAG
-from dscheck.model.real_time import WAITING
 from dscheck.model.system import System
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.data_flow import slots_read
+from dscheck.semantics.display_names import entry_text, owned, written_binder
 from dscheck.semantics.distance import distance
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate, scope_of
 
@@ -148,35 +148,6 @@ def _deduplicate(reasons: Iterable[Reason], reported: list[Reason]) -> Iterator[
         if (reason.text or reason.because) and reason not in reported:
             reported.append(reason)
             yield replace(reason, because=tuple(_deduplicate(reason.because, reported)))
-
-
-def owned(owner: str, variable: str) -> str:
-    """Qualify a variable with its process: `Node[0].mode`, or `node 2's mode` if the name has several words."""
-    return f"{owner}'s {variable}" if " " in owner else f"{owner}.{variable}"
-
-
-def written_binder(system: System, expression: Quantified | Collected) -> str:
-    """Return a bound name as it was written. The lowering numbers a name that hides another, as in `p_2`."""
-    written = re.findall(r"\w+", "" if expression.span is None else system.source.slice(expression.span))
-    plain = re.sub(r"_\d+$", "", expression.name)
-    return plain if plain in written and expression.name not in written else expression.name.removesuffix("·")
-
-
-def entry_text(system: System, variable: str, indices: tuple[int, ...]) -> str:
-    """Return the display name of a variable's entry, such as `Node[0].mode` or `network Node[0]->Lock`."""
-    declared = system.variable(variable)
-    domains = declared.indices
-    owners = [system.process_name(domain.process, index) for domain, index in zip(domains, indices, strict=True)]
-    if not owners:
-        return "due, but not yet handled" if variable == WAITING else variable
-    if declared.role == "local":
-        return variable.partition(".")[2].partition("·")[0]
-    if declared.role in {"up", "paused"}:
-        return f"{owners[0]} {declared.role}"
-    first, dot, rest = variable.partition(".")
-    if dot and first == domains[0].process:
-        return owned(owners[0], rest) + "".join(f"[{owner}]" for owner in owners[1:])
-    return f"{variable.partition(' ')[0]} {'->'.join(owners)}"
 
 
 @record

@@ -7,7 +7,8 @@ from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.results.counterexample import Reason
-from dscheck.semantics.explain import entry_text, explain_formula
+from dscheck.semantics.display_names import entry_text
+from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.step import initial_states
 
 SPEC = """

@@ -9,7 +9,7 @@ from dscheck.model.domains import Domain, Enum, Id, Optional, Record, Value
 from dscheck.model.expressions import Expression
 from dscheck.model.layout import layout_of
 from dscheck.model.system import System, Variable
-from dscheck.semantics.explain import owned
+from dscheck.semantics.display_names import owned
 from dscheck.traces.conformance.constraints import EventConstraint, Mismatch, RecordedStep, SentMessage
 from dscheck.traces.conformance.name_matching import Naming
 from dscheck.traces.conformance.steps import Process
