@@ -2,12 +2,15 @@
 
 import re
 
-from dscheck.model.expressions import (
-    Collected,
-    Quantified,
-)
+from dscheck.model.expressions import Collected, Quantified
 from dscheck.model.real_time import WAITING
-from dscheck.model.system import System
+from dscheck.model.system import System, Variable
+
+
+def is_member_variable(variable: Variable) -> bool:
+    """Return whether each process of a set has this variable, such as `Node.mode`. Its first index is the process."""
+    process, dot, _ = variable.name.partition(".")
+    return bool(dot and variable.indices) and process == variable.indices[0].process
 
 
 def owned(owner: str, variable: str) -> str:
@@ -33,7 +36,6 @@ def entry_text(system: System, variable: str, indices: tuple[int, ...]) -> str:
         return variable.partition(".")[2].partition("·")[0]
     if declared.role in {"up", "paused"}:
         return f"{owners[0]} {declared.role}"
-    first, dot, rest = variable.partition(".")
-    if dot and first == domains[0].process:
-        return owned(owners[0], rest) + "".join(f"[{owner}]" for owner in owners[1:])
+    if is_member_variable(declared):
+        return owned(owners[0], variable.partition(".")[2]) + "".join(f"[{owner}]" for owner in owners[1:])
     return f"{variable.partition(' ')[0]} {'->'.join(owners)}"

@@ -1,20 +1,33 @@
 """Explains the value of a formula as a tree of the subexpressions and variables that determine it.
 
+Printing the state, as TLC does, leaves the reader to evaluate the formula again, and printing every subexpression
+buries the few that matter. So this module follows only the parts that decide. `forall p in Node: p.mode == busy` gives:
+
+    for p = Node[0] is false
+      p.mode == busy is false
+        Node[0].mode = idle
+
 A false conjunction is explained by its first false operand, a false `forall` by its first counterexample, and a
 true `exists` by its first witness. A comparison shows both sides, and a count shows the counted elements.
 The value of a function is shown under its call.
+
+The formula is already lowered, so functions are inlined, and some expressions are generated. An expression's `span`
+leads back to its source text, if it has any. A name that the lowering invents ends in `·`, and is never shown.
+`_Explanation` builds the tree, and `explanation_trees` tidies it.
 """
 
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import field, replace
 from functools import cache
+from typing import Literal as OneOf
+from typing import NamedTuple
 
 from dscheck.base.explanation_errors import explanatory
 from dscheck.base.record import record
 from dscheck.base.source import Span, on_one_line
 from dscheck.model.analysis.traversal import free_names, parts_of
-from dscheck.model.domains import Bool, Domain, Id, Message, Value, element_of
+from dscheck.model.domains import Bool, Domain, Id, Message, Optional, Value, element_of
 from dscheck.model.expressions import (
     COMPUTED,
     Apply,
@@ -35,17 +48,30 @@ from dscheck.model.physical_time import LIVENESS_FLAG
 from dscheck.model.system import System
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.data_flow import slots_read
-from dscheck.semantics.display_names import entry_text, owned, written_binder
+from dscheck.semantics.display_names import entry_text, is_member_variable, written_binder
 from dscheck.semantics.distance import distance
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate, scope_of
+from dscheck.semantics.explanation_trees import (
+    Node,
+    Process,
+    Subject,
+    all_nodes,
+    distinct_leaves,
+    finished,
+    innermost_values,
+    with_children,
+)
 
 _MAX_NON_WITNESSES = 4  # A false `exists` over at most this many elements explains each of them.
 _MAX_MEMBERS = 8  # The number of elements that a reason lists.
-_CRASHED = " (crashed)"
-_ORDERINGS = frozenset({"==", "!=", "<", "<=", ">", ">="})
-_MONOTONE = frozenset({"length", "+", "*", "/", "union", "min", "max"})
-_QUIESCENCE = frozenset({"quiet", "silence"})
-_ASSIGNED_ROLES = frozenset({"variable", "shared", "timer", "up"})
+_COMPARISONS = frozenset({"==", "!=", "<", "<=", ">", ">="})
+_MONOTONE = frozenset({"length", "+", "*", "/", "union", "min", "max"})  # These pass on `is_small`.
+_QUIESCENCE = frozenset({"quiet", "silence"})  # the built-in definitions which say that nothing can happen
+_ASSIGNED_ROLES = frozenset({"variable", "shared", "timer", "up"})  # of the variables that a report can trace to a step
+_SUBJECT_BY_ROLE = {"channel": Subject.CHANNEL, "local": Subject.NAME}
+_GENERATED = "·"  # ends a name that the lowering invents
+
+_Side = OneOf["left", "right", "neither"]
 
 
 def explain_formula(system: System, expression: Expression, state: State, old: State) -> tuple[Reason, ...]:
@@ -68,38 +94,26 @@ def explain_in_scope(expression: Expression, scope: EvaluationScope) -> tuple[Re
 def explain_in_step(condition: Expression, scope: EvaluationScope) -> tuple[Reason, ...]:
     """Explain a condition in a body, with the values of the parameters, message fields and `let` names that it uses."""
     explanation = _Explanation(scope.system)
-    reasons = list(explanation.reasons(condition, scope))
-    shown = {reason.text for reason in _nodes(reasons)}
-    unexplained = {word for text in shown for word in re.findall(r"\w+", text)} - shown
-    names = [reason for reason in explanation.locals(condition, scope) if reason.text in unexplained]
-    if len(reasons) == 1:
-        return _finished([replace(reasons[0], because=(*reasons[0].because, *names))], scope)
-    return _finished([*reasons, *names], scope)
+    trees = list(explanation.reasons(condition, scope))
+    unexplained = _words_without_value(trees)
+    names = [node for node in explanation.locals(condition, scope) if node.text in unexplained]
+    if len(trees) == 1:
+        return _finished([replace(trees[0], because=(*trees[0].because, *names))], scope)
+    return _finished([*trees, *names], scope)
+
+
+def _words_without_value(trees: Iterable[Node]) -> set[str]:
+    """Return the words that a reader sees in some line, but that have no line of their own."""
+    lines = {node.text for node in all_nodes(trees)}
+    return {word for line in lines for word in re.findall(r"\w+", line)} - lines
 
 
 def values_read(formula: Expression, scope: EvaluationScope) -> list[str]:
     """Return the variables and local names that determine a formula, with their values: `Node[0].mode = idle`."""
     explanation = _Explanation(scope.system, closest=True)
-    variables = {variable.name for variable in scope.system.variables}
-    seen: dict[int, bool] = {}
-    facts = list(explanation.locals(formula, scope))
-
-    def collect(reason: Reason) -> bool:
-        """Add the innermost values below a reason, and return whether there are any."""
-        if id(reason) not in seen:
-            has_facts = any([collect(part) for part in reason.because])  # noqa: C419  (every part is collected)
-            # Such names are bound inside the formula or a function, and could be mistaken for those of the step.
-            is_inner_name = reason.text.isidentifier() and reason.text not in {*variables, *scope.system.definitions}
-            is_fact = not (has_facts or is_inner_name or (reason.because and reason.value in {"true", "false"}))
-            if is_fact:
-                facts.append(reason)
-            seen[id(reason)] = has_facts or is_fact
-        return seen[id(reason)]
-
-    reasons = tuple(explanation.reasons(formula, scope))
-    for reason in reasons:
-        collect(reason)
-    return list(dict.fromkeys(fact.statement for fact in facts if fact.text and not fact.text.startswith("network ")))
+    nodes = [*explanation.locals(formula, scope), *innermost_values(explanation.reasons(formula, scope))]
+    shown = (node for node in nodes if node.text and node.subject is not Subject.CHANNEL)
+    return list(dict.fromkeys(Reason(node.text, node.value).statement for node in shown))
 
 
 def source_of(formula: Expression) -> Span | None:
@@ -107,28 +121,14 @@ def source_of(formula: Expression) -> Span | None:
     return next((part.span for part in parts_of(formula) if part.span is not None), None)
 
 
-def _finished(reasons: Iterable[Reason], scope: EvaluationScope) -> tuple[Reason, ...]:
-    """Remove repeated reasons, and say so below the first variable of a crashed process, unless the tree does."""
-    tree = tuple(_deduplicate(reasons, []))
-    statements = "\n".join(reason.statement for reason in _nodes(tree))
-    unmentioned = {
-        name for name in _crashed(scope) if f"{name} up" not in statements and name + _CRASHED not in statements
-    }
-
-    def annotated(reason: Reason) -> Reason:
-        owner = next((name for name in unmentioned if reason.text.startswith(owned(name, ""))), None)
-        if owner is not None and not reason.because:
-            unmentioned.remove(owner)
-            return replace(reason, because=(Reason(f"{owner} has crashed", ""),))
-        return replace(reason, because=tuple(map(annotated, reason.because)))
-
-    return tuple(map(annotated, tree)) if unmentioned else tree
+def _finished(trees: Iterable[Node], scope: EvaluationScope) -> tuple[Reason, ...]:
+    return finished(trees, scope.system, _crashed(scope))
 
 
-def _crashed(scope: EvaluationScope) -> set[str]:
-    """Return the names of the processes that are down."""
+def _crashed(scope: EvaluationScope) -> set[Process]:
+    """Return the processes that are down."""
     return {
-        scope.system.process_name(variable.indices[0].process, index)
+        (variable.indices[0].process, index)
         for variable in scope.system.variables
         if variable.role == "up"
         for index in range(variable.size)
@@ -136,37 +136,32 @@ def _crashed(scope: EvaluationScope) -> set[str]:
     }
 
 
-def _nodes(reasons: Iterable[Reason]) -> Iterator[Reason]:
-    for reason in reasons:
-        yield reason
-        yield from _nodes(reason.because)
+class _Element(NamedTuple):
+    """An element of a collection as it is shown. `crashed` has the element itself if it is a process that is down."""
 
-
-def _deduplicate(reasons: Iterable[Reason], reported: list[Reason]) -> Iterator[Reason]:
-    """Remove repeated reasons from a tree, keeping the first occurrence of each, and values that have no name."""
-    for reason in reasons:
-        if (reason.text or reason.because) and reason not in reported:
-            reported.append(reason)
-            yield replace(reason, because=tuple(_deduplicate(reason.because, reported)))
+    text: str
+    crashed: frozenset[Process]
 
 
 @record
 class _Explanation:
-    """Explains the formulas of one system.
+    """Explains the formulas of one system. `reasons` explains a condition, and `_operand` any other value.
 
     Attributes:
         given: A lazy explanation for each name bound by `Let`, such as a function parameter.
         closest: Whether a false `exists` is explained by its closest element alone.
-        is_low: Whether a comparison depends on this value being small. Then a count is determined by the elements
-            that it omits, and otherwise by those that it includes.
+        is_small: Whether the enclosing comparison depends on this value being small, as when `count(…) >= 2` is
+            false. Then a count is determined by the elements that it omits, and otherwise by those that it includes.
     """
 
     system: System
     closest: bool = False
-    is_low: bool = False
-    given: dict[str, Callable[[], tuple[Reason, ...]]] = field(default_factory=dict)
+    is_small: bool = False
+    given: dict[str, Callable[[], tuple[Node, ...]]] = field(default_factory=dict)
 
-    def reasons(self, formula: Expression, scope: EvaluationScope) -> Iterator[Reason]:
+    # --- Conditions ---
+
+    def reasons(self, formula: Expression, scope: EvaluationScope) -> Iterator[Node]:
         """Yield the reasons for a formula's truth value."""
         match formula:
             case _ if formula.span is not None and formula.span.calls:
@@ -203,21 +198,22 @@ class _Explanation:
             case _:
                 yield from self._describe(formula, scope, tuple(self._operands(formula, scope)))
 
-    def _call(self, inlined: Expression, span: Span, scope: EvaluationScope) -> Reason:
+    def _call(self, inlined: Expression, span: Span, scope: EvaluationScope) -> Node:
         """Explain the value of an inlined function under the text of its call."""
         body = replace(inlined, span=replace(span, calls=span.calls[1:]))
         text = on_one_line(self.system.source.slice(span.calls[0]))
-        value = self._show(self._value(inlined, scope), inlined.domain)
+        node = self._quote(text, self._value(inlined, scope), inlined.domain)
         if text.isidentifier():  # A compound constant, whose definition says no more than its value.
-            return Reason(text, value)
-        return _named(text, value, tuple(self._operand(body, scope)))
+            return node
+        return with_children(node, self._operand(body, scope))
 
     def _within(self, name: str, value: Expression, scope: EvaluationScope) -> "_Explanation":
         """Return the explanation for the body of a `Let`. Its value may use an outer binding of the same name."""
         explain = cache(lambda: tuple(self._operand(value, scope)))  # A name can occur many times.
         return replace(self, given={**self.given, name: explain})
 
-    def _connective(self, kind: str, left: Expression, right: Expression, scope: EvaluationScope) -> Iterator[Reason]:
+    def _connective(self, kind: str, left: Expression, right: Expression, scope: EvaluationScope) -> Iterator[Node]:
+        """Explain `and`, `or` or `implies` by the operand that decides it, or else by both."""
         first = self._value(left, scope)
         if kind == "implies":
             if first and not isinstance(left, Literal):
@@ -231,20 +227,25 @@ class _Explanation:
             yield from self.reasons(left, scope)
             yield from self.reasons(right, scope)
 
-    def _quantified(self, formula: Quantified, scope: EvaluationScope) -> Iterator[Reason]:
-        """Yield the deciding elements, combining nested quantifiers of the same kind."""
-        decisive = formula.kind == "exists"
-        if self._value(formula, scope) != decisive:
-            parameters = (part for part in parts_of(formula) if isinstance(part, Literal | Bound))
-            given = (reason for part in parameters for reason in self._parameter(part, scope))
-            listed = tuple(self._non_witnesses(formula, scope))
-            variables = () if listed else self._variables([(formula, scope)])
-            for reason in self._describe(formula, scope, (*dict.fromkeys(given), *listed)):
-                yield replace(reason, variables=variables)
+    def _quantified(self, formula: Quantified, scope: EvaluationScope) -> Iterator[Node]:
+        """Explain a quantifier by the element that decides it, or else as a whole."""
+        decisive = formula.kind == "exists"  # the value of the body that decides
+        if self._value(formula, scope) == decisive:
+            yield self._deciding_elements(formula, scope)
             return
-        bindings: list[str] = []
+        names = (part for part in parts_of(formula) if isinstance(part, Literal | Bound))
+        parameters = (node for name in names for node in self._parameter(name, scope))
+        listed = tuple(self._non_witnesses(formula, scope))
+        variables = () if listed else self._variables([(formula, scope)])
+        for node in self._describe(formula, scope, (*dict.fromkeys(parameters), *listed)):
+            yield replace(node, variables=variables)
+
+    def _deciding_elements(self, formula: Quantified, scope: EvaluationScope) -> Node:
+        """Explain the first witness or counterexample. Nested quantifiers of one kind share a line."""
+        decisive = formula.kind == "exists"
+        chosen: list[tuple[Quantified, _Element]] = []
         ranges: list[tuple[Expression, EvaluationScope]] = []
-        arguments: list[Reason] = []
+        arguments: list[Node] = []
         inner: Expression = formula
         while isinstance(inner, Quantified) and inner.kind == formula.kind:
             domain = element_of(inner.over.domain)
@@ -254,14 +255,14 @@ class _Explanation:
             for element in elements(inner.over, scope):
                 deeper = scope.bind(inner.name, element)
                 if self._value(inner.body, deeper) == decisive:
-                    bindings.append(f"{written_binder(self.system, inner)} = {self._element(element, domain, scope)}")
+                    chosen.append((inner, self._element(element, domain, scope)))
                     scope = deeper
                     inner = inner.body
                     break
-        because = (*self.reasons(inner, scope), *arguments)
-        yield Reason(f"for {', '.join(bindings)}", "true" if decisive else "false", because, self._variables(ranges))
+        node = self._choice(chosen, (*self.reasons(inner, scope), *arguments), is_true=decisive)
+        return replace(node, variables=self._variables(ranges))
 
-    def _non_witnesses(self, formula: Quantified, scope: EvaluationScope) -> Iterator[Reason]:
+    def _non_witnesses(self, formula: Quantified, scope: EvaluationScope) -> Iterator[Node]:
         """For a false `exists` over few elements, explain why each is not a witness."""
         domain = element_of(formula.over.domain)
         tried = list(elements(formula.over, scope))
@@ -270,23 +271,27 @@ class _Explanation:
         if formula.kind == "forall" or len(tried) > _MAX_NON_WITNESSES:
             return
         for element in tried:
-            reasons = tuple(self.reasons(formula.body, scope.bind(formula.name, element)))
-            yield Reason(
-                f"for {written_binder(self.system, formula)} = {self._element(element, domain, scope)}",
-                "false",
-                reasons,
-            )
+            because = tuple(self.reasons(formula.body, scope.bind(formula.name, element)))
+            yield self._choice([(formula, self._element(element, domain, scope))], because, is_true=False)
+
+    def _choice(self, chosen: list[tuple[Quantified, _Element]], because: tuple[Node, ...], *, is_true: bool) -> Node:
+        """Return a line such as `for p = Node[0] is false`."""
+        bindings = ", ".join(f"{written_binder(self.system, binder)} = {element.text}" for binder, element in chosen)
+        crashed = _crashed_among(element for _, element in chosen)
+        value = "true" if is_true else "false"
+        return Node(f"for {bindings}", value, because, is_boolean=True, shows_status_of=crashed)
 
     def _describe(
-        self, expression: Expression, scope: EvaluationScope, because: tuple[Reason, ...] = ()
-    ) -> Iterator[Reason]:
+        self, expression: Expression, scope: EvaluationScope, because: tuple[Node, ...] = ()
+    ) -> Iterator[Node]:
+        """Yield the line of an expression, with some reasons below it."""
         text = self._text(expression)
         if text or not because:
-            yield _named(text, self._show(self._value(expression, scope), expression.domain), because)
+            yield with_children(self._quote(text, self._value(expression, scope), expression.domain), because)
         else:
             yield from because  # A generated expression has no source text, so show its operands instead.
 
-    def locals(self, formula: Expression, scope: EvaluationScope) -> Iterator[Reason]:
+    def locals(self, formula: Expression, scope: EvaluationScope) -> Iterator[Node]:
         """Yield the parameters, message fields and `let` names of the enclosing step that a formula uses."""
         span = source_of(formula)
         written = re.findall(r"\w+", "" if span is None else self.system.source.slice(span))
@@ -295,29 +300,25 @@ class _Explanation:
                 case Bound(name) | Apply("payload", (Bound(name), _)) if name in scope.bindings:
                     text = self._text(part)
                     if text in written and text != "self":  # An inlined argument has the text of its parameter.
-                        yield Reason(text, self._show(self._value(part, scope), part.domain))
+                        yield self._quote(text, self._value(part, scope), part.domain)
                 case _:
                     pass
 
-    def facts(self, formula: Expression, scope: EvaluationScope) -> Iterator[Reason]:
-        """Yield each variable that determines a formula once."""
-        reported: set[str] = set()
-        seen: set[int] = set()
-        for reason in tuple(self.reasons(formula, scope)):
-            for fact in _leaves(reason, seen):
-                if fact.text not in reported:
-                    reported.add(fact.text)
-                    yield fact
+    def facts(self, formula: Expression, scope: EvaluationScope) -> Iterator[Node]:
+        """Yield each variable that determines a formula once, without the expressions in between."""
+        return distinct_leaves(self.reasons(formula, scope))
 
-    def _operands(self, expression: Expression, scope: EvaluationScope) -> Iterator[Reason]:
+    # --- Values: the operands of a formula ---
+
+    def _operands(self, expression: Expression, scope: EvaluationScope) -> Iterator[Node]:
         """Yield the values that an expression was computed from."""
         match expression:
-            case Apply(operator, (left, right)) if operator in _ORDERINGS:
-                is_low = self._is_smaller(operator, left, right, scope)
-                yield from replace(self, is_low=is_low is True)._operand(left, scope)
-                yield from replace(self, is_low=is_low is False)._operand(right, scope)
+            case Apply(operator, (left, right)) if operator in _COMPARISONS:
+                side = self._small_side(operator, left, right, scope)
+                yield from replace(self, is_small=side == "left")._operand(left, scope)
+                yield from replace(self, is_small=side == "right")._operand(right, scope)
             case Apply(operator, arguments):
-                inner = self if operator in _MONOTONE else replace(self, is_low=False)
+                inner = self if operator in _MONOTONE else replace(self, is_small=False)
                 for argument in arguments:
                     yield from inner._operand(argument, scope)
             case Collected():
@@ -329,16 +330,19 @@ class _Explanation:
             case _:
                 return
 
-    def _is_smaller(self, operator: str, left: Expression, right: Expression, scope: EvaluationScope) -> bool | None:
-        """Return whether a comparison has its value because the left side is small, or None if neither side is."""
+    def _small_side(self, operator: str, left: Expression, right: Expression, scope: EvaluationScope) -> _Side:
+        """Return the side of a comparison whose being small gives it its value."""
         first, second = self._value(left, scope), self._value(right, scope)
         if not any(isinstance(first, kind) and isinstance(second, kind) for kind in (int, frozenset)):
-            return None
-        if first == second:
-            return None if operator in {"==", "!="} else operator in {"<=", ">"}
-        return bool(first < second)
+            return "neither"
+        if first != second:
+            return "left" if first < second else "right"
+        if operator in {"==", "!="}:
+            return "neither"
+        return "left" if operator in {"<=", ">"} else "right"
 
-    def _operand(self, expression: Expression, scope: EvaluationScope) -> Iterator[Reason]:
+    def _operand(self, expression: Expression, scope: EvaluationScope) -> Iterator[Node]:
+        """Explain one value. Literals, conversions and constructors get no line of their own."""
         match expression:
             case _ if expression.span is not None and expression.span.calls:
                 yield self._call(expression, expression.span, scope)
@@ -366,7 +370,7 @@ class _Explanation:
             case _:
                 yield from self._describe(expression, scope, tuple(self._operands(expression, scope)))
 
-    def _inputs(self, computed: Expression, scope: EvaluationScope) -> Iterator[Reason]:
+    def _inputs(self, computed: Expression, scope: EvaluationScope) -> Iterator[Node]:
         """Yield the parameters and the variables from which a function with statements or a sort computes its value."""
         parts = parts_of(computed)
         given = free_names(computed) & self.given.keys()
@@ -381,65 +385,93 @@ class _Explanation:
                 at = tuple(Literal(index, ids) for index, ids in zip(indices, variable.indices, strict=True))
                 yield from self._read(Read(variable.name, at, variable.domain, old=True in ages), scope)
 
-    def _parameter(self, expression: Literal | Bound, scope: EvaluationScope) -> Iterator[Reason]:
+    def _parameter(self, expression: Literal | Bound, scope: EvaluationScope) -> Iterator[Node]:
         """Explain a function parameter by its argument. Other names are explained where they are bound."""
         text = self._text(expression)
         if isinstance(expression, Bound):
             if expression.name not in scope.bindings:
                 return  # The name is bound by an inner quantifier.
-            if expression.name in self.given and expression.name.endswith("·"):  # Internal names are not shown.
-                yield from self.given[expression.name]()
-                return
             if expression.name in self.given:
-                shown = self._show(scope.bindings[expression.name], expression.domain)
-                argument = self.given[expression.name]()
-                is_alias = [(reason.value, reason.because) for reason in argument] == [(shown, ())]
-                yield argument[0] if is_alias else _named(text or expression.name, shown, argument)
+                yield from self._argument(expression, scope)
                 return
-        shown = self._show(self._value(expression, scope), expression.domain)
-        named = text.isidentifier() and text not in {shown, "self", "others", *self.system.settings}
-        if named and text not in self.system.processes and text != getattr(expression, "name", ""):
-            yield Reason(text, shown)
+        # The lowering has put a value or another name in the place of the parameter, and kept the parameter's span.
+        node = self._quote(text, self._value(expression, scope), expression.domain)
+        is_obvious = text in {node.value, "self", "others", *self.system.settings} or text in self.system.processes
+        is_own_name = isinstance(expression, Bound) and text == expression.name
+        if text.isidentifier() and not is_obvious and not is_own_name:
+            yield node
 
-    def _read(self, read: Read, scope: EvaluationScope) -> Iterator[Reason]:
-        if self.system.variable(read.variable).role == "knowledge":
+    def _argument(self, parameter: Bound, scope: EvaluationScope) -> Iterator[Node]:
+        """Explain a name that a `Let` binds. It gets a line unless it is generated, or only renames a variable."""
+        argument = self.given[parameter.name]()
+        node = self._quote(self._text(parameter) or parameter.name, scope.bindings[parameter.name], parameter.domain)
+        is_alias = [(one.value, one.because) for one in argument] == [(node.value, ())]
+        if is_alias or parameter.name.endswith(_GENERATED):
+            yield from argument
+        else:
+            yield with_children(node, argument)
+
+    def _read(self, read: Read, scope: EvaluationScope) -> Iterator[Node]:
+        """Show a variable of the state."""
+        variable = self.system.variable(read.variable)
+        if variable.role == "knowledge":
             return  # This variable is internal. The event comparison that reads it is shown as a unit.
         indices = tuple(self._value(index, scope) for index in read.indices)
         name = entry_text(self.system, read.variable, indices)
         value = self._show(self._value(read, scope), read.domain)
-        yield Reason(f"old {name}" if read.old else name, value)
+        subject = _SUBJECT_BY_ROLE.get(variable.role, Subject.VARIABLE)
+        node = Node(f"old {name}" if read.old else name, value, subject=subject)
+        if variable.role == "up":
+            node = replace(node, shows_status_of=frozenset({(variable.indices[0].process, indices[0])}))
+        elif subject is Subject.VARIABLE and is_member_variable(variable) and not read.old:
+            node = replace(node, owner=(variable.indices[0].process, indices[0]))
+        yield node
 
-    def _members(self, expression: Collected, scope: EvaluationScope) -> Iterator[Reason]:
+    def _members(self, expression: Collected, scope: EvaluationScope) -> Iterator[Node]:
         """List the elements that were counted or aggregated."""
         domain = element_of(expression.over.domain)
-        if expression.condition is None and expression.element == Bound(expression.name, domain):
+        is_unmapped = expression.element == Bound(expression.name, domain)
+        if expression.condition is None and is_unmapped:
             yield from self._operand(expression.over, scope)  # There is no filter or mapping to explain.
             return
-        shown: list[str] = []
+        members: list[_Element] = []
         deciding: list[tuple[Expression, EvaluationScope]] = []
-        has_values = expression.kind != "count" and expression.element != Bound(expression.name, domain)
+        has_values = expression.kind != "count" and not is_unmapped
         for element in elements(expression.over, scope):
             inner = scope.bind(expression.name, element)
             is_member = expression.condition is None or self._value(expression.condition, inner)
-            if expression.condition is not None and is_member != self.is_low:
+            if expression.condition is not None and is_member != self.is_small:
                 deciding.append((expression.condition, inner))
             if not is_member:
                 continue
-            text = self._element(element, domain, scope)
+            member = self._element(element, domain, scope)
             if expression.element is not None and has_values:
                 deciding.append((expression.element, inner))
-                text += f": {self._show(self._value(expression.element, inner), expression.element.domain)}"
-            shown.append(text)
-        if len(shown) > _MAX_MEMBERS:
-            shown[_MAX_MEMBERS:] = ["…"]
+                value = self._show(self._value(expression.element, inner), expression.element.domain)
+                member = member._replace(text=f"{member.text}: {value}")
+            members.append(member)
+        if len(members) > _MAX_MEMBERS:
+            members[_MAX_MEMBERS:] = [_Element("…", frozenset())]
         variables = self._variables([*deciding, (expression.over, scope)])
-        is_repeated = expression.kind in {"set", "list"} and not has_values and _CRASHED not in "".join(shown)
-        if shown and not is_repeated and not expression.name.endswith("·"):
-            yield Reason(written_binder(self.system, expression), ", ".join(shown), (), variables)
-        elif expression.span is not None:  # The value already shows the elements.
-            yield Reason(
-                self._text(expression), self._show(self._value(expression, scope), expression.domain), (), variables
-            )
+        crashed = _crashed_among(members)
+        repeats_value = expression.kind in {"set", "list"} and not has_values and not crashed
+        if members and not repeats_value and not expression.name.endswith(_GENERATED):
+            name = written_binder(self.system, expression)
+            listing = ", ".join(member.text for member in members)
+            yield Node(name, listing, variables=variables, subject=Subject.NAME, shows_status_of=crashed)
+        elif expression.span is not None:
+            node = self._quote(self._text(expression), self._value(expression, scope), expression.domain)
+            yield replace(node, variables=variables)
+
+    # --- Single lines and values ---
+
+    def _quote(self, source: str, value: Value, domain: Domain) -> Node:
+        """Return the line for a piece of the spec's source, and its value."""
+        is_name = source.isidentifier() and source not in self.system.definitions
+        is_name = is_name and all(source != variable.name for variable in self.system.variables)
+        subject = Subject.NAME if is_name else Subject.EXPRESSION
+        is_boolean = value is not None and _is_boolean(domain)
+        return Node(source, self._show(value, domain), subject=subject, is_boolean=is_boolean)
 
     def _variables(self, expressions: Iterable[tuple[Expression, EvaluationScope]]) -> tuple[str, ...]:
         """Return the names of the variables that evaluating the expressions reads."""
@@ -447,12 +479,15 @@ class _Explanation:
         assigned = ((variable.name, indices) for variable, indices in read if variable.role in _ASSIGNED_ROLES)
         return tuple(entry_text(self.system, *entry) for entry in dict.fromkeys(assigned))
 
-    def _element(self, element: Value, domain: Domain, scope: EvaluationScope) -> str:
+    def _element(self, element: Value, domain: Domain, scope: EvaluationScope) -> _Element:
         """Format the value of a bound name, and mark a process that is down."""
         text = self._show(element, domain)
-        return text + _CRASHED if isinstance(domain, Id) and text in _crashed(scope) else text
+        if isinstance(domain, Id) and (domain.process, element) in _crashed(scope):
+            return _Element(f"{text} (crashed)", frozenset({(domain.process, element)}))
+        return _Element(text, frozenset())
 
     def _value(self, expression: Expression, scope: EvaluationScope) -> Value:
+        """Evaluate an expression. One that fails, such as an index out of range, is None."""
         try:
             return evaluate(expression, scope)
         except StepFailed:
@@ -465,28 +500,13 @@ class _Explanation:
         return "" if expression.span is None else on_one_line(self.system.source.slice(expression.span))
 
 
-def _named(text: str, value: str, because: Iterable[Reason]) -> Reason:
-    """Build a reason. It absorbs the parts that have no text of their own."""
-    parts: list[Reason] = []
-    variables: list[str] = []
-    for part in because:
-        if part.text in {"", text}:
-            parts += part.because
-            variables += part.variables
-        else:
-            parts.append(part)
-    return Reason(text, value, tuple(parts), tuple(variables))
-
-
 def _has_none(domain: Domain) -> bool:
     return not isinstance(domain, Bool | Id | Message)
 
 
-def _leaves(reason: Reason, seen: set[int]) -> Iterator[Reason]:
-    """Yield the leaves of a tree of reasons. `seen` has the identities of the visited nodes."""
-    if id(reason) not in seen:
-        seen.add(id(reason))
-        if not reason.because:
-            yield reason
-        for part in reason.because:
-            yield from _leaves(part, seen)
+def _is_boolean(domain: Domain) -> bool:
+    return _is_boolean(domain.inner) if isinstance(domain, Optional) else isinstance(domain, Bool)
+
+
+def _crashed_among(shown: Iterable[_Element]) -> frozenset[Process]:
+    return frozenset(process for element in shown for process in element.crashed)
