@@ -1,17 +1,28 @@
 """An O(n log n) linearizability test for a key with reads, writes and appends whose values are unique.
 
-A read reveals the write that it started from, and the order of all appends since (as in Kingsbury & Alvaro, *Elle*,
-2020). The operations that follow one write therefore form a chain that nothing interrupts. An append that no read
-contains acts like a write that nobody read. The chains are ordered like the zones of a register.
+The general search tries orders of overlapping operations, and n overlapping appends give n! different values. But a
+read spells out their order (as in Kingsbury & Alvaro, *Elle*, 2020), so nothing needs to be searched. Call writes and
+appends *updates*, and suppose that there are `write x`, `append a`, `append b` and `append c`:
 
-This requires that each value read can be split into a written value and appended ones in at most one way.
+    read "xa"     shows     write x -> append a
+    read "xab"    shows     write x -> append a -> append b
+    read "xac"    would refute the history, since only one update can directly follow `append a`
+
+A write, the appends that follow it and the reads of their values form a *chain*, which no other operation can
+interrupt. An append that no read contains is a chain of its own, like a write that nobody read. This module builds
+the chains, and `zones.Chains` decides whether real time allows some order of them.
+
+The test applies only if each value read can be split into a written value and appended ones in at most one way. With
+the appends "a", "b" and "ab", the read "xab" cannot, and the history is left to the general search.
+
+Operations are identified by their index in the history.
 """
 
 from collections.abc import Callable, Hashable, Iterator
 from heapq import heappop, heappush
 from itertools import filterfalse
 from operator import itemgetter
-from typing import Any
+from typing import Any, NamedTuple
 
 from dscheck.base.record import record
 from dscheck.traces.histories.linearizability.partitioning import Partition
@@ -21,59 +32,90 @@ from dscheck.traces.histories.models.registers import EMPTY
 
 METHOD = "order of unique appended values"
 
-# For each length at which a prefix of a text can be built: the last update, and the length before it (None after a
-# write). The entry is None if there are several ways to build that prefix.
-_Splits = dict[int, tuple[int, int | None] | None]
-
 
 @record
 class _Texts:
-    """The operations by their values. A list is spelled as a string with one word per element."""
+    """The operations by their values. The initial value counts as a write.
+
+    So that one algorithm serves both, a list is spelled as a string with one word per element.
+    """
 
     writes: dict[str, int]
     appends: dict[str, int]
     reads: dict[str, list[int]]
 
 
+class _Prefixes(NamedTuple):
+    """The prefixes of a text that a write and some appends can build. A prefix is identified by its length.
+
+    Attributes:
+        last_update: for each such prefix, the update that completes it.
+        before_append: for each one that an append completes, the prefix that it extends.
+        ambiguous: those that can be built in several ways. Their entries above mean nothing.
+    """
+
+    last_update: dict[int, int]
+    before_append: dict[int, int]
+    ambiguous: set[int]
+
+
+# For an update, the value of the key after it: a text and the length of its prefix. Copies would take O(n²) memory.
+_ValuesAfter = dict[int, tuple[str, int]]
+
+
 def unique_appends(part: Partition) -> PartitionResult | None:
-    """Decide a key with appends, if its reads reveal their order. Return None for any other history."""
-    texts = _texts(part) if part.object.name == "kv" else None
-    if texts is None:
+    """Decide the history of one key. Return None if this test does not apply."""
+    if part.object.name != "kv" or (texts := _texts(part)) is None:
         return None
     chains = Chains(part, METHOD)
-    revealed_by, following = chains.revealed_by, chains.following
-    values: dict[int, tuple[str, int]] = {}  # the value after an update, as a text and the length of its prefix
-    for text, splits in _split_reads(texts):
+    values_after: _ValuesAfter = {}
+    for text, prefixes in _texts_read(texts):
         reads = texts.reads[text]
-        read = reads[0]
-        length: int | None = len(text)
-        if length not in splits:
-            return chains.refuted(read)
-        if (last := splits[len(text)]) is None:
+        if len(text) not in prefixes.last_update:  # No updates produce this value.
+            return chains.refuted(reads[0])
+        if len(text) in prefixes.ambiguous:
             return None
-        chains.readers[last[0]] = reads
-        later = None
-        while length is not None and (step := splits[length]) is not None:  # from the last update to the first
-            update = step[0]
-            if later is not None and following.setdefault(update, later) != later:
-                return chains.refuted(revealed_by[following[update]], read)
-            if update in values:
-                other, other_length = values[update]
-                if other[:other_length] != text[:length]:
-                    return chains.refuted(revealed_by[update], read)
-                break  # The rest of the chain is known.
-            revealed_by[update] = read
-            values[update] = text, length
-            later, length = step
-    _, *writes = texts.writes.values()
-    return chains.decide([*writes, *filterfalse(revealed_by.__contains__, texts.appends.values())])
+        chains.readers[prefixes.last_update[len(text)]] = reads
+        if conflicting := _link_updates(chains, values_after, reads[0], text, prefixes):
+            return chains.refuted(*conflicting)
+    writes = [write for write in texts.writes.values() if write != INITIAL]
+    unread_appends = filterfalse(chains.revealed_by.__contains__, texts.appends.values())
+    return chains.decide(heads=[*writes, *unread_appends])
+
+
+def _link_updates(
+    chains: Chains, values_after: _ValuesAfter, read: int, text: str, prefixes: _Prefixes
+) -> tuple[int, ...]:
+    """Add the updates that a read shows to their chain, from the last back to the write, or to one that is known.
+
+    Returns:
+        Two reads that contradict each other, or nothing.
+    """
+    last_update, before_append, _ = prefixes
+    length = len(text)
+    update = last_update[length]
+    while update not in values_after:
+        values_after[update] = text, length
+        chains.revealed_by[update] = read
+        if length not in before_append:  # This is the write.
+            return ()
+        length = before_append[length]
+        earlier = last_update[length]
+        successor = chains.following.setdefault(earlier, update)
+        if successor != update:  # Two appends directly follow one update.
+            return chains.revealed_by[successor], read
+        update = earlier
+    known_text, known_length = values_after[update]
+    if known_text[:known_length] != text[:length]:  # One append has extended two different values.
+        return chains.revealed_by[update], read
+    return ()
 
 
 def _texts(part: Partition) -> _Texts | None:
     """Index the operations by value. Return None unless all values are strings, or all are lists, and unique."""
     calls = list(map(part.calls.__getitem__, part.kinds.tolist()))
     functions = set(map(itemgetter(0), calls)) - {"read", "write"}
-    if functions not in ({"concat"}, {"append"}):
+    if functions not in ({"concat"}, {"append"}):  # `concat` extends a string, and `append` a list.
         return None
     spell = _list_speller() if functions == {"append"} else None
     initial = spell(part.initial) if spell else part.initial
@@ -90,7 +132,8 @@ def _texts(part: Partition) -> _Texts | None:
                 text = ""
             reads.setdefault(text, []).append(index)
             continue
-        text = spell((argument,) if function == "append" else argument) if spell else argument
+        added = (argument,) if function == "append" else argument
+        text = spell(added) if spell else added
         updates = writes if function == "write" else appends
         if not text or not isinstance(text, str) or updates.setdefault(text, index) != index:
             return None
@@ -98,6 +141,7 @@ def _texts(part: Partition) -> _Texts | None:
 
 
 def _list_speller() -> Callable[[Any], str | None]:
+    """Return a function that spells a list by numbering its elements: `[x, y, x]` becomes "0,1,0,"."""
     words: dict[Hashable, str] = {}
 
     def spell(value: Any) -> str | None:
@@ -110,34 +154,48 @@ def _list_speller() -> Callable[[Any], str | None]:
     return spell
 
 
-def _split_reads(texts: _Texts) -> Iterator[tuple[str, _Splits]]:
-    """Yield each text that was read, shorter ones before their extensions, with the ways to build its prefixes."""
+def _texts_read(texts: _Texts) -> Iterator[tuple[str, _Prefixes]]:
+    """Yield each text that was read, with its prefixes.
+
+    Reads mostly extend each other, as "x", "xa" and "xab" do. Only the longest of such a series is split, and the
+    others share its prefixes.
+    """
     write_lengths = set(map(len, texts.writes))
     append_lengths = set(map(len, texts.appends))
     ordered = sorted(texts.reads)
-    start = 0
-    for end, text in enumerate(ordered, 1):
-        if end == len(ordered) or not ordered[end].startswith(text):  # Otherwise the next text serves this one too.
-            splits = _splits(text, texts, write_lengths, append_lengths)
-            for prefix in ordered[start:end]:
-                yield prefix, splits
-            start = end
+    series_start = 0
+    for series_end, text in enumerate(ordered, 1):
+        if series_end == len(ordered) or not ordered[series_end].startswith(text):
+            prefixes = _split(text, texts, write_lengths, append_lengths)
+            for member in ordered[series_start:series_end]:
+                yield member, prefixes
+            series_start = series_end
 
 
-def _splits(text: str, texts: _Texts, write_lengths: set[int], append_lengths: set[int]) -> _Splits:
-    splits: _Splits = {
-        length: (texts.writes[text[:length]], None)
+def _split(text: str, texts: _Texts, write_lengths: set[int], append_lengths: set[int]) -> _Prefixes:
+    """Find the writes with which a text begins, and extend them by appends, the shortest prefix first."""
+    last_update = {
+        length: texts.writes[text[:length]]
         for length in write_lengths
         if length <= len(text) and text[:length] in texts.writes
     }
-    waiting = sorted(splits)
+    before_append: dict[int, int] = {}
+    ambiguous: set[int] = set()
     appends = texts.appends
-    while waiting:
-        start = heappop(waiting)
+    to_extend = sorted(last_update)  # a heap
+    while to_extend:
+        start = heappop(to_extend)
         for length in append_lengths:
-            if (piece := text[start : start + length]) in appends and len(piece) == length:
-                end = start + length
-                if end not in splits:
-                    heappush(waiting, end)
-                splits[end] = None if end in splits or splits[start] is None else (appends[piece], start)
-    return splits
+            piece = text[start : start + length]
+            if piece not in appends or len(piece) < length:
+                continue
+            end = start + length
+            if end in last_update:
+                ambiguous.add(end)
+                continue
+            if start in ambiguous:
+                ambiguous.add(end)
+            last_update[end] = appends[piece]
+            before_append[end] = start
+            heappush(to_extend, end)
+    return _Prefixes(last_update, before_append, ambiguous)
