@@ -16,7 +16,7 @@ from dscheck.traces.checks import (
     single_leader,
     workloads,
 )
-from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
+from dscheck.traces.checks.definition import Joining, TraceCheck, WrongQuestion
 from dscheck.traces.events.event import Trace
 from dscheck.traces.options import VerifyOptions
 
@@ -67,6 +67,9 @@ def checks_for(trace: Trace, options: VerifyOptions, *, has_spec: bool = False) 
     for check in () if options.checks else CHECKS:
         if has_spec and check.of_history:  # A spec may define operations that have the names of a workload.
             continue
-        if check.joins is not None and (replaced := check.joins(trace, options)) is not None:
-            names = names.difference(replaced) | {check.name}
+        joining = check.joins(trace, options) if check.joins else Joining.NO
+        if joining is Joining.INSTEAD:
+            names.difference_update(check.replaces)
+        if joining is not Joining.NO:
+            names.add(check.name)
     return tuple(check for check in CHECKS if check.name in names)

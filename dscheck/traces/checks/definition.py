@@ -1,6 +1,7 @@
 """What a trace check declares about itself. Each check has one `DEFINITION`, which the registry lists."""
 
 from collections.abc import Callable
+from enum import Enum, auto
 
 from dscheck.base.diagnostics import UserError
 from dscheck.base.record import record
@@ -17,6 +18,14 @@ class WrongQuestion(UserError):
     """An option of trace verification is invalid, such as an unknown check or model, or a malformed duration."""
 
 
+class Joining(Enum):
+    """Whether a check that nobody requested runs on a trace."""
+
+    NO = auto()
+    BESIDE = auto()  # in addition to the default checks
+    INSTEAD = auto()  # in place of those that it `replaces`
+
+
 @record
 class TraceCheck:
     """A check of recorded traces.
@@ -29,8 +38,7 @@ class TraceCheck:
         by_name: it runs only when it is requested.
         selected_by: an option that requests it, as `--checks` does.
         replaces: the default checks that do not run if that option is set.
-        joins: for a trace that calls for this check although it is not requested, returns the default checks that it
-            replaces there. For any other trace, returns None.
+        joins: decides whether a trace calls for this check, although it is not requested.
         of_history: it must examine every invocation and completion before it may accept.
         in_real_time: it takes file order as real-time order, whatever the header says.
         subjects: the parts of the events that it may read. By default, these are those of a history.
@@ -44,7 +52,7 @@ class TraceCheck:
     by_name: bool = False
     selected_by: str | None = None
     replaces: tuple[str, ...] = ()
-    joins: Callable[[Trace, VerifyOptions], tuple[str, ...] | None] | None = None
+    joins: Callable[[Trace, VerifyOptions], Joining] | None = None
     of_history: bool = False
     in_real_time: bool = False
     subjects: frozenset[Subject] = frozenset({Subject.OPERATIONS, Subject.TIMES})

@@ -6,11 +6,7 @@ from dataclasses import replace
 
 from dscheck.base.wording import counted, listed
 from dscheck.traces.account import Cause
-from dscheck.traces.events.history import (
-    INDETERMINATE,
-    Operation,
-    OperationTable,
-)
+from dscheck.traces.events.history import INDETERMINATE, Operation, OperationTable
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import (
     Evidence,
@@ -24,18 +20,14 @@ from dscheck.traces.finding import (
 )
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label, witness
 from dscheck.traces.histories.models.object_type import format_value
-from dscheck.traces.histories.workloads.workload import (
-    Category,
-    Observation,
-    Severity,
-    Workload,
-)
+from dscheck.traces.histories.workloads.workload import Category, Observation, Severity, Workload
 
 CHECK = "workload"
 _MAX_LISTED = 10  # values per category in a message; `data` has all
 
 
 def unread_keys(workload: Workload, by_key: dict[Hashable, list[Operation]]) -> Iterator[Omission]:
+    """Report the keys that no query has tested."""
     used = {key: operations for key, operations in by_key.items() if any(one.outcome != "fail" for one in operations)}
     unread = [key_label(key) for key, operations in used.items() if not workload.answers(operations)]
     if unread or not used:
@@ -47,6 +39,7 @@ def unread_keys(workload: Workload, by_key: dict[Hashable, list[Operation]]) -> 
 def finding_of(
     workload: Workload, history: OperationTable, observations: Sequence[Observation], omissions: tuple[Omission, ...]
 ) -> TraceFinding:
+    """Reject if an observation is a violation. Otherwise accept, unless one is undecided or there are omissions."""
     groups: dict[Category, list[Observation]] = {category: [] for category in workload.categories}
     for observation in sorted(observations, key=_chronological):
         groups[observation.category].append(observation)
