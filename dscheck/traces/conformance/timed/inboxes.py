@@ -35,7 +35,7 @@ class Inboxes:
     def emptied(self, source: Configuration, stopped: Collection[Actor], cut: Cut) -> Configuration:
         """Return a configuration without those messages to stopped processes that nothing can observe."""
         state = list(source.state)
-        tagged = {slot for (_, _, slot), _ in source.tags}
+        tagged = self._moves.tags.tagged_slots(source.tags)
         for (_, receiver), channel in self._moves.matcher.channels.items():
             slot = channel.slot
             is_waiting = receiver in stopped and state[slot] and slot not in tagged
