@@ -191,8 +191,8 @@ class StuckRun:
     def _presumed_sends(self) -> Iterator[str]:
         """Describe the messages that are taken to have arrived, although no line has their declared kind."""
         recordable = self._settling.recordable
-        unlogged = recordable.declared["send"] - recordable.recorded["send"]
-        received = {kind for _, kind in recordable.recorded["recv"]}
+        unlogged = recordable.declared.sends - recordable.recorded.sends
+        received = {kind for _, kind in recordable.recorded.deliveries}
         for process in self._live:
             kinds = {kind for sender, kind in unlogged if sender == process[0]} - received
             if not kinds:
@@ -228,7 +228,7 @@ class StuckRun:
                 if event := self._send_event(sender, receiver, kind):
                     text = f"{message} ({_position(event)}) was never delivered"
                     yield _Open(text, witness(event, "never delivered"), self._if_delivery_is_unprinted(receiver, kind))
-                elif (sender[0], kind) in recordable.declared["send"]:
+                elif (sender[0], kind) in recordable.declared.sends:
                     yield _Open(
                         f"{message} was never sent",
                         details=[*self._why_sent(sender, receiver, kind), *self._if_unprinted(kind)],
@@ -290,8 +290,8 @@ class StuckRun:
     def _if_unprinted(self, kind: str) -> list[str]:
         """Return the remedy for a message that `message={m}` would read, but that no event mentions."""
         recordable = self._settling.recordable
-        is_declared = any(name == kind for traffic in recordable.declared.values() for _, name in traffic)
-        is_recorded = any(name == kind for traffic in recordable.recorded.values() for _, name in traffic)
+        is_declared = any(name == kind for traffic in recordable.declared for _, name in traffic)
+        is_recorded = any(name == kind for traffic in recordable.recorded for _, name in traffic)
         if is_declared and not is_recorded:
             return [f"if the program sends `{kind}` without a line, pass --ignore {kind}"]
         return []
@@ -299,7 +299,7 @@ class StuckRun:
     def _if_delivery_is_unprinted(self, receiver: Process, kind: str) -> list[str]:
         """Return the remedy for a declared delivery that no event records, as at a client that prints only calls."""
         recordable = self._settling.recordable
-        if (receiver[0], kind) in recordable.declared["recv"] - recordable.recorded["recv"]:
+        if (receiver[0], kind) in recordable.declared.deliveries - recordable.recorded.deliveries:
             return [f"if the program receives `{kind}` without a line, pass --ignore 'recv {kind}'"]
         return []
 

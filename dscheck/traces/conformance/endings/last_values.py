@@ -28,7 +28,7 @@ def fixed_slots(
     slots = enumerate(moves.matcher.layout.slots)
     fixed = {slot for slot, (variable, _) in slots if variable.role == "up" and not has_unnamed_faults}
     last_steps = {step.actor: step for step in steps}
-    for process, observed in recordable.observed.items():
+    for process, observed in recordable.declared_slots.items():
         if process in last_steps:
             fixed |= observed.intersection(_recorded_slots(last_steps[process]))
         else:

@@ -85,7 +85,7 @@ class Settling:
     def owed(self, end: Configuration) -> list[SentMessage]:
         """Return the messages that the spec has sent to a live process, and whose send events the trace lacks."""
         if end.ledger is not None:
-            recorded = self.recordable.recorded["send"]
+            recorded = self.recordable.recorded.sends
             unsent = [one for one in end.ledger.pending if (one.sender[0], one.message[0]) in recorded]
         else:
             unsent = [one for one in end.unrecorded if one.is_required and self._moves.habits.omits_steps]
@@ -113,7 +113,7 @@ class Settling:
     def changes_observed(self, actor: Actor, before: State, step: Transition) -> bool:
         """Return whether a step changes a variable of its process that a declaration observes."""
         after = step.successor or before
-        return any(before[slot] != after[slot] for slot in self.recordable.observed.get(actor, ()))
+        return any(before[slot] != after[slot] for slot in self.recordable.declared_slots.get(actor, ()))
 
     def declared_sends(self, step: Transition) -> list[SentMessage]:
         """Return the messages of a step that would leave an event."""
@@ -158,7 +158,7 @@ class Settling:
         if step.successor is None or not self.is_silent(actor, source.state, step):
             return False
         rule = self._system.rules[step.rule]
-        has_recorded_votes = (rule.process, rule.about) in self.recordable.recorded["recv"]
+        has_recorded_votes = (rule.process, rule.about) in self.recordable.recorded.deliveries
         return not (has_recorded_votes and self._moves.deliveries.shortfall(source.state, step, source.votes))
 
     def _takes_unsent_message(self, step: Transition) -> bool:
@@ -172,12 +172,12 @@ class Settling:
 
     @cached_property
     def _never_sent(self) -> set[tuple[str | None, str]]:
-        declared = self.recordable.declared["send"]
+        declared = self.recordable.declared.sends
         if not declared:
             return set()
         sent = kinds_sent(self._system)
         of_hidden_steps = {(self._system.rules[at].process, kind) for at in self._moves.hidden for kind in sent[at]}
-        return declared - self.recordable.recorded["send"] - of_hidden_steps
+        return declared - self.recordable.recorded.sends - of_hidden_steps
 
     def _able_to_change(self, conjunct: Conjunct) -> Sequence[Actor]:
         """Return the actors of which one must move before a conjunct can change."""
@@ -190,7 +190,7 @@ class Settling:
             if not has_owner:
                 return self._moves.steps.actors
             owner = (variable.indices[0].process, indices[0])
-            if slot not in self.recordable.observed.get(owner, ()):
+            if slot not in self.recordable.declared_slots.get(owner, ()):
                 owners[owner] = None
         if owners and not self._are_independent:
             return self._moves.steps.actors
@@ -208,7 +208,7 @@ class Settling:
         handled = {rule.about for rule in rules if rule.kind in ("arrival", "quorum")}
         sent = zip(rules, kinds_sent(unrecorded), strict=True)
         exchanged = {(rule.process, kind) for rule, kinds in sent for kind in kinds & handled}
-        if exchanged - self.recordable.declared["send"]:
+        if exchanged - self.recordable.declared.sends:
             return False
         return self._written.isdisjoint((*shared_variables(unrecorded), *self._properties.watched))
 

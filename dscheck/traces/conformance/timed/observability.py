@@ -22,14 +22,14 @@ def is_time_observable(
     """Return whether an event can record or depend on a timeout, a delivery, the length of a pause or a `within`."""
     system = moves.steps.system
     timed = {at: rule for at, rule in enumerate(system.rules) if rule.kind in _TIMED_KINDS and not rule.is_fault}
-    named = recordable.named_rules.union(*{step.rules for step in steps if not step.observes})
+    named = recordable.declared_rules.union(*{step.rules for step in steps if not step.observes})
     if any(at in named or at not in moves.hidden for at in timed):
         return True
     logged = [system.rules[at] for at in named]
     if any(rule.kind == "resume" and rule.process in durations.pauses for rule in logged):
         return True
     sent = kinds_sent(system)
-    if any((rule.process, kind) in recordable.declared["send"] for at, rule in timed.items() for kind in sent[at]):
+    if any((rule.process, kind) in recordable.declared.sends for at, rule in timed.items() for kind in sent[at]):
         return True
     actions = [rule for rule in logged if not rule.is_fault]
     if _may_answer_within(system, actions, durations):
@@ -49,7 +49,7 @@ def _observed_variables(
 ) -> frozenset[str]:
     """Return the variables that events record, and those that logged actions read."""
     slots = {value.slot for step in steps for value in (*step.first.before, *step.first.after)}
-    slots.update(*recordable.observed.values())
+    slots.update(*recordable.declared_slots.values())
     read = read_by(moves.steps.system, tuple((rule.guard, rule.parameters, rule.body) for rule in actions))
     return read | {moves.matcher.layout.slots[slot][0].name for slot in slots}
 
