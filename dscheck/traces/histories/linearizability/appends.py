@@ -22,7 +22,7 @@ from collections.abc import Callable, Hashable, Iterator
 from heapq import heappop, heappush
 from itertools import filterfalse
 from operator import itemgetter
-from typing import Any, NamedTuple
+from typing import Any
 
 from dscheck.base.record import record
 from dscheck.traces.histories.linearizability.partitioning import Partition
@@ -45,7 +45,8 @@ class _Texts:
     reads: dict[str, list[int]]
 
 
-class _Prefixes(NamedTuple):
+@record
+class _Prefixes:
     """The prefixes of a text that a write and some appends can build. A prefix is identified by its length.
 
     Attributes:
@@ -71,11 +72,12 @@ def unique_appends(part: Partition) -> PartitionResult | None:
     values_after: _ValuesAfter = {}
     for text, prefixes in _texts_read(texts):
         reads = texts.reads[text]
-        if len(text) not in prefixes.last_update:  # No updates produce this value.
+        length = len(text)
+        if length not in prefixes.last_update:  # No updates produce this value.
             return chains.refuted(reads[0])
-        if len(text) in prefixes.ambiguous:
+        if length in prefixes.ambiguous:
             return None
-        chains.readers[prefixes.last_update[len(text)]] = reads
+        chains.readers[prefixes.last_update[length]] = reads
         if conflicting := _link_updates(chains, values_after, reads[0], text, prefixes):
             return chains.refuted(*conflicting)
     writes = [write for write in texts.writes.values() if write != INITIAL]
@@ -91,7 +93,8 @@ def _link_updates(
     Returns:
         Two reads that contradict each other, or nothing.
     """
-    last_update, before_append, _ = prefixes
+    last_update = prefixes.last_update
+    before_append = prefixes.before_append
     length = len(text)
     update = last_update[length]
     while update not in values_after:
