@@ -36,8 +36,8 @@ class AddedFault:
 
 
 def added_faults(checked: CheckedSpec, configuration: Configuration) -> Iterator[AddedFault]:
-    """Yield each way to allow one more fault. A fault that is already unlimited is omitted."""
-    if configuration.order == "fifo":
+    """Yield each way to allow one more fault. A fault is omitted if it is unlimited, or has no network."""
+    if configuration.order == "fifo" and checked.messages:
         yield AddedFault("reordering", {"network.order": "unordered"})
     within = "" if configuration.total is None else " (within total)"
     for fault in _raised_budgets(checked, configuration):
@@ -55,32 +55,43 @@ def _raised_budgets(checked: CheckedSpec, configuration: Configuration) -> Itera
         if budget is not None:
             yield AddedFault(further if budget else first, {key: str(budget + 1)})
 
-    yield from one_more("network.loss", "a lost message", "one more loss")
-    yield from one_more("network.duplicate", "a duplicate", "one more duplicate")
+    if checked.messages:
+        yield from one_more("network.loss", "a lost message", "one more loss")
+        yield from one_more("network.duplicate", "a duplicate", "one more duplicate")
     declared = {key for key, _ in declared_settings(checked)}
     for name in checked.processes:
-        yield from one_more(f"faults.crash.{name}", f"{name} crashes", f"one more {name} crash")
-        yield from _restart(configuration, name)
+        yield from _crash_and_restart(configuration, name)
         if name in configuration.down:
             yield from one_more(f"faults.down.{name}", f"{name} is down", f"one more {name} down")
         if name in configuration.byzantine or f"faults.byzantine.{name}" in declared:
             yield from one_more(f"faults.byzantine.{name}", f"{name} is Byzantine", f"one more Byzantine {name}")
         if name in configuration.pause or f"faults.pause.{name}" in declared:
             yield from one_more(f"faults.pause.{name}", f"{name} pauses", f"one more {name} pause")
-    yield from one_more("network.cut", "a cut link", "one more cut link")
+    if checked.linked_sets():
+        yield from one_more("network.cut", "a cut link", "one more cut link")
 
 
-def _restart(configuration: Configuration, name: str) -> Iterator[AddedFault]:
-    """Yield one more recovery, with the crash that it needs."""
-    recoveries = configuration.recover.get(name, 0)
-    if recoveries is None:
-        return
-    settings = {}
+def _crash_and_restart(configuration: Configuration, name: str) -> Iterator[AddedFault]:
+    """Yield one more crash, and one more recovery with the crash that it needs.
+
+    Recoveries beyond the number of crashes are unusable, as in `crash up to 0` with `recover up to 9`. They must not
+    turn the added crash into a restart, nor the added restart into ten.
+    """
+    crash_key = f"faults.crash.{name}"
+    recover_key = f"faults.recover.{name}"
     crashes = configuration.crash.get(name, 0)
+    recoveries = configuration.recover.get(name, 0)
     if crashes is not None:
-        settings[f"faults.crash.{name}"] = str(max(crashes, recoveries + 1))
-    settings[f"faults.recover.{name}"] = str(recoveries + 1)
-    yield AddedFault(f"one more {name} restart" if recoveries else f"{name} restarts", settings)
+        settings = {}
+        if recoveries is None or recoveries > crashes:
+            recoveries = crashes
+            settings[recover_key] = str(recoveries)
+        settings[crash_key] = str(crashes + 1)
+        yield AddedFault(f"one more {name} crash" if crashes else f"{name} crashes", settings)
+    if recoveries is not None:
+        settings = {} if crashes is None else {crash_key: str(max(crashes, recoveries + 1))}
+        settings[recover_key] = str(recoveries + 1)
+        yield AddedFault(f"one more {name} restart" if recoveries else f"{name} restarts", settings)
 
 
 def untried_faults(checked: CheckedSpec, configuration: Configuration, tried: Collection[str]) -> Iterator[str]:

@@ -189,6 +189,12 @@ def general_overrides(checked: CheckedSpec, overrides: Mapping[str, syntax.Expre
     return tuple(override for override in command_line_overrides(overrides) if override.name not in addressed)
 
 
+def is_addressed_to(checked: CheckedSpec, name: str, key: str) -> bool:
+    """Return whether a key of `--set` has the form `CHECK.KEY` for the check with this name."""
+    checks = (_with_inherited_settings(checked, check) for check in checked.checks if check.name.name == name)
+    return any(_addressed_to(checked, check, {key: syntax.Number(0)}) for check in checks)
+
+
 def _addressed_to(
     checked: CheckedSpec, check: syntax.Check, overrides: Mapping[str, syntax.Expression]
 ) -> dict[str, syntax.Expression]:

@@ -77,7 +77,13 @@ def _error(checked: CheckedSpec, message: str, remedy: str) -> SpecError:
     return SpecError(checked.source, (Diagnostic("DS0502", message, help=remedy),))
 
 
-def with_sweep_advice(diagnostic: Diagnostic, target: str, settings: Mapping[str, str], check: str) -> Diagnostic:
+def with_sweep_advice(
+    diagnostic: Diagnostic,
+    target: str,
+    settings: Mapping[str, str],
+    check: str,
+    varied: Mapping[str, str] | None = None,
+) -> Diagnostic:
     """If an error is about a `--set` with several values, show the command that tries each.
 
     Args:
@@ -85,6 +91,7 @@ def with_sweep_advice(diagnostic: Diagnostic, target: str, settings: Mapping[str
         target: The spec's path.
         settings: All values of `--set`.
         check: The selected check, or an empty string.
+        varied: The values of `--vary`, if the command is a sweep already.
     """
     if diagnostic.span is not None or diagnostic.code != "DS0502":
         return diagnostic
@@ -97,5 +104,7 @@ def with_sweep_advice(diagnostic: Diagnostic, target: str, settings: Mapping[str
         words += ["--vary" if has_several else "--set", f"{key}={text}"]
     if "--vary" not in words:
         return diagnostic
+    for key, text in (varied or {}).items():
+        words += ["--vary", f"{key}={text}"]
     command = dscheck_command("sweep", [f"{target}::{check}" if check else target], *words)
     return replace(diagnostic, help=diagnostic.help or f"`--set` takes one value; to try each, run `{command}`")

@@ -6,7 +6,7 @@ would have. A property that holds on the remaining runs may be violated on the m
 
 from collections.abc import Container, Sequence
 
-from dscheck.base.property_kinds import KINDS, Claim
+from dscheck.base.property_kinds import KINDS, Claim, Method
 from dscheck.results.verdict import Outcome, PropertyResult
 
 
@@ -27,7 +27,7 @@ def _why_runs_are_missing(properties: Sequence[PropertyResult]) -> str:
             return f"the assumption on {prop.name} is violated, so it may suppress real runs"
         if prop.kind == "failure" and prop.outcome is Outcome.VIOLATED:
             return "a run-time error cuts runs short"
-    has_pass = any(prop.outcome in {Outcome.HOLDS, Outcome.HOLDS_WITHIN} for prop in properties if not _is_goal(prop))
+    has_pass = any(prop.outcome in {Outcome.HOLDS, Outcome.HOLDS_WITHIN} for prop in properties if not is_goal(prop))
     for prop in properties:
         if has_pass and prop.kind == "assumption" and prop.outcome is Outcome.UNKNOWN:
             return f"the assumption on {prop.name} is not decided" + (f": {prop.note}" if prop.note else "")
@@ -36,10 +36,13 @@ def _why_runs_are_missing(properties: Sequence[PropertyResult]) -> str:
 
 def _stands(prop: PropertyResult, refuted: Container[str]) -> bool:
     """Return whether further runs could not change the outcome."""
-    if _is_goal(prop):
+    if is_goal(prop):
         return prop.outcome is Outcome.HOLDS
+    if KINDS[prop.kind].method is Method.TRAPS:  # A missing run may be the way out of the trap.
+        return False
     return prop.outcome is Outcome.VIOLATED and (prop.name in refuted or prop.kind == "assumption")
 
 
-def _is_goal(prop: PropertyResult) -> bool:
+def is_goal(prop: PropertyResult) -> bool:
+    """Return whether the property asks for a run, as `reachable` and `tight` do."""
     return KINDS[prop.kind].claim is Claim.WITNESS

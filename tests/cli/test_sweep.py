@@ -207,3 +207,8 @@ def test_several_values_for_set_show_the_sweep(dscheck, values):
     code, out, _ = dscheck("check", "add.dsc::own", "--set", f"own.LIMIT={values}")
     assert code == 2
     assert f"dscheck sweep add.dsc::own --vary LIMIT={values}" in " ".join(out.split())
+
+
+def test_several_values_for_set_in_a_sweep_show_vary(dscheck):
+    _, out, _ = dscheck("sweep", "add.dsc::one", "--set", "LIMIT=1,2", "--vary", "network.loss=0,1")
+    assert "add.dsc::one --vary LIMIT=1,2 --vary network.loss=0,1" in " ".join(out.split())

@@ -13,7 +13,7 @@ from dscheck.base.explanation_errors import noting_explanation_errors
 from dscheck.base.limits import end_of, guarded
 from dscheck.base.options import CheckOptions
 from dscheck.base.progress import Observer, Progress
-from dscheck.base.property_kinds import KINDS, Claim
+from dscheck.base.property_kinds import KINDS
 from dscheck.base.record import record
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.plans import Plan
@@ -27,7 +27,7 @@ from dscheck.results.verdict import SEARCH_STOPPED, Caution, CheckResult, Outcom
 from dscheck.verdicts.block_results import ProofCache
 from dscheck.verdicts.check_results import replay_command, skipped_result
 from dscheck.verdicts.expectations import end_text
-from dscheck.verdicts.hidden_runs import without_hidden_runs
+from dscheck.verdicts.hidden_runs import is_goal, without_hidden_runs
 from dscheck.verdicts.vacuity.detection import ambiguous_settings
 from dscheck.verdicts.vacuity.initial_goals import InitialGoals
 from dscheck.verdicts.vacuity.unordered_values import unordered_iterations
@@ -70,6 +70,7 @@ def decide_row(check: RowCheck, heading: SweepRow) -> SweepRow:
     last = results[-1]
     reason = "; ".join([last.reason, *obstacles[-1:]])
     decided = without_hidden_runs([_with_reason(prop, reason) for prop in properties.values()], runs)
+    decided = tuple(prop for prop in decided if not _is_moot(prop, decided))
     if last.outcome is Outcome.HOLDS_WITHIN:  # As in a check, a goal may lie beyond the depth.
         not_applicable |= {prop.name: "not reached within the depth" for prop in decided if _is_open_goal(prop)}
     cells = tuple(_cell(check, prop, runs.get(prop.name)) for prop in decided if prop.name not in not_applicable)
@@ -143,8 +144,22 @@ def _with_reason(prop: PropertyResult, reason: str) -> PropertyResult:
     return replace(prop, note=reason)
 
 
+def _is_moot(prop: PropertyResult, row: Sequence[PropertyResult]) -> bool:
+    """Return whether a property is unknown, but the violations of its row leave no reason to ask about it.
+
+    A violated bound cannot be tight. Further run-time errors matter only to a property that may hold.
+    """
+    if prop.outcome is not Outcome.UNKNOWN:
+        return False
+    violated = {other.name for other in row if other.outcome is Outcome.VIOLATED and not is_goal(other)}
+    if prop.kind == "tight":
+        return prop.name.removeprefix("tight ") in violated
+    claims = {other.name for other in row if other.kind != "failure" and not is_goal(other)}
+    return prop.kind == "failure" and bool(violated) and claims <= violated
+
+
 def _is_open_goal(prop: PropertyResult) -> bool:
-    return prop.outcome is Outcome.UNKNOWN and KINDS[prop.kind].claim is Claim.WITNESS
+    return prop.outcome is Outcome.UNKNOWN and is_goal(prop)
 
 
 def _cell(check: RowCheck, prop: PropertyResult, run: Counterexample | None) -> SweepCell:

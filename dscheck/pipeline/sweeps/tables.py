@@ -11,7 +11,8 @@ from dscheck.language import syntax
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.added_faults import untried_faults
-from dscheck.model.plans import Plan, overlaps
+from dscheck.model.plans import Plan, is_addressed_to, overlaps
+from dscheck.model.varied_values import with_sweep_advice
 from dscheck.pipeline.sweeps.regression_check import regression_check
 from dscheck.pipeline.sweeps.rows import AS_WRITTEN, Origin, PlannedRow, origin_of, plan_rows
 from dscheck.results.sweep import SweepRow, SweepTable
@@ -40,11 +41,16 @@ def plan_table(
             remedy = "evaluate its schedules and timing blocks with `dscheck check`"
             empty = Diagnostic("", "this spec has no protocol to sweep", help=remedy, severity=Severity.WARNING)
             return PlannedTable(replace(heading, diagnostics=(empty,)))
+        fixed = _without_check_name(checked, check, fixed)
+        varied = _without_check_name(checked, check, varied)
         origin = origin_of(checked, check, fixed, varied)
         rows = plan_rows(origin, varied)
     except SpecError as error:
         shown = error.source if error.source.text else source
-        return PlannedTable(replace(heading, source=shown, diagnostics=error.diagnostics))
+        diagnostics = tuple(
+            with_sweep_advice(one, source.path, fixed, check or "", varied) for one in error.diagnostics
+        )
+        return PlannedTable(replace(heading, source=shown, diagnostics=diagnostics))
     bases = [row for row in rows if row.heading.fault in {"", AS_WRITTEN}]
     keys = tuple(dict.fromkeys(key for row in bases for key in row.heading.settings))
     heading = replace(heading, keys=keys, diagnostics=checked.warnings[:_MAX_WARNINGS])
@@ -52,6 +58,15 @@ def plan_table(
     if valid:
         heading = _described(heading, origin, valid, rows)
     return PlannedTable(heading, origin, rows)
+
+
+def _without_check_name(checked: CheckedSpec, check: str | None, settings: Mapping[str, str]) -> dict[str, str]:
+    """Accept `safe.N` for `N`, as `dscheck check` needs it to override a setting of the check `safe`."""
+    name = (check or "").partition("[")[0]
+    return {
+        key.removeprefix(f"{name}.") if is_addressed_to(checked, name, key) else key: value
+        for key, value in settings.items()
+    }
 
 
 def _described(

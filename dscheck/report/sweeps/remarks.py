@@ -104,7 +104,7 @@ def _footnotes(table: SweepTable, columns: Sequence[Column]) -> Iterator[str]:
     if any(map(has_warning, table.rows)):
         yield f"{WARNING_MARK} With these settings a check would fail --strict; see the warnings."
     if any(cell.lower_bound is not None for cell in cells):
-        yield "<= A shorter run may exist; --search bfs finds a shortest one."
+        yield "<= A shorter run may exist; `check --property NAME --search bfs` finds a shortest one."
     if not table.checks_progress and _has_stopping_faults(table):
         yield "No liveness property or `final:` is checked, so a fault that stops all progress counts as tolerated."
     if table.rows[0].fault:

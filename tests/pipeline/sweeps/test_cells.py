@@ -37,6 +37,38 @@ def test_the_search_goes_on_past_a_run_time_error_and_nothing_holds(tmp_path):
     assert "seen" in row.cell("range").subject
 
 
+def test_a_run_time_error_may_hide_the_way_out_of_a_trap(tmp_path):
+    text = ADD.replace("total += 1", "total += 2") + "always reachable served: Server.total == 2\n"
+    narrow, wide = swept(tmp_path, text, vary={"LIMIT": [1, 2]}).rows
+    assert (outcomes(narrow)["served"], outcomes(wide)["served"]) == ("unknown", "holds")
+    assert outcomes(only_row(tmp_path, text, "network.loss", 1))["served"] == "violated"
+
+
+@pytest.mark.parametrize(("only", "is_decided"), [("once", True), ("{once,small}", False)])
+def test_further_run_time_errors_matter_only_if_a_property_may_hold(tmp_path, only, is_decided):
+    row = only_row(tmp_path, BEHIND_AN_ERROR, "network.duplicate", 1, constants={"only": only, "deadlock": False})
+    assert row.cell("once").outcome == row.cell("range").outcome == "violated"
+    assert all(cell.outcome != "unknown" for cell in row.properties if cell.kind == "failure") is is_decided
+
+
+def test_run_time_errors_stay_unknown_if_nothing_else_is_checked(tmp_path):
+    row = only_row(tmp_path, ADD, "network.duplicate", 2, constants={"only": "{}", "deadlock": False}, max_states=2)
+    assert {cell.outcome for cell in row.properties} == {"unknown"}
+
+
+@pytest.mark.parametrize(
+    ("limit", "max_states", "expected"),
+    [(0, None, {"few": "violated"}), (1, 1, {"few": "unknown", "tight few": "unknown"})],
+)
+def test_a_violated_bound_is_not_asked_to_be_tight(tmp_path, limit, max_states, expected):
+    text = ADD.replace(
+        "    on start:", "    var asked: bool = false\n    action ask when not asked:\n        asked = true"
+    )
+    text += f"bound few: sent(Add) <= {limit}\ntight few\n"
+    row = only_row(tmp_path, text, "LIMIT", 3, constants={"only": "few", "deadlock": False}, max_states=max_states)
+    assert outcomes(row) == expected
+
+
 @pytest.mark.parametrize("text", [HANDOVER, BUSY_HANDOVER], ids=["in a final state", "on a cycle"])
 def test_a_violated_assumption_leaves_the_other_cells_unknown(tmp_path, text):
     reliable, lossy = swept(tmp_path, text, vary={"network.loss": "0..1"}).rows
@@ -115,6 +147,12 @@ def test_the_regression_check_is_met(tmp_path, key, value):
     report = dscheck.check_text(ADD.partition("check one")[0] + table.regression_check + "\n")
     assert report.ok
     assert report.checks[0].counterexamples
+
+
+def test_a_key_may_begin_with_the_name_of_the_check(tmp_path):
+    table = swept(tmp_path, ADD, "own", vary={"own.network.loss": [1]}, constants={"own.LIMIT": 3})
+    assert table.rows[0].settings == {"network.loss": "1"}
+    assert dscheck.check_text(ADD.partition("check one")[0] + table.regression_check + "\n").ok
 
 
 def test_a_report_is_true_only_if_every_cell_holds(tmp_path):

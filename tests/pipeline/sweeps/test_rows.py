@@ -81,6 +81,19 @@ def test_a_row_has_no_effect_if_its_fault_cannot_occur(declarations, row, has_ef
     assert rows_of(declarations).get(row) is has_effect
 
 
+@pytest.mark.parametrize("recoveries", ["recover up to 1", "recover up to 9", "down up to 1"])
+def test_spare_recoveries_add_no_second_fault(recoveries):
+    _, rows = planned(f"{PAIR}faults:\n    crash up to 0\n    {recoveries}\n")
+    settings = {row.heading.fault: words(row) for row in rows}
+    assert settings["Node crashes"] == "recover.Node=0 crash.Node=1"
+    assert settings["Node restarts"] == "crash.Node=1 recover.Node=1"
+
+
+def test_a_spec_without_messages_gets_no_network_faults():
+    _, rows = planned(DEADLINE, fixed={"network.order": "fifo"})
+    assert [row.heading.fault for row in rows] == ["as written", "Node crashes", "Node restarts", "no timing"]
+
+
 def test_a_duplicate_of_kept_messages_has_no_effect():
     _, rows = planned(PAIR.replace("message Ping", "message Ping kept"), network__duplicate="0,1")
     assert [bool(row.heading.no_effect) for row in rows] == [False, True]
