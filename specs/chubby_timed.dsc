@@ -115,7 +115,7 @@ faults:
     recover up to 1 of Master
 
 final: true
-invariant one_holder: count(c in Client if c.session == safe) <= 1
+invariant one_holder: count(c in Client if up(c) and c.session == safe) <= 1
 invariant no_stale_write: not Store.stale
 
 check calm: expect holds

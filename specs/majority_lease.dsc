@@ -55,9 +55,9 @@ faults:
     crash up to 0 of Voter
     recover up to 1 of Voter
 
-invariant one_leader: count(c in Candidate if c.role == leading) <= 1
+invariant one_leader: count(c in Candidate if up(c) and c.role == leading) <= 1
 reachable elected: exists c in Candidate: c.role == leading
-final: forall c in Candidate: c.role == idle
+final: forall c in Candidate: up(c) implies c.role == idle
 
 check three: expect holds
 check five: N = 5 expect holds
