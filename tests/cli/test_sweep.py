@@ -212,3 +212,18 @@ def test_several_values_for_set_show_the_sweep(dscheck, values):
 def test_several_values_for_set_in_a_sweep_show_vary(dscheck):
     _, out, _ = dscheck("sweep", "add.dsc::one", "--set", "LIMIT=1,2", "--vary", "network.loss=0,1")
     assert "add.dsc::one --vary LIMIT=1,2 --vary network.loss=0,1" in " ".join(out.split())
+
+
+AFTER_A_SCENARIO = ADD + "scenario first:\n    Server on Add\ncheck later: from first expect holds\n"
+
+
+def test_the_scope_is_not_repeated_as_an_assumption(dscheck):
+    Path("later.dsc").write_text(AFTER_A_SCENARIO, "utf-8")
+    _, out, _ = dscheck("sweep", "later.dsc::later", "--vary", "LIMIT=2,3", "--workers", "1")
+    assert out.count("scenario first") == 1
+
+
+def test_a_reason_that_refuses_every_row_is_given_once(dscheck):
+    Path("later.dsc").write_text(AFTER_A_SCENARIO + "bound few: sent(Add) <= 1\n", "utf-8")
+    code, out, _ = dscheck("sweep", "later.dsc::later", "--workers", "1")
+    assert (code, out.count("cannot start")) == (2, 1)

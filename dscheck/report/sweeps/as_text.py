@@ -34,7 +34,8 @@ def sweep_as_text(report: SweepReport, *, style: Style = plain, width: int = WID
 def _table_blocks(table: SweepTable, style: Style, width: int) -> Iterator[str]:
     if table.diagnostics:
         yield diagnostics_as_text(table.source, table.diagnostics, path=table.path, style=style)
-    if not table.rows:
+    reasons = {row.refused for row in table.rows}
+    if len(reasons) <= 1 and all(reasons):  # The diagnostics have the reason already.
         return
     yield "\n".join(_heading(table, style, width))
     columns = columns_of(table)

@@ -30,17 +30,22 @@ def remarks_of(table: SweepTable, columns: Sequence[Column]) -> Iterator[Qualifi
     yield from _by_text("violated", table, _violations_without_runs)
     yield from _by_text("unknown", table, _reasons_for_unknown)
     yield from _by_text("n/a", table, _not_applicable)
-    yield from _by_text("assumes", table, lambda row: row.assumptions, _has_pass)
+    yield from _by_text("assumes", table, lambda row: _beyond_scope(table, row), _has_pass)
     yield from _by_text(f"warning{WARNING_MARK}", table, lambda row: _warnings(row, is_remark=False), _has_pass)
     yield from _by_text("remark", table, lambda row: _warnings(row, is_remark=True), _has_pass)
     yield from _by_text("note", table, lambda row: row.notes, _has_pass)
     if table.not_tried:
         yield Qualifier("not tried", ", ".join(table.not_tried))
-    yield from (Qualifier("", text) for text in _footnotes(table, columns))
+    if any(row.properties for row in table.rows):
+        yield from (Qualifier("", text) for text in _footnotes(table, columns))
 
 
 def _has_pass(row: SweepRow) -> bool:
     return any(cell.outcome in {Outcome.HOLDS, Outcome.HOLDS_WITHIN} and not cell.is_goal for cell in row.properties)
+
+
+def _beyond_scope(table: SweepTable, row: SweepRow) -> Iterator[str]:
+    return (assumption for assumption in row.assumptions if assumption not in table.scope)
 
 
 def _by_text(
