@@ -45,7 +45,8 @@ network:
     cut up to 1 drop
     heal up to 1
 
-progress one_primary: Standby.serving and linked(Primary, Standby) ~> not (Primary.serving and up(Primary) and up(Standby))
+progress one_primary:
+    Standby.serving and linked(Primary, Standby) ~> not (Primary.serving and up(Primary) and up(Standby))
 final: not (up(Primary) and Primary.serving)
 
 check repaired: expect holds
