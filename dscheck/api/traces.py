@@ -240,7 +240,7 @@ def verify(
         rules: a rule file to check, on all inputs as one run. Unless an event has an `as`, other checks then run only
             if they are asked for.
         check: the check of the spec whose settings to use.
-        constants: overrides of constants and settings of the spec.
+        constants: overrides of constants and settings of the spec, and of constants of the rule file.
         hidden: actions of the spec that may occur without an event.
         sends_only: validate sends and actions alone, with deliveries skipped and message handlers hidden.
         ignored: recorded actions to skip.

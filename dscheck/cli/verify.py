@@ -133,7 +133,7 @@ _RUN_OPTIONS = (
     click.option(
         "--finished",
         is_flag=True,
-        help="The run came to rest, and the logs hold all of it: check its end, with the spec's `final`.",
+        help="The run came to rest, and the logs hold all of it: check its end, by `final` or the rules.",
     ),
     click.option("--durations", is_flag=True, help="The program uses the spec's durations: check its timestamps."),
     _duration_option("--slack", "With --durations, how much an interval may differ from the spec's.  [default: 100ms]"),

@@ -52,7 +52,9 @@ TOKEN_CLASSES = (
     TokenClass(frozenset({"rule"}), "Keyword.Declaration", "storage.type.dscheck", r"(?=[ \t]+\w+[ \t]*:)"),
     TokenClass(frozenset({"optional"}), "Keyword.Declaration", "storage.type.dscheck", r"(?=[ \t]+event\b)"),
     TokenClass(frozenset({"as"}), "Keyword", "keyword.control.dscheck", r'(?=[ \t]*")'),
-    TokenClass(frozenset({"elapsed", "remaining"}), "Name.Builtin", "support.function.dscheck", _PARENTHESIS),
+    TokenClass(
+        frozenset({"cut_short", "elapsed", "remaining"}), "Name.Builtin", "support.function.dscheck", _PARENTHESIS
+    ),
     TokenClass(HARD_KEYWORDS - OPERATORS, "Keyword", "keyword.control.dscheck"),
     TokenClass(frozenset({"count"}), "Keyword", "keyword.control.dscheck", _PARENTHESIS),
     TokenClass(_ALONE, "Keyword", "keyword.control.dscheck", _END_OF_LINE),

@@ -352,7 +352,7 @@ def assert_rules(
         finished: the run came to rest, and the logs hold all of it, so its end is checked. It implies `complete`.
         skew: the maximum offset of a clock from real time, such as `"50ms"`.
         timeout: time limit in seconds. Reaching it fails the assertion.
-        options: further keywords of `verify`, such as `strict` or `mapping`, except `checks`.
+        options: further keywords of `verify`, such as `constants`, `strict` or `mapping`, except `checks`.
 
     Raises:
         AssertionError: a rule is violated or its result is unknown.

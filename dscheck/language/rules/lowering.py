@@ -1,7 +1,7 @@
 """Checks the names and types of a rule file, and translates its formulas to terms."""
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from decimal import Decimal
 from functools import reduce
@@ -24,10 +24,12 @@ from dscheck.language.rules.operators import (
     converted,
     equivalence,
 )
+from dscheck.language.rules.overrides import overridden
 from dscheck.language.rules.templates import Template, problem_of, template_of
 from dscheck.language.rules.terms import (
     ALL_EVENTS,
     ALL_LINES,
+    CUT_SHORT,
     FALSE,
     NONE,
     TIMESTAMP,
@@ -62,15 +64,18 @@ _BUILT_IN: Scope = {
 }
 
 
-def read_rules(source: SourceFile) -> RuleFile:
+def read_rules(source: SourceFile, overrides: Mapping[str, str] | None = None) -> RuleFile:
     """Parse and check a rule file.
+
+    Args:
+        overrides: other values of its constants, in command-line syntax. Names that it lacks are ignored.
 
     Raises:
         SpecError: it is invalid. Holds the first error of each declaration.
     """
     declarations = parse(source).declarations
     events = [one for one in declarations if isinstance(one, syntax.EventTemplate)]
-    declared = _Declarations(source, {event.name.name for event in events if event.text is not None})
+    declared = _Declarations(source, {event.name.name for event in events if event.text is not None}, overrides or {})
     findings = Findings()
     for declaration in declarations:
         try:
@@ -88,16 +93,19 @@ def read_rules(source: SourceFile) -> RuleFile:
     if findings.errors():
         raise SpecError(source, findings.errors())
     optional = frozenset(event.name.name for event in events if event.is_optional)
-    return RuleFile(source.path, tuple(declared.templates), optional, declared.rules, declared.statements)
+    templates = tuple(declared.templates)
+    return RuleFile(source.path, templates, optional, declared.rules, declared.statements, declared.constants)
 
 
 class _Declarations:
     """The declarations of one rule file so far. Every method raises `RuleError` at the first error."""
 
-    def __init__(self, source: SourceFile, events: set[str]) -> None:
+    def __init__(self, source: SourceFile, events: set[str], overrides: Mapping[str, str]) -> None:
         self.templates: list[Template] = []
         self.rules: dict[str, tuple[Claim, ...]] = {}
         self.statements: dict[str, str] = {}
+        self.constants: dict[str, str] = {}
+        self._overrides = overrides
         self._source = source
         self._events = events
         self._scope = _BUILT_IN
@@ -123,7 +131,7 @@ class _Declarations:
             case syntax.Constant(name, _, None, None) | syntax.Function(name):
                 self._require_new(name, is_taken=name.name in (*self._scope, *self._events, ALL_EVENTS))
                 if isinstance(declaration, syntax.Constant):
-                    self._scope = {**self._scope, name.name: Closure(declaration.value, self._scope)}
+                    self._add_constant(declaration)
                 else:
                     self._scope = {**self._scope, name.name: (declaration, self._scope)}
             case syntax.EventTemplate() | syntax.Protocol() | syntax.Rule():
@@ -133,6 +141,21 @@ class _Declarations:
                 raise RuleError(
                     "DS0790", message, declaration.span, "keep specs in their own files, and pass them with --spec"
                 )
+
+    def _add_constant(self, constant: syntax.Constant) -> None:
+        name = constant.name.name
+        try:
+            if name in self._overrides:
+                constant = overridden(constant, self._type_of(constant.value), self._overrides[name])
+        finally:  # After an invalid override, the rules that use the constant need no error of their own.
+            self._scope = {**self._scope, name: Closure(constant.value, self._scope)}
+        self.constants[name] = format_expression(constant.value)
+
+    def _type_of(self, value: syntax.Expression) -> Type | None:
+        try:
+            return self._formulas.typed(value, self._scope).type
+        except RuleError:  # A set has no type.
+            return None
 
     def add_rule(self, rule: syntax.Rule) -> None:
         """Translate a rule."""
@@ -169,6 +192,13 @@ class FormulaLowering:
         match node:
             case syntax.Binary("and", left, right):
                 return *self.claims(left, scope), *self.claims(right, scope)
+            case syntax.Binary("implies", syntax.Name(name) as switch, body):
+                is_on = self._as(Type.BOOLEAN, switch, scope)
+                if is_on == TRUE:
+                    return self.claims(body, scope)
+                if is_on == FALSE:
+                    self._as(Type.BOOLEAN, body, scope)  # Its errors must not wait until it is switched on.
+                    return (Claim(FALSE, formula=formula, switch=name),)
             case syntax.Quantifier("forall", (first, *rest), body):
                 while isinstance(body, syntax.Quantifier) and body.kind == "forall":
                     rest = [*rest, *body.binders]
@@ -281,6 +311,23 @@ class FormulaLowering:
         candidacy = conjunction(is_member, beyond(neighbour, anchor))
         adjacent = Adjacent(neighbour, anchor, is_next, between, order, candidacy)
         return neighbour, conjunction(candidacy, adjacent), Typed(neighbour, Type.EVENT)
+
+    def any_member(self, members: syntax.Expression, scope: Scope) -> Quantified:
+        """Translate `members != {}`."""
+        variable, condition, _ = self._members("e", members, scope)
+        if adjacent := adjacency(variable, condition):  # There is a next event exactly if there is any later one.
+            condition = adjacent.candidacy
+        return Quantified("exists", variable, condition)
+
+    def _cut_short(self, call: syntax.Call, scope: Scope) -> Term:
+        remedy = "give an event, a duration and the event of the stop, as in `cut_short(e, 5s, stopped)`"
+        if len(call.arguments) != 3:
+            raise RuleError("DS0793", "wrong number of arguments", call.span, remedy)
+        event, grace, stopped = call.arguments
+        stops = self.any_member(stopped, scope)
+        if stops.condition != TRUE:
+            raise RuleError("DS0793", "expected the name of an event", stopped.span, remedy)
+        return Operation(CUT_SHORT, (self._event(event, scope), self._as(Type.DURATION, grace, scope), stops))
 
     # --- Aggregates ---
 
@@ -421,6 +468,11 @@ class FormulaLowering:
                 return self._membership(left, right, scope)
             case syntax.Binary("not in", left, right):
                 return negation(self._membership(left, right, scope))
+            case syntax.Comparison(_, (operator,)) if members := compared_with_empty_set(node):
+                has_member = self.any_member(members, scope)
+                return has_member if operator == "!=" else negation(has_member)
+            case syntax.Call(syntax.Identifier("cut_short")):
+                return self._cut_short(node, scope)
             case syntax.Comparison(operands, operators):
                 links = zip(operators, operands, operands[1:], strict=False)
                 return conjunction(*(self._comparison(*link, scope) for link in links))
@@ -466,6 +518,14 @@ class FormulaLowering:
 
     def _arithmetic(self, operator: str, left: syntax.Expression, right: syntax.Expression, scope: Scope) -> Typed:
         return arithmetic(operator, self.typed(left, scope), self.typed(right, scope), (left.span, right.span))
+
+
+def compared_with_empty_set(node: syntax.Expression) -> syntax.Expression | None:
+    """Return `S` if a formula is `S == {}` or `S != {}`, in either order."""
+    match node:
+        case syntax.Comparison((members, syntax.SetOf(())) | (syntax.SetOf(()), members), ("==" | "!=",)):
+            return members
+    return None
 
 
 def _path(node: syntax.Expression, scope: Scope) -> str:

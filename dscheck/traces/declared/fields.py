@@ -1,6 +1,6 @@
 """The keys that may follow `as`, and the types of their values."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from dscheck.base.diagnostics import Diagnostic, SpecError
@@ -52,13 +52,13 @@ def value_of(key: str, text: str) -> Any:
     return value
 
 
-def read_rule_file(source: SourceFile) -> RuleFile:
-    """Parse and check a rule file, including the keys and constants after `as`.
+def read_rule_file(source: SourceFile, overrides: Mapping[str, str] | None = None) -> RuleFile:
+    """Parse and check a rule file, including the keys and constants after `as`. `overrides` are those of `--set`.
 
     Raises:
         SpecError: it is invalid.
     """
-    rules = read_rules(source)
+    rules = read_rules(source, overrides)
     if errors := tuple(error for template in rules.templates for error in _errors_in(template)):
         raise SpecError(source, errors)
     return rules

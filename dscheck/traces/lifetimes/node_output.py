@@ -18,12 +18,12 @@ from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Fact, LogSpan, LogSpans, Place, TimeBase, Trace
+from dscheck.traces.events.node_names import nodes_by_number
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.events.reported_faults import REPORTED_BY_FIELDS
 from dscheck.traces.formats.time_columns import runs_of_minutes
 from dscheck.traces.formats.timestamps import SECOND, TimeDefaults
 from dscheck.traces.input_files import group_rotations, restart_number
-from dscheck.traces.lifetimes.node_names import nodes_by_number
 from dscheck.traces.lifetimes.origins import ORIGIN, origins_of
 from dscheck.traces.lifetimes.restarts import Line, is_within, split_at_restarts, successions
 from dscheck.traces.reading.node_logs import time_of_line

@@ -8,8 +8,8 @@ from functools import reduce
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.event import CRASH, Trace
+from dscheck.traces.events.node_names import NUMBERED
 from dscheck.traces.finding import PRESUMED_DOWN, TraceFinding, doubted
-from dscheck.traces.lifetimes.node_names import NUMBERED
 from dscheck.traces.lifetimes.node_output import NodeOutput, is_later
 
 

@@ -7,10 +7,10 @@ from dataclasses import replace
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.events.event import CRASH, Event, Fact, Trace
+from dscheck.traces.events.node_names import nodes_by_folder, nodes_by_number, possible_nodes
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.reported_faults import writers_by_fields
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
-from dscheck.traces.lifetimes.node_names import nodes_by_folder, nodes_by_number, possible_nodes
 from dscheck.traces.lifetimes.node_output import is_later, is_report
 from dscheck.traces.lifetimes.origins import origins_of
 

@@ -49,6 +49,8 @@ def _quantifiers(violation: Term, *, is_negated: bool) -> Iterator[Quantified]:
         case Operation("and", operands):
             for operand in operands:
                 yield from _quantifiers(operand, is_negated=is_negated)
+        case Operation("cut_short"):
+            return
         case Quantified("exists", _, condition):
             if not is_negated:
                 yield violation

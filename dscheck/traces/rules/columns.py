@@ -29,6 +29,7 @@ from dscheck.traces.rules.levels import (
     possible_scales,
 )
 from dscheck.traces.rules.needs import ENTRY, INTERNAL_FIELDS, OF_LINE, OTHER_LINE, REPEAT
+from dscheck.traces.rules.node_aliases import NODE, aliases_of, numbers_of
 from dscheck.traces.rules.shared_outputs import OWN_NODE
 from dscheck.traces.rules.values import (
     DOTTED_ID,
@@ -69,6 +70,7 @@ class Time(Enum):
     LATEST = auto()
     ELAPSED = auto()
     REMAINING = auto()
+    AGE = auto()  # like REMAINING, but NaN for an event without a time in a known unit
 
 
 class View(Enum):
@@ -116,8 +118,11 @@ class Log:
         terms: the terms of the rules. Their strings and fields show which dotted values are ids.
         times: what the user says about dates that omit their zone or year.
         declares_lines: `lines` is one of the user's events.
+        is_finished: the run came to rest, so that nothing was cut short.
+        has_durations: the difference of any two timestamps is a duration in a known unit.
 
     Attributes:
+        aliases: for each event and field, the values such as `3` that stand for a node such as `node3`.
         no_order: why only the events of each node are ordered, or an empty string.
         dotted: for each event and field, the texts that may be decimals or versions.
         dotted_ids: the values that one field spells with and without trailing zeros, such as `1.1` and `1.10`.
@@ -132,7 +137,11 @@ class Log:
         terms: Sequence[Term],
         times: TimeDefaults,
         declares_lines: bool = False,
+        is_finished: bool = False,
+        has_durations: bool = True,
     ) -> None:
+        self.is_finished = is_finished
+        self._has_durations = has_durations
         self.trace = trace
         self.size = len(trace.events)
         self.values = Values()
@@ -164,6 +173,8 @@ class Log:
         self._time_column = cache(self._compute_time_column)
         self.dotted: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
         self.dotted_ids: set[str] = set()
+        self.texts = cache(self._distinct_texts)
+        self.aliases = aliases_of(terms, self.texts)
         for field in (term for term in terms if isinstance(term, Field)):
             self.field_codes(field)
         strings = (term.text or "" for term in terms if isinstance(term, Value) and not term.is_number)
@@ -279,18 +290,33 @@ class Log:
         if set(map(type, values)) != {str}:
             strings = [value for value in values if isinstance(value, str)]
             values = list(map(as_text, values))
+        if aliases := self.aliases.get((over, name)):
+            values = [aliases.get(value, value) for value in values]
         dotted = set(filter(DOTTED_ID.fullmatch, strings)) if "." in "".join(strings) else set()
         self.dotted[over, name] = dotted
         self.dotted_ids |= dotted_ids(dotted)
         codes[members] = np.fromiter(map(self.values.__getitem__, values), np.int32, len(values))
         return codes
 
+    def _distinct_texts(self, over: str, name: str) -> set[str]:
+        """Return the strings and integers that a field has, as they were logged."""
+        values = self.logged_values(over, name)
+        return set(map(str, {value for value in values if type(value) in (str, int)}))
+
     def field_codes(self, field: Field) -> Numbers:
         """Return the codes of a field, by position."""
         return self.codes(field.variable.over, field.name)
 
     def _numbers(self, over: str, name: str, is_duration: bool) -> tuple[Column, int]:
-        return self.values.numbers(self.codes(over, name), are_durations=is_duration)
+        codes = self.codes(over, name)
+        if name == NODE or (over, name) in self.aliases:  # As a number, `node3` is 3.
+            names = {self.values.texts[code] for code in used_codes(codes).tolist()}
+            replacements = {self.values[node]: self.values[number] for node, number in numbers_of(names).items()}
+            if replacements:
+                table = np.arange(len(self.values.texts))
+                table[list(replacements)] = list(replacements.values())
+                codes = table[codes]
+        return self.values.numbers(codes, are_durations=is_duration)
 
     def _find_substring(self, over: str, name: str, text: str) -> Column:
         found = np.zeros(self.size)
@@ -486,6 +512,8 @@ class Log:
             case Time.REMAINING:
                 logged = self.column(Time.LOGGED)
                 return max([logged.max(initial=0), *ends]) - logged
+            case Time.AGE:
+                return np.where(self._timed & self._has_durations, self.column(Time.REMAINING), np.nan)
         assert_never(key)
 
     def _since_origin(self, times: Numbers) -> Column:

@@ -39,6 +39,7 @@ from dscheck.traces.rules.columns import Containing, Log, OfField, Order, Ranked
 from dscheck.traces.rules.levels import level_test
 from dscheck.traces.rules.neighbours import Candidates, Neighbourhood
 from dscheck.traces.rules.ordering import happened_before, time_since, unordered
+from dscheck.traces.rules.stops import cut_short
 from dscheck.traces.rules.trees import Bindings, Blocks, Tree, paired, rows_of
 from dscheck.traces.rules.values import MISSING, Ranks, used_codes
 
@@ -100,11 +101,13 @@ class Evaluation:
         lacking: for each other field, the events that were omitted because they lack it.
         open: the variables whose sets may have further events than the log shows.
         assumed_order: the positions of tied events, in the order that `->` takes them to have.
+        is_finished: nothing counts as `cut_short`.
         budget: the number of blocks that may still be examined.
     """
 
-    def __init__(self, log: Log, terms: Sequence[Term]) -> None:
+    def __init__(self, log: Log, terms: Sequence[Term], *, is_finished: bool = False) -> None:
         self.log = log
+        self.is_finished = is_finished or log.is_finished
         self.fields = list(dict.fromkeys(term for term in terms if isinstance(term, Field)))
         tests = (term.operands for term in terms if isinstance(term, Operation) and NONE in term.operands)
         self.optional = {one.name for operands in tests for one in operands if isinstance(one, Field)}
@@ -204,6 +207,11 @@ class Evaluation:
                 return happened_before(self.log, bindings[one], bindings[other], self.assumed_order)
             case Operation("||", (Variable() as one, Variable() as other)):
                 return unordered(self.log, bindings[one], bindings[other])
+            case Operation("cut_short", (Variable() as event, grace, Quantified() as stops)):
+                if self.is_finished:
+                    return Truth(sure=False, possible=False)
+                allowed = self.bounds(grace, bindings, size)
+                return cut_short(self.log, bindings[event], allowed, self.log.members(stops.variable.over))
             case Operation("contains", (Field() as field, Value(str(text)))):
                 return _marked(bindings[field.variable].span(Containing(field, text)))
             case Operation("==") if test := level_test(term):

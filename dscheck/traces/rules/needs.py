@@ -8,6 +8,7 @@ from dscheck.language.rules.templates import HOLE, Template
 from dscheck.language.rules.terms import (
     ALL_EVENTS,
     ALL_LINES,
+    CUT_SHORT,
     TIMESTAMP,
     Claim,
     Field,
@@ -34,7 +35,7 @@ class Needs:
         shadowed: `level` or `message`, if a rule reads it from `lines` and a template also has a capture of that name.
         fields: the fields that a rule reads, except the node and the time.
         node: a rule reads `node`, or an event has an `as`.
-        ends: a rule uses `elapsed` or `remaining`, which need the first and last time of the log.
+        ends: a rule uses `elapsed`, `remaining` or `cut_short`, which need the first and last time of the log.
         order: a rule uses `->` or `||`.
         is_about_seq: a rule reads `seq`, or a template captures it as in `seq={n}`.
         names_level: a rule has a string such as "ERROR".
@@ -57,7 +58,7 @@ class Needs:
         self.fields = frozenset(names - {"node", TIMESTAMP}) | {OF_LINE[part] for part in self.shadowed}
         self.node = "node" in names or rules.has_fields
         self.names_level = any(isinstance(term, Value) and level_named(term.text) for term in terms)
-        self.ends = uses(terms, "elapsed", "remaining")
+        self.ends = uses(terms, "elapsed", "remaining", CUT_SHORT)
         self.order = uses(terms, "->", "||")
         self.is_about_seq = "seq" in names or any("seq={" in one.text for one in rules.templates)
         self.names_lines = ALL_LINES in ranges and not declares_lines(rules)

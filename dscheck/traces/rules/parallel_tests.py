@@ -24,7 +24,7 @@ def _needs_no_other_event(violation: Term) -> bool:
 
 def _reads_only_fields(term: Term) -> bool:
     for part in subterms(term):
-        reads_ends_of_log = isinstance(part, Operation) and part.operator in ("elapsed", "remaining")
+        reads_ends_of_log = isinstance(part, Operation) and part.operator in ("elapsed", "remaining", "cut_short")
         if reads_ends_of_log or isinstance(part, Quantified):
             return False
     return True

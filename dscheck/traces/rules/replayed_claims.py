@@ -28,7 +28,7 @@ from dscheck.traces.rules.columns import Log
 from dscheck.traces.rules.evaluation import Evaluation
 
 _TIMES = ("ts", "Time")
-_TO_ENDS = ("elapsed", "remaining")
+_TO_ENDS = ("elapsed", "remaining", "cut_short")
 
 
 class _Reading(NamedTuple):

@@ -16,6 +16,7 @@ from dscheck.traces.rules.columns import Containing, Log, OfField, View
 from dscheck.traces.rules.evaluation import Evaluation
 from dscheck.traces.rules.levels import level_test
 from dscheck.traces.rules.parts import extended, members_of
+from dscheck.traces.rules.stops import hang_or_stop
 from dscheck.traces.rules.trees import Bindings
 from dscheck.traces.rules.values import MISSING
 
@@ -27,12 +28,16 @@ def why_undecided(log: Log, terms: Sequence[Term], lacking_value: Term | None) -
     """Return the doubt about a claim with these terms.
 
     Args:
-        lacking_value: a ratio whose divisor may be 0, or an extreme of a set that may be empty, if one is the cause.
+        lacking_value: a ratio whose divisor may be 0, an extreme of a set that may be empty, or an undecided
+            `cut_short`, if one is the cause.
     """
     terms = [_as_evaluated(log, term) for term in terms]
     for term in terms:
         if doubt := next(_invalid_operands(log, term), None):
             return doubt
+    match lacking_value:
+        case Operation("cut_short", (_, _, Quantified(_, stop))):
+            return hang_or_stop(log, stop.over, log.members(stop.over))
     if lacking_value and (doubt := _undefined(lacking_value)):
         return doubt
     if uses(terms, "since date") and len(scales := log.date_reader.scales) > 1:
@@ -58,10 +63,15 @@ def why_undecided(log: Log, terms: Sequence[Term], lacking_value: Term | None) -
 
 
 def undefined_terms(run: Evaluation, term: Term, bindings: Bindings) -> Iterator[Term]:
-    """Yield the ratios whose divisors may be 0 and the extremes of sets that may be empty, in one undecided row."""
-    if not any(map(_undefined, subterms(term))):
+    """Yield the terms that may lack a value in one undecided row: ratios, extremes and `cut_short`."""
+    parts = list(subterms(term))
+    if not any(map(_undefined, parts)) and not uses(parts, "cut_short"):
         return
     match term:
+        case Operation("cut_short"):
+            truth = run.truth(term, bindings, 1)
+            if truth.possible[0] and not truth.sure[0]:
+                yield term
         case Operation("and", operands):
             for operand in operands:
                 truth = run.truth(operand, bindings, 1)

@@ -124,6 +124,8 @@ OF_DECLARED_EVENTS: "Table[DeclaredCase]" = (
 OF_A_RUN: Table[RunCase] = (
     # A rule on the levels of lines cannot see a traceback. An acceptance gets a warning.
     JointReview("uncaught exception", run_cases.with_uncaught_exception),
+    # A typo in an optional template hides its lines from every check. An acceptance gets a warning.
+    JointReview("mistyped templates", run_cases.with_mistyped_templates),
     # The declarations give no check anything to examine.
     JointReview("nothing declared", run_cases.unless_nothing_is_declared),
     # A rejection may rest on a guess at which node owns an entry of a vector clock.

@@ -31,6 +31,13 @@ def with_uncaught_exception(result: TraceResult, case: RunCase) -> TraceResult:
     return case.rules.with_traceback_warnings(result, case.trace)
 
 
+def with_mistyped_templates(result: TraceResult, case: RunCase) -> TraceResult:
+    """Warn of a template that matches nothing, but nearly matches a line."""
+    if case.rules is None:
+        return result
+    return case.rules.with_typo_warnings(result, case.trace)
+
+
 def unless_nothing_is_declared(result: TraceResult, case: RunCase) -> TraceResult:
     """Add an unknown finding if no check applies to the declared events."""
     if case.declarations is None:

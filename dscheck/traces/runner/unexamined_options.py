@@ -5,7 +5,7 @@ from dataclasses import replace
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import CONFORMANCE, replicated_log
 from dscheck.traces.checks.evidence import INPUT
-from dscheck.traces.finding import TraceOutcome, unknown, with_omissions
+from dscheck.traces.finding import EXAMINES_END, TraceOutcome, unknown, with_omissions
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.delimited_runs import IDLE
 from dscheck.traces.verdict import TraceResult
@@ -26,10 +26,12 @@ def unless_end_is_unexamined(result: TraceResult, options: VerifyOptions) -> Tra
         return result
     if result.outcome is not TraceOutcome.ACCEPTED or any(one.check in _EXAMINE_THE_END for one in result.answered):
         return result
+    if any(one.data.get(EXAMINES_END) for one in result.answered):
+        return result
     if any((one.check, one.reason) == (replicated_log.CHECK, IDLE) for one in result.findings):
         return result  # No replica applies an entry, as in a test of elections, so all end at the same one.
     problem = "--finished asks how the run ends, but none of these checks examines that."
-    remedy = "Pass --spec with a spec that has `final`, or replace --finished by --complete."
+    remedy = "Pass --spec with a spec that has `final`, use `cut_short` in a rule, or replace --finished by --complete."
     finding = unknown(INPUT, "end not checked", Doubt(Cause.VACUOUS, problem, remedy))
     return replace(result, findings=(*result.findings, finding))
 

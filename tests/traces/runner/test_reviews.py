@@ -220,6 +220,11 @@ VERDICTS = {
         "accepted",
     ),
     "uncaught exception": (TRACEBACK, "accepted: warning of uncaught exception", "accepted"),
+    "mistyped templates": (
+        Input("@1 job 1 failed", 'optional event bad = "job {id} faild"\nrule fine: len(bad) == 0\n'),
+        "accepted: warning of mistyped template",
+        "accepted",
+    ),
     "nothing declared": (
         Input("@1 a steps ; @2 b steps", 'event steps = "{node} steps" as "action=step"\n'),
         "unknown: missing field",

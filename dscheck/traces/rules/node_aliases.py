@@ -1,0 +1,80 @@
+"""Relates `3` to `node3` where a rule compares a field with a node.
+
+A program often writes `the leader is 3` to `node1.log`. Then `v.leader == w.node` would never hold, and a rule would
+fail, or pass, for no reason in the run. Such a field is therefore respelled as the nodes are. Two `node` fields are
+not, since the server `1` and `client1` may well be two nodes; their mismatch is only reported.
+"""
+
+from collections.abc import Callable, Collection, Iterator, Sequence
+
+from dscheck.language.rules.terms import Field, Operation, Term, Value
+from dscheck.traces.events.node_names import NUMBERED, nodes_by_number
+
+NODE = "node"
+Column = tuple[str, str]  # the name of an event, and one of its fields
+Texts = Callable[[str, str], Collection[str]]  # the distinct values of a column
+
+
+def aliases_of(terms: Sequence[Term], texts: Texts) -> dict[Column, dict[str, str]]:
+    """Return, for each field that is compared with a node, the node that each differently spelled value stands for."""
+    literals = {_column(field) for field, other in _equalities(terms) if _is_string(other)}
+    nodes: dict[Column, set[str]] = {}
+    for field, other in _equalities(terms):
+        if field.name != NODE and _is_node(other) and _column(field) not in literals:
+            assert isinstance(other, Field)
+            nodes.setdefault(_column(field), set()).update(texts(*_column(other)))
+    found = {column: _respelled(texts(*column), own) for column, own in nodes.items()}
+    return {column: aliases for column, aliases in found.items() if aliases}
+
+
+def mismatch_of(terms: Sequence[Term], texts: Texts) -> str:
+    """Describe two kinds of events whose nodes are compared, but are named as in `3` and `node3`; or return ``""``."""
+    for field, other in _equalities(terms):
+        if _is_node(field) and _is_node(other):
+            assert isinstance(other, Field)
+            own = texts(*_column(field))
+            others = texts(*_column(other))
+            for spelling, node in _respelled(own, others).items():
+                return f"`{field.variable.over}` names a node `{spelling}`, but `{other.variable.over}` `{node}`."
+    return ""
+
+
+def numbers_of(nodes: Collection[str]) -> dict[str, str]:
+    """Return the number of each node, if all are named as in `node3`."""
+    by_number = nodes_by_number(nodes)
+    if len(by_number) < len(nodes):
+        return {}
+    return {node: number for number, node in by_number.items() if node != number}
+
+
+def _respelled(values: Collection[str], nodes: Collection[str]) -> dict[str, str]:
+    """Map `3` to the node `node3`, or `node3` to the node `3`. The names must differ only in their numbers."""
+    foreign = sorted(value for value in values if value not in nodes)
+    by_number = nodes_by_number(nodes)
+    aliases = {}
+    for number, value in nodes_by_number(filter(NUMBERED.fullmatch, foreign)).items():
+        node = by_number.get(number)
+        if node is not None and number in (value, node):
+            aliases[value] = node
+    return aliases
+
+
+def _equalities(terms: Sequence[Term]) -> Iterator[tuple[Field, Term]]:
+    """Yield each field that is an operand of `==`, with the other operand."""
+    for term in terms:
+        if isinstance(term, Operation) and term.operator == "==":
+            for one, other in (term.operands, term.operands[::-1]):
+                if isinstance(one, Field):
+                    yield one, other
+
+
+def _column(field: Field) -> Column:
+    return field.variable.over, field.name
+
+
+def _is_node(term: Term) -> bool:
+    return isinstance(term, Field) and term.name == NODE
+
+
+def _is_string(term: Term) -> bool:
+    return isinstance(term, Value) and term.text is not None and not term.is_number
