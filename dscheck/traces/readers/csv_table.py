@@ -29,7 +29,7 @@ from dscheck.traces.formats.time_layouts import MONTH_NAMES
 from dscheck.traces.formats.timestamps import TIME_UNITS, UTC, TimeDefaults, parse_time, unix_unit
 from dscheck.traces.input_files import uncompressed_name
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.traces.readers.mapped import MappedReader
+from dscheck.traces.readers.mapped.reader import MappedReader
 from dscheck.traces.reading.detection.log_fields import is_role
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.mapping.log_pattern import SYNONYMS, text_fields

@@ -38,7 +38,7 @@ from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import decoded_if_valid, may_have_tags
 from dscheck.traces.readers.exports.journald import IS_OMITTED, OMITTED
 from dscheck.traces.readers.json_lines import decoded, states_requirements, watch_for_header
-from dscheck.traces.readers.mapped import MappedReader
+from dscheck.traces.readers.mapped.reader import MappedReader
 from dscheck.traces.reading.custom_fields import CustomFields, is_checked_event
 from dscheck.traces.reading.detection.log_fields import (
     EVENT_FIELDS,

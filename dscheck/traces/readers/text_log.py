@@ -31,7 +31,7 @@ from dscheck.traces.formats.service_logs.log_lines import (
 )
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.readers.exports.journald import IS_OMITTED, OMITTED
-from dscheck.traces.readers.mapped import MappedReader
+from dscheck.traces.readers.mapped.reader import MappedReader
 from dscheck.traces.reading.custom_fields import CONTRADICTED, CustomFields, field_of_key
 from dscheck.traces.reading.detection.log_fields import EVENT_FIELDS
 from dscheck.traces.reading.detection.system_logs import has_role
