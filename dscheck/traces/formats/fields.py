@@ -32,7 +32,8 @@ from dscheck.traces.formats.clock_parsing import clock_in_text, listed
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.numbering import Pairing, numbered
 from dscheck.traces.formats.tagged_values import decode
-from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults, TimestampParser
+from dscheck.traces.formats.timestamp_parser import TimestampParser
+from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults
 
 KINDS: tuple[EventKind, ...] = ("internal", "send", "recv", "invoke", "ok", "fail", "info")
 KIND_SYNONYMS: dict[str, str] = {
@@ -406,7 +407,7 @@ class EventBuilder:
 
     def _time(self, value: Any, place: Place, node: object) -> int:
         time = self.times.read("ts", value, place, node)
-        self._times_are_whole = self.times.are_whole
+        self._times_are_whole = self.times.has_integers
         if time and not self._times_are_whole and self._unit != "ns":
             message = f"`ts` holds {shortened(str(value))}, where the header says that times are in {self._unit}"
             raise TraceError(place, message, f"write an integer number of {self._unit}, or omit `unit`")

@@ -18,6 +18,7 @@ from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Fact, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.events.packed_events import marks_of, nodes_in, packed, times_of
 from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field
+from dscheck.traces.formats.timestamp_parser import TimestampParser
 from dscheck.traces.formats.timestamps import (
     DAY,
     LOCAL,
@@ -26,7 +27,6 @@ from dscheck.traces.formats.timestamps import (
     TIME_UNITS,
     UNIX_SECONDS,
     UTC,
-    TimestampParser,
     TimeUnit,
     may_include_leap_day,
 )
@@ -92,12 +92,12 @@ def timing_of(
     names, codes = events.nodes()
     times = times_of(events)[timed]
     spellings: dict[str | None, list[TimeBase]] = {}
-    for (node, scale, period), resolution in parser.spellings.items():
+    for (node, scale, period), resolution in parser.resolutions.items():
         spellings.setdefault(node, []).append(TimeBase(resolution, scale, period, may_omit_zeros=True))
     every = list(dict.fromkeys(base for bases in spellings.values() for base in bases))
     facts: tuple[Fact, ...] = ()
     unit: TimeUnit = declared or "ns"
-    if every and not parser.are_whole:
+    if every and not parser.has_integers:
         sizes = np.ones(len(times), np.int64)
         # A thread of a client, or a node of a format that names none to the parser, may use any of the spellings.
         spellings = {name: spellings.get(name, every) for name in names}

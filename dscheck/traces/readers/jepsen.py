@@ -36,7 +36,7 @@ from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.time_bases import Timing, timing_of
-from dscheck.traces.formats.timestamps import TimestampParser
+from dscheck.traces.formats.timestamp_parser import TimestampParser
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.native.scanner import Column, Dialect
 
@@ -325,17 +325,17 @@ class _History:
                 0, f"has both a keyword and a string {shortened(twice)}, which are read as equal", Cause.AMBIGUOUS
             )
         header = header_of(events, "total", self._options)
-        if (unit := self._options.times.unit) is not None and not self._times.spellings:  # all times are integers
+        if (unit := self._options.times.unit) is not None and not self._times.resolutions:  # all times are integers
             header = replace(header, unit=unit)
         trace = Trace(self._file, name, why, header, timing.events, notes, time_bases=timing.bases)
         return with_facts(trace, *timing.facts)
 
     def _timing(self, events: Sequence[Event]) -> Timing:
         """Interpret dates and fractions. Integers among them bypass the parser, so they have a scale of their own."""
-        if not self._times.spellings:
+        if not self._times.resolutions:
             return Timing(events, "ns", {})
         if (times_of(events)[marks_of(events, "time")] != 0).sum() > self._parsed_times:
-            self._times.spellings.update({(node, "", 0): 1 for node in nodes_in(events)})
+            self._times.resolutions.update({(node, "", 0): 1 for node in nodes_in(events)})
         return timing_of(events, self._times, "ns")
 
 

@@ -32,7 +32,8 @@ from dscheck.traces.formats.service_logs.log_lines import (
 )
 from dscheck.traces.formats.signals import START_UP
 from dscheck.traces.formats.time_bases import has_plain_times
-from dscheck.traces.formats.timestamps import TimeDefaults, TimestampError, TimestampParser, parse_time, unix_unit
+from dscheck.traces.formats.timestamp_parser import TimestampParser
+from dscheck.traces.formats.timestamps import TimeDefaults, TimestampError, parse_time, unix_unit
 from dscheck.traces.formats.writer_labels import normalized
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import EVENT_FIELDS, Entry, message_text, resembles_time
@@ -304,14 +305,14 @@ def time_of_line(written: Any, base: TimeBase, unit: str, defaults: TimeDefaults
     """
     parser = TimestampParser(".", defaults)
     try:
-        time = parser.whole(written)
+        time = parser.parse(written)
     except TimestampError:
         return None
-    if not parser.spellings:  # a whole number, such as `1741946400` or `12`
+    if not parser.resolutions:  # a whole number, such as `1741946400` or `12`
         of_unix_time = unix_unit(time)
         is_comparable = bool(of_unix_time) == bool(base.scale)  # Both are calendar times, or neither is.
         return time * NANOSECONDS[of_unix_time or unit] if is_comparable else None
-    [((_, scale, _), resolution)] = parser.spellings.items()
+    [((_, scale, _), resolution)] = parser.resolutions.items()
     if scale != base.scale:
         return None
     time += max(0, resolution - base.resolution * NANOSECONDS[unit])

@@ -11,7 +11,8 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.events.packed_events import ABSENT, CodedColumn, EventList, Numbering, PackedEvents
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.time_columns import parsed_times
-from dscheck.traces.formats.timestamps import UTC, TimeDefaults, TimestampParser, TimeUnit, unix_unit
+from dscheck.traces.formats.timestamp_parser import Clock, TimestampParser
+from dscheck.traces.formats.timestamps import UTC, TimeDefaults, TimeUnit, unix_unit
 from dscheck.traces.reading.detection.writers import Writer
 from dscheck.traces.rules.needs import OTHER_LINE
 
@@ -192,13 +193,14 @@ class EventTable:
         return events
 
     def _rename_clocks(self, nodes: Mapping[int, str]) -> None:
-        """Give the spellings of each writer's timestamps to its node."""
-        spellings: dict[tuple[str | None, str, int], int] = {}
-        for (writer, scale, period), resolution in self.times.spellings.items():
+        """Give the resolutions of each writer's timestamps to its node."""
+        resolutions: dict[Clock, int] = {}
+        for (writer, scale, period), resolution in self.times.resolutions.items():
             self._scales[writer].add(scale)
             if (node := nodes.get(int(str(writer)))) is not None:
-                spellings[node, scale, period] = min(resolution, spellings.get((node, scale, period), resolution))
-        self.times.spellings = spellings
+                clock = (node, scale, period)
+                resolutions[clock] = min(resolution, resolutions.get(clock, resolution))
+        self.times.resolutions = resolutions
 
     def _date_repeats(self, rows: Numbers, times: Numbers) -> dict[int, int]:
         """Put each repeat midway between the line that it repeats and its summary. Return the errors of these times."""
@@ -258,9 +260,9 @@ class EventTable:
             for writer in np.flatnonzero(ends != ABSENT).tolist():
                 end = ends.item(writer)
                 scales = self._scales[str(writer)]
-                if self.times.are_whole and (known := unix_unit(end) or unit):
+                if self.times.has_integers and (known := unix_unit(end) or unit):
                     yield UTC if unix_unit(end) else "", end * NANOSECONDS[known]
-                elif not self.times.are_whole and len(scales) <= 1:
+                elif not self.times.has_integers and len(scales) <= 1:
                     yield next(iter(scales), UTC), end
 
 

@@ -5,7 +5,7 @@ import pytest
 
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.time_columns import parsed_times
-from dscheck.traces.formats.timestamps import TimestampParser
+from dscheck.traces.formats.timestamp_parser import TimestampParser
 
 
 @pytest.mark.parametrize(
@@ -28,4 +28,4 @@ def test_times_agree_with_the_parser(values):
     parser = TimestampParser(".")
     clocks = np.zeros(len(values), np.int64)
     times, _ = parsed_times(values, clocks, lambda at: parser.optional(values[at], place, "n1"), in_seconds=True)
-    assert (times.tolist(), parser.spellings) == (expected, alone.spellings)
+    assert (times.tolist(), parser.resolutions) == (expected, alone.resolutions)

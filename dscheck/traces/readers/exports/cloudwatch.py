@@ -36,7 +36,8 @@ from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, addit
 from dscheck.traces.formats.signals import has_event_detail, may_hold_event, resembles_event
 from dscheck.traces.formats.skipped_lines import SkippedLines, outcome_of
 from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source, plain_text
-from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults, TimestampParser, parse_unix_time, unix_unit
+from dscheck.traces.formats.timestamp_parser import TimestampParser
+from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults, parse_unix_time, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.custom_fields import pass_over
 from dscheck.traces.reading.detection.log_fields import uninterpreted_text

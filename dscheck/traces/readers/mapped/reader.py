@@ -38,7 +38,8 @@ from dscheck.traces.formats.service_logs.log_lines import FILE, PID, LogRecord, 
 from dscheck.traces.formats.signals import may_change_lock, resembles_event
 from dscheck.traces.formats.skipped_lines import OUTCOME, Outcome, SkippedLines
 from dscheck.traces.formats.time_bases import Timing, timing_of
-from dscheck.traces.formats.timestamps import TimestampParser, parse_time
+from dscheck.traces.formats.timestamp_parser import TimestampParser
+from dscheck.traces.formats.timestamps import parse_time
 from dscheck.traces.formats.writer_labels import normalized, table_key
 from dscheck.traces.input_files import has_several_logs
 from dscheck.traces.readers.exports.cloudwatch import NAME as CLOUDWATCH

@@ -2,7 +2,8 @@
 
 import pytest
 
-from dscheck.traces.formats.timestamps import TimestampParser, required_date
+from dscheck.traces.formats.timestamp_parser import TimestampParser
+from dscheck.traces.formats.timestamps import required_date
 
 MOMENT = 1_136_214_245_000_000_000  # 2006-01-02 15:04:05 UTC
 
@@ -62,5 +63,5 @@ def test_invalid_date_is_rejected(written: str) -> None:
 )
 def test_dates_roll_over_at_midnight_and_new_year(lines: str, hours: list[float]) -> None:
     times = TimestampParser()
-    found = [times.whole(line.replace("_", " ")) for line in lines.split()]
+    found = [times.parse(line.replace("_", " ")) for line in lines.split()]
     assert [(timestamp - found[0]) / 3.6e12 for timestamp in found] == pytest.approx(hours)
