@@ -97,7 +97,7 @@ def read(
     source: Source, options: ReadOptions, why: str, format_name: str = NAME, lines: LineReader | None = None
 ) -> tuple[Trace, ...]:
     """Read the single execution in a service log."""
-    events = MappedReader(source.name, options, native_record, has_chatter=True, point=".")
+    events = MappedReader(source.name, options, native_record, is_service_log=True, point=".")
     entries = EntryReader(source, lines, options, events.skipped)
     entries.decodes_go = OUTPUT not in events.mapping.source_keys
     return (events.trace(_GuardedRecords(source, entries, events), format_name, why),)
