@@ -10,6 +10,7 @@ import pytest
 import dscheck
 from dscheck.cli.commands import run
 from dscheck.traces.checks import replicated_log
+from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.readers.json_lines import read_records
@@ -210,3 +211,10 @@ def test_recorder_starts_it(tmp_path, is_streamed: bool, last, outcome: str) -> 
         recorder.apply("b", last, 7, group=1)
         recorder.save(tmp_path / "run.jsonl")
     assert outcome_in(dscheck.verify(recorder)) == outcome_in(dscheck.verify(tmp_path / "run.jsonl")) == outcome
+
+
+def test_check_does_not_apply_to_a_trace_without_entries(tmp_path):
+    path = tmp_path / "run.jsonl"
+    path.write_text('{"node": "n1", "action": "tick"}\n', encoding="utf-8")
+    finding = replicated_log.check(dscheck.read_trace(path), VerifyOptions())
+    assert finding.outcome is TraceOutcome.NOT_ASKED
