@@ -228,6 +228,16 @@ SETS = {
         NO_GUARD | {COUNT: f"if t > term: term = t, votes = {{}}\n        {ADD_IF_DUE}leads = true"},
         True,
     ),
+    "vote is carried into the next term": (
+        COLLECTING,
+        {COUNT: f"if term < 2: term += 1, votes = {{}}\n        {COUNT}"},
+        False,
+    ),
+    "next term begins after the count": (
+        COLLECTING,
+        {COUNT: f"{COUNT}\n            term = 2, votes = {{}}\n            send Ask(t) to Voter"},
+        True,
+    ),
     "term in a function": (
         COLLECTING,
         {"when t == term": "when is_due(t)"} | with_member("def is_due(n) = n == term"),

@@ -10,6 +10,7 @@ So each field must index the set, or the guard must fix it by variables whose ev
 """
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from itertools import takewhile
 
 from dscheck.base.record import record
@@ -33,10 +34,12 @@ class _Scope:
 
     Attributes:
         bound: The field or sender of the handler for which each local name stands.
+        changed: Beside a condition, the variables that may have been assigned since it was tested.
     """
 
     tables: Tables
     bound: Mapping[str, str]
+    changed: frozenset[str] = frozenset()
 
     def parameter(self, node: object) -> str:
         """Return the field or sender of the handler that a node is, or else an empty string."""
@@ -45,7 +48,8 @@ class _Scope:
     def entered(self, call: syntax.Call | syntax.CallHelper, callee: Expansion) -> "_Scope":
         """Return the scope of the callee."""
         pairs = zip(callee.declaration.parameters, call.arguments, strict=True)
-        return _Scope(callee.tables, {parameter.name.name: self.parameter(value) for parameter, value in pairs})
+        bound = {parameter.name.name: self.parameter(value) for parameter, value in pairs}
+        return _Scope(callee.tables, bound, self.changed)
 
 
 _Guard = tuple[tuple[syntax.Expression, _Scope], ...]
@@ -74,8 +78,8 @@ def replaceable_sets(checked: CheckedSpec, info: ProcessInfo, handler: syntax.Ha
             continue  # It also has the senders of another message, or a vote of the process itself.
         fixed = {
             field: variables
-            for field, variables in _fixed_fields(guard)
-            if all(_every_change_empties(checked, info, variable, name) for variable in variables)
+            for field, variables, is_current in _fixed_fields(guard)
+            if is_current and all(_every_change_empties(checked, info, variable, name) for variable in variables)
         }
         if others and not any(fixed.values()):  # A quorum handler never forgets, so only a round can part the votes.
             continue
@@ -94,11 +98,11 @@ def _acts_on_another_vote(effect: _Effect, tally: str, fields: set[str]) -> bool
     if not any(tally in variables_in(condition, own_scope.tables) for condition, own_scope in guard):
         return False
     used = fields.intersection(map(scope.parameter, walk(statement)))
-    return not used <= {field for field, _ in _fixed_fields(guard)}
+    return not used <= {field for field, _, _ in _fixed_fields(guard)}
 
 
 def _guarded_effects(block: syntax.Block, scope: _Scope, guard: _Guard) -> Iterator[_Effect]:
-    """Yield the assignments and sends of a block and its helpers, outside loops, each with conditions that hold."""
+    """Yield the assignments and sends of a block and its helpers, outside loops, with the conditions before each."""
     for statement in _statements(block):
         match statement:
             case syntax.Assign() | syntax.Send():
@@ -116,6 +120,9 @@ def _guarded_effects(block: syntax.Block, scope: _Scope, guard: _Guard) -> Itera
             case syntax.CallHelper() if isinstance(callee := scope.tables.call.get(id(statement)), Expansion):
                 assert isinstance(callee.declaration, syntax.Helper)
                 yield from _guarded_effects(callee.declaration.body, scope.entered(statement, callee), guard)
+        nodes = (node for node, _ in walk_with_callees(statement, scope.tables))
+        assigned = {variable_of(node.target) for node in nodes if isinstance(node, syntax.Assign)}
+        guard = tuple((condition, replace(own, changed=own.changed | assigned)) for condition, own in guard)
 
 
 def _statements(block: syntax.Block) -> Iterator[object]:
@@ -201,8 +208,11 @@ def _sets_in(node: object, variable: str, depth: int) -> Iterator[syntax.Express
         yield from _sets_in(child, variable, depth)
 
 
-def _fixed_fields(guard: _Guard) -> Iterator[tuple[str, set[str]]]:
-    """Yield each field that has only one value while some variables of the process stay the same, with those."""
+def _fixed_fields(guard: _Guard) -> Iterator[tuple[str, set[str], bool]]:
+    """Yield each field that has only one value while some variables of the process stay the same.
+
+    It comes with those variables, and with whether none of them has been assigned since the test.
+    """
     for condition, scope in guard:
         match condition:
             case syntax.Binary("and", left, right):
@@ -213,9 +223,10 @@ def _fixed_fields(guard: _Guard) -> Iterator[tuple[str, set[str]]]:
             case syntax.Comparison((left, right), ("==",)):
                 for field, value in ((left, right), (right, left)):
                     if scope.parameter(field) and _is_local_state(value, scope.tables):
-                        yield scope.parameter(field), variables_in(value, scope.tables)
+                        variables = variables_in(value, scope.tables)
+                        yield scope.parameter(field), variables, variables.isdisjoint(scope.changed)
             case syntax.Unary("not", flag) | flag if scope.parameter(flag):
-                yield scope.parameter(flag), set()
+                yield scope.parameter(flag), set(), True
 
 
 def _is_local_state(value: syntax.Expression, tables: Tables) -> bool:
