@@ -16,7 +16,25 @@ record Rank(at: 0..1) ordered
 message Run(job: Job), Tick
 def cost(job) = 1 if job == write else 0
 def in_line(some) = [x for x in some]
+def change(job) = 1 if job == ack else -1
+def first(some):
+    for x in some:
+        if x == ack:
+            return 1
+        if x == write:
+            return 1
+    return 0
+def first_differs(some):
+    for x in some:
+        if x == ack:
+            return 1
+        if x == write:
+            return 2
+    return 0
 process Node:
+    var widest: set[0..1] = {{}}
+    var pick: Job = ack
+    var deltas: map[Job, -1..1] = {{}}
     var jobs: set[Job] = {{write, ack}}
     var maybe: set[Job?] = {{}}
     var flags: set[bool] = {{}}
@@ -83,6 +101,16 @@ ORDER_MATTERS = [
     ("for j in jobs:;    costs = costs + {j: len(costs)}", "alphabetical"),
     ("for j in jobs:;    maybe = jobs - {j}", "alphabetical"),
     ("for j in jobs:;    if ack in jobs:;        jobs = jobs - {j}", "alphabetical"),
+    ("for g in groups:;    if g > widest:;        widest = g", "lexicographic"),
+    ("for j in jobs:;    pick = max(pick, j, key = cost)", "alphabetical"),
+    ("n = first_differs(jobs)", "alphabetical"),
+    ("for j in jobs:;    n += change(j)", "alphabetical"),
+    ("for j in jobs:;    n = n + deltas[j]", "alphabetical"),
+    ("for j in jobs:;    n -= costs[j] - cost(j)", "alphabetical"),
+    ("let l = [j for j in jobs];n = len(l), last = l[0]", "alphabetical"),
+    ("let l = [j for j in jobs];pick = max(l, key = cost)", "alphabetical"),
+    ("let l = [j for j in jobs];pick = max((x for x in l), key = cost)", "alphabetical"),
+    ("let l = [j for j in jobs];for x in l:;    last = x", "alphabetical"),
     ("queue = [j for j in Job]", "(ack, write)"),
     ("queue = in_line(jobs)", "(ack, write)"),
     ("queue = [j for t in tasks for j in [t.job]]", "fields"),
@@ -119,6 +147,12 @@ COMMUTE = [
     "for c in [cost(x) for x in jobs]:;    n += c",
     "n = sum([cost(j) for j in jobs]) + len([j for j in jobs])",
     "done = ack in [j for j in jobs]",
+    "let l = [j for j in jobs];if ack in l:;    n = len(l)",
+    "n = first(jobs)",
+    "for j in jobs:;    n = n - cost(j)",
+    "for j in jobs:;    deltas[j] += change(j)",
+    "for j in jobs:;    n = max(n, deltas[j])",
+    "var total = 0;for j in jobs:;    total += change(j);n = total",
     "queue = [ack for j in jobs]",
     "costs = {j: cost(j) for j in jobs}",
     "costs = {t.job: cost(t.job) for t in tasks}",

@@ -12,8 +12,9 @@ symmetry reduction can verify. A warning has no such limit, so these iterations 
 from dataclasses import replace
 
 from dscheck.language import syntax, types
-from dscheck.language.checked import CheckedSpec, Tables
-from dscheck.language.syntax.traversal import assigned_outside
+from dscheck.language.checked import CheckedSpec, OwnVariableMeaning, SharedVariableMeaning, Tables, walk_with_callees
+from dscheck.language.named_fields import has_named
+from dscheck.language.syntax.traversal import assigned_outside, walk
 from dscheck.language.typechecking.commuting import Effects, Frame, Write, collect_block, collect_reads, first_conflict
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.model.constants import NotConstantError, evaluate_constant
@@ -23,6 +24,7 @@ _SENT = "messages to "  # Followed by a process set, this is the pseudo-variable
 _EXTREMES = {">": "max", ">=": "max", "<": "min", "<=": "min"}
 _OPPOSITES = {"max": "min", "min": "max"}
 _CHANGES = {"+": "adds", "-": "removes"}
+_Declaration = syntax.Constant | syntax.Variable | syntax.Parameter | syntax.LocalValue | syntax.LocalVariable
 
 
 def order_dependence(
@@ -35,13 +37,60 @@ def order_dependence(
     elements = frozenset({name} if is_distinct else ())
     collect_block(loop.body, Frame(tables, elements, {name: None}, carried=assigned_outside(loop)), effects)
     rules.merge_single_iterations(effects)
+    if len(effects.returned) > 1:
+        return "the first iteration that returns decides the value"
     _generalise_own_members(effects)
     for variable, writes in effects.writes.items():
         if variable.startswith(_SENT) and first_conflict(replace(effects, writes={variable: writes}), set()):
             network = "arrive in that order" if settings.order == "fifo" else "are dropped last when a channel is full"
             return f"its {variable} {network}"
     conflict = effects.fault or first_conflict(effects, effects.reads | effects.tolerated_reads)
-    return conflict[1] if conflict else ""
+    return conflict[1] if conflict else _unsteady_total(checked, loop, tables)
+
+
+def _unsteady_total(checked: CheckedSpec, loop: syntax.For, tables: Tables) -> str:
+    """Name a total whose terms may differ in sign. It ends the same in any order, but each step must be in range."""
+    declarations = (node for node in walk(checked.spec) if isinstance(node, _Declaration))
+    signed = {node.name.name for node in declarations if any(map(_is_negated, walk(node)))}
+    for node, own_tables in walk_with_callees(loop.body, tables):
+        if not isinstance(node, syntax.Assign):
+            continue
+        is_state = isinstance(own_tables.name.get(id(node.root)), OwnVariableMeaning | SharedVariableMeaning)
+        is_own_entry = syntax.Name(loop.binder.name.name) in _path(node.target)[1]
+        if not is_state or is_own_entry or not _is_a(types.Int, node.value, own_tables):
+            continue
+        parts = (pair for term in _terms(node) for pair in walk_with_callees(term, own_tables))
+        if any(_may_be_negative(part, part_tables, signed) for part, part_tables in parts):
+            return f"`{node.root.name}` may both rise and fall, and leave its range in only some orders"
+    return ""
+
+
+def _terms(node: syntax.Assign) -> tuple[syntax.Expression, ...]:
+    """Return what an assignment adds to its target or subtracts from it."""
+    if node.operator != "=":
+        return (node.value,)
+    if isinstance(node.value, syntax.Binary) and node.value.operator in _CHANGES:
+        operands = _operands(node.value, node.value.operator)
+        if node.target in operands:
+            return tuple(one for one in operands if one != node.target)
+    return ()
+
+
+def _may_be_negative(node: object, tables: Tables, signed: set[str]) -> bool:
+    match node:
+        case syntax.Binary("-"):
+            return _is_a(types.Int, node, tables)
+        case syntax.Name(name) | syntax.Attribute(_, syntax.Identifier(name)):
+            return name in signed
+    return _is_negated(node)
+
+
+def _is_negated(node: object) -> bool:
+    return isinstance(node, syntax.Unary) and node.operator == "-"
+
+
+def _is_a(kind: type, node: syntax.Expression, tables: Tables) -> bool:
+    return isinstance(plain(tables.type_of.get(id(node), types.Unknown())), kind)
 
 
 def is_switched_off(condition: syntax.Expression | None, settings: Configuration) -> bool:
@@ -97,6 +146,7 @@ class _Rules:
             effects.reads |= part.reads | part.tolerated_reads
             effects.own_reads |= part.own_reads
             effects.fault = effects.fault or part.fault
+            effects.returned |= part.returned
 
     def _collect_send(self, node: syntax.Send, frame: Frame, effects: Effects) -> None:
         operands = (*node.arguments, node.target)
@@ -111,7 +161,7 @@ class _Rules:
 
     def _collect_branches(self, node: syntax.If, frame: Frame, effects: Effects) -> None:
         branches = live_branches(node, self._settings)
-        if len(branches) > 1 and (accumulation := _as_accumulation(node)):
+        if len(branches) > 1 and (accumulation := _as_accumulation(node, frame.tables)):
             kind, assignment, operands = accumulation
             _collect_update(kind, assignment, operands, frame, effects)
             return
@@ -145,10 +195,14 @@ def _required_element(condition: syntax.Expression, frame: Frame) -> object:
     return None
 
 
-def _as_accumulation(node: syntax.If) -> tuple[str, syntax.Assign, tuple[syntax.Expression, ...]] | None:
+def _as_accumulation(
+    node: syntax.If, tables: Tables
+) -> tuple[str, syntax.Assign, tuple[syntax.Expression, ...]] | None:
     """Recognise an `if` such as `if c and e > x: x = e`. Return its kind, its assignment, and what else it reads."""
     match node:
         case syntax.If(((condition, (syntax.Assignments((syntax.Assign(_, "=") as assignment,)),)),), None):
+            if any(_is_a(kind, assignment.value, tables) for kind in (types.Set, types.Vector)):
+                return None  # Their order is partial, so the first of two incomparable values stays.
             tests = _conjuncts(condition)
             for test in tests:
                 if kind := _accumulated_by(test, assignment):
@@ -205,7 +259,8 @@ def _collect_accumulation(node: syntax.Assign, frame: Frame, effects: Effects) -
     kind: str
     match node.operator, node.value:
         case "=", syntax.Call(syntax.Identifier("min" | "max" as kind), operands) if len(operands) > 1:
-            pass
+            if has_named(operands):  # Of two values with equal keys, the first stays.
+                return False
         case "=", syntax.Binary("and" | "or" | "*" | "&" as kind):
             operands = _operands(node.value, kind)
         case "=", syntax.Binary("+") if isinstance(changed, types.Int | types.Set):

@@ -11,6 +11,7 @@ from pathlib import PurePath
 
 from dscheck.language import syntax, types
 from dscheck.language.checked import BuiltinMeaning, CheckedSpec, Expansion, RecordMeaning, Tables
+from dscheck.language.named_fields import has_named
 from dscheck.language.syntax.traversal import children, walk
 from dscheck.language.typechecking.type_rules import element_of, has_order, plain, process_within
 from dscheck.model.settings import Configuration, referenced_configuration
@@ -63,7 +64,8 @@ class _Finder:
         """Yield the warnings for these nodes and their callees."""
         pending = [(root, self._checked.tables) for root in roots]
         expanded: set[int] = set()
-        harmless: set[int] = set()  # The lists whose order is not used.
+        # The lists whose order is not used.
+        harmless = {id(value) for root in roots for value in _named_without_order(root, self._checked.tables)}
         while pending:
             node, tables = pending.pop()
             harmless.update(map(id, _used_without_order(node, tables)))
@@ -77,6 +79,7 @@ class _Finder:
             callee = tables.call.get(id(node))
             if isinstance(callee, Expansion) and id(callee) not in expanded:
                 expanded.add(id(callee))
+                harmless.update(map(id, _named_without_order(callee.declaration.body, callee.tables)))
                 pending.append((callee.declaration.body, callee.tables))
 
     def _live_children(self, node: object) -> list[object]:
@@ -183,6 +186,21 @@ def _used_without_order(node: object, tables: Tables) -> tuple[syntax.Expression
         case syntax.Comprehension("set"):
             return tuple(generator.binder.over for generator in syntax.generators_of(node))
     return ()
+
+
+def _named_without_order(root: object, tables: Tables) -> Iterator[syntax.Expression]:
+    """Yield the value of each `let` in a body whose name is used only where a list may be in any order."""
+    if isinstance(root, syntax.Function | syntax.Helper):  # They are visited through their calls.
+        return
+    harmless: set[int] = set()
+    for node in walk(root):
+        # A loop over a name has no warning of its own, and a `key` leaves ties to the order of a named list.
+        if not isinstance(node, syntax.For) and not (isinstance(node, syntax.Call) and has_named(node.arguments)):
+            harmless.update(map(id, _used_without_order(node, tables)))
+    shown = {node.name for node in walk(root) if isinstance(node, syntax.Name) and id(node) not in harmless}
+    yield from (
+        node.value for node in walk(root) if isinstance(node, syntax.LocalValue) and node.name.name not in shown
+    )
 
 
 def _varying_binders(
