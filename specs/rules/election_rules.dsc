@@ -57,8 +57,7 @@ def is_final(v) = next(v, view, node) == {} and is_current(v) and not is_resigne
 def leads(w) = names(w, w.node) and is_final(w)
 
 # The run was stopped during an election.
-def is_recent(kind) = exists e in kind: cut_short(e, GRACE, stopped)
-def is_busy() = is_recent(started) or is_recent(down) or is_recent(resigns) or is_recent(wins)
+def is_busy() = exists e in events: e.action in {"started", "down", "resigns", "wins"} and cut_short(e, GRACE, stopped)
 
 # A term has at most one leader.
 rule one_per_term: forall a, b in wins: a.term == b.term implies a.node == b.node

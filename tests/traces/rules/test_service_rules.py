@@ -1,0 +1,170 @@
+"""The ready-made rules for locks, elections, replication and ledgers, on healthy runs and their faulty twins."""
+
+import re
+import subprocess
+import sys
+from collections import defaultdict
+
+import pytest
+
+import dscheck
+from tests.support.fixtures.manual import ROOT
+
+LOGS = ROOT / "traces" / "services"
+BUGS = {"lock": "served", "election": "live_leader", "replication": "copied_first", "ledger": "longer"}
+# The lines of the cases below are abbreviated. Each begins with the file to which it is written.
+WORDINGS = {
+    r"(\w+) up": r"node \1 starts up",
+    r"T kill (\w+)": r"killed node \1",
+    r"(\w+) asks": r"node \1 requests the lock",
+    r"(\w+) in": r"node \1 takes the lock",
+    r"(\w+) out": r"node \1 releases the lock",
+    r"(\w+) quits": r"node \1 withdraws its request",
+    r"(\w+) leads": r"node \1 becomes the leader",
+    r"(\w+) wins (\d)": r"node \1 becomes the leader in term \2",
+    r"(\w+) follows (\w+)": r"node \1 follows \2",
+    r"(\w+) resigns": r"node \1 steps down",
+    r"(\w+) w(\d)": r"node \1 applies w\2 at index \2",
+    r"(\w+) loads (\d)": r"node \1 loads a snapshot up to index \2",
+    r"\w+ ack (\d)": r"write w\1 is acknowledged",
+    r"(\w+) ([a-z](\d))<(\w+)": r"node \1 adopts block \2 at height \3 with parent \4",
+    r"(\w+) tip ([a-z](\d))": r"node \1 switches to block \2 at height \3",
+    r"(\w+) hears": r"node \1 receives a chain",
+    r"(\w+) mines": r"node \1 mines a block",
+}
+TWO = "1 up; 2 up"
+ELECTED = f"{TWO}; 2 leads; 1 follows 2"
+WRITTEN = f"{TWO}; 1 w1; 2 w1; C ack 1"
+FORK = f"{TWO}; 1 a1<g; 1 a2<a1; 2 b1<g; 2 b2<b1; 2 b3<b2"
+TIED = f"{TWO}; 1 a1<g; 2 b1<g"
+# A problem, a run, the rules that reject it, and constants.
+CASES = [
+    ("lock", "1 asks; 2 asks; 1 in; 1 out; 2 in; 2 out", "", {}),
+    ("lock", "1 asks; 2 asks; 1 in; 2 in; 1 out; 2 out", "mutual-exclusion", {}),
+    ("lock", "1 asks; 2 asks; 1 in; 1 out", "served", {}),
+    ("lock", "2 asks; 2 in; 2 out; 1 asks; 2 asks; 1 in; 2 quits; 1 out", "", {}),
+    ("lock", "1 asks; 2 asks; 1 in; T kill 1; 2 in; 2 out", "", {}),
+    ("lock", f"{TWO}; 1 asks; 1 in; 2 asks; T kill 1; 1 up; 2 in; 2 out; 1 asks; 1 in; 1 out", "", {}),
+    ("lock", "1 asks; 1 in; 1 out; 2 asks; T kill 1; T kill 2", "survivor", {}),
+    ("election", ELECTED, "", {"HIGHEST": True}),
+    ("election", f"{TWO}; 1 leads; 2 follows 1", "", {}),
+    ("election", f"{TWO}; 1 leads; 2 follows 1", "highest", {"HIGHEST": True}),
+    ("election", "n1 up; n2 up; n3 up; n3 leads; T kill 3; n2 follows 2; n1 follows 2", "", {"HIGHEST": True}),
+    ("election", f"{TWO}; 2 leads", "informed", {}),
+    ("election", f"{TWO}; 1 leads; 2 leads", "one_leader", {}),
+    ("election", f"{ELECTED}; T kill 2", "live_leader", {}),
+    ("election", f"{ELECTED}; T kill 2; 1 leads", "", {}),
+    ("election", f"{ELECTED}; T kill 2; 1 leads; 2 up; 2 leads; 1 follows 2; 1 resigns", "", {"HIGHEST": True}),
+    ("election", f"{ELECTED}; T kill 2; 1 leads; 2 up", "informed", {}),
+    ("election", f"{ELECTED}; 2 resigns", "informed live_leader", {}),
+    ("election", f"{ELECTED}; T kill 1; T kill 2", "survivor", {}),
+    ("election", f"{ELECTED}; T kill 7", "known_nodes", {}),
+    ("election", f"{TWO}; 1 wins 1; 2 wins 2; 1 follows 2", "", {}),
+    ("election", f"{TWO}; 1 wins 1; 2 wins 1; 1 follows 2", "one_per_term", {}),
+    ("replication", WRITTEN, "", {}),
+    ("replication", f"{WRITTEN}; 1 w2; C ack 2", "everywhere", {}),
+    ("replication", f"{WRITTEN}; T kill 2; 1 w2; C ack 2", "", {}),
+    ("replication", f"{WRITTEN}; 1 w2; T kill 1; 2 w3; C ack 3", "", {}),
+    ("replication", f"{WRITTEN}; 3 up", "everywhere", {}),
+    ("replication", f"{WRITTEN}; 3 up; 3 loads 1", "", {}),
+    ("replication", f"{WRITTEN}; 3 up; 3 loads 0", "everywhere", {}),
+    ("replication", f"{WRITTEN}; T kill 2; 2 up; 2 w1", "", {}),
+    ("replication", f"{WRITTEN}; T kill 2; 2 up", "everywhere", {}),
+    ("replication", f"{WRITTEN}; T kill 2; 2 up", "", {"DURABLE": True}),
+    ("replication", f"{WRITTEN}; 2 w1", "once", {}),
+    ("replication", f"{WRITTEN}; 1 w2; 1 w3; 2 w3; 2 w2", "one_order", {}),
+    ("replication", f"{TWO}; 1 w1; 1 ack 1; 2 w1", "", {}),
+    ("ledger", f"{FORK}; 1 tip b3", "", {"STRICTLY_LONGER": True}),
+    ("ledger", f"{FORK}; 1 hears; 1 b1<g; 1 b2<b1; 1 b3<b2", "", {"STRICTLY_LONGER": True}),
+    ("ledger", f"{FORK}; 1 b3<b2", "heals linked", {}),
+    ("ledger", f"{FORK}; 1 b3<b2", "", {"ONLY_TIPS": True}),
+    ("ledger", FORK, "heals spreads", {}),
+    ("ledger", f"{FORK}; T kill 1", "", {}),
+    ("ledger", f"{FORK}; 1 tip b1; 1 tip b3", "longer", {}),
+    ("ledger", f"{FORK}; 1 hears; 1 b1<g; 1 hears; 1 b2<b1; 1 b3<b2", "longer", {}),
+    ("ledger", f"{FORK}; 1 tip b3; T kill 1; 1 up", "spreads", {}),
+    ("ledger", f"{FORK}; 1 tip b3; T kill 1; 1 up", "", {"DURABLE": True}),
+    ("ledger", TIED, "heals", {}),
+    ("ledger", TIED, "", {"TIE": 1}),
+    ("ledger", f"{TIED}; 1 tip b1", "", {}),
+    ("ledger", f"{TIED}; 1 tip b1", "longer", {"STRICTLY_LONGER": True}),
+]
+LAYOUTS = ("timed files", "untimed files", "one untimed file")
+
+
+def rules_of(problem):
+    return ROOT / "specs" / "rules" / f"{problem}_rules.dsc"
+
+
+def line_of(problem, short):
+    (line,) = (re.sub(pattern, text, short) for pattern, text in WORDINGS.items() if re.fullmatch(pattern, short))
+    return line.replace("node", "replica") if problem == "replication" else line
+
+
+def verified(folder, problem, run, layout, **options):
+    files = defaultdict(str)
+    for at, short in enumerate(run.split("; ")):
+        name = "all" if layout == "one untimed file" else short.split()[0]
+        time = f"2025-04-02T08:00:00.{2 * at + 1:03}Z " if layout == "timed files" else ""
+        files[name] += f"{time}{line_of(problem, short)}\n"
+    for name, text in files.items():
+        (folder / f"log-{name}.log").write_text(text, "utf-8")
+    order = "total" if layout == "one untimed file" else None
+    return dscheck.verify(folder, rules=rules_of(problem), order=order, **options)
+
+
+def rejecting(report):
+    assert not report.errors, str(report)
+    (result,) = report.traces
+    assert result.outcome != "unknown", str(report)
+    return " ".join(sorted(one.check for one in result.findings if one.outcome == "rejected"))
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("problem", "run", "expected", "constants", "layout"),
+    [(*case, layout) for case in CASES for layout in LAYOUTS if (case[0], layout) != ("lock", "untimed files")],
+)
+def test_verdict_is_the_same_in_every_layout(tmp_path, problem, run, expected, constants, layout):
+    report = verified(tmp_path, problem, run, layout, finished=True, constants=constants)
+    assert rejecting(report) == expected, str(report)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("problem", "run", "options", "advice"),
+    [
+        ("lock", "1 asks; 1 in; 1 out; 2 asks; 2 in; 2 out", {}, "order"),
+        ("election", f"{ELECTED}; T kill 2", {}, "--finished"),
+        ("election", "2 leads; 1 follows 2", {"finished": True}, "No event matches `started`"),
+        ("replication", WRITTEN, {"finished": True, "constants": {"COPIES": 2}}, "order"),
+        ("ledger", f"{FORK}; 1 b1<g; 1 b2<b1; 1 b3<b2", {"finished": True}, "`hears`"),
+    ],
+)
+def test_log_that_lacks_something_is_unknown_with_advice(tmp_path, problem, run, options, advice):
+    report = verified(tmp_path, problem, run, "untimed files", **options)
+    assert report.outcome == "unknown", str(report)
+    assert advice in " ".join(str(report).split())
+
+
+def assert_only_the_bug_is_rejected(problem, healthy, faulty):
+    constants = {"COPIES": 3} if problem == "replication" else {}
+    options = {"rules": rules_of(problem), "finished": True, "constants": constants}
+    dscheck.assert_rules(healthy, strict=True, **options)
+    assert BUGS[problem] in rejecting(dscheck.verify(faulty, **options))
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("problem", BUGS)
+def test_shipped_logs_have_their_verdicts(problem):
+    assert_only_the_bug_is_rejected(problem, LOGS / f"{problem}_healthy.log", LOGS / f"{problem}_faulty.log")
+
+
+@pytest.mark.slow
+@pytest.mark.unsampled
+@pytest.mark.parametrize("problem", BUGS)
+def test_new_runs_of_the_program_have_the_same_verdicts(tmp_path, problem):
+    for name, flags in (("healthy", ()), ("faulty", ("--bug",))):
+        command = [sys.executable, LOGS / "cluster.py", problem, *flags]
+        (tmp_path / f"{name}.log").write_bytes(subprocess.check_output(command, timeout=60))
+    assert_only_the_bug_is_rejected(problem, tmp_path / "healthy.log", tmp_path / "faulty.log")

@@ -1,0 +1,160 @@
+"""`cut_short`, empty sets, the constants of a rule file, and the aliases of nodes."""
+
+import re
+import subprocess
+import sys
+
+import pytest
+
+import dscheck
+
+EVENTS = """const GRACE = 2s
+event ask = "{node} asks"
+optional event reply = "{node} gets it"
+optional event stopped = "the test is over"
+"""
+SERVED = EVENTS + "rule r: forall q in ask: next(q, reply, node) != {} or cut_short(q, GRACE, stopped)\n"
+BUSY = "@0 a asks ; @1 a gets it ; @8 a asks ; @9 the test is over"
+FOLLOWS = 'event up = "{node} is up"\nevent view = "{node} follows {leader}"\n'
+KNOWN = FOLLOWS + "rule r: forall v in view: exists u in up: u.node == v.leader\n"
+SPEC = "protocol P\nconst N = 1\nprocess Node[N]:\n    action ask:\n        pass\n"
+
+
+def verified(folder, log, rules, **options):
+    """Verify a log whose lines are separated by ` ; `, and in which `@7` is a timestamp at that second."""
+    text = re.sub(r"@(\d+)", lambda found: f"2025-04-02T08:00:{int(found[1]):02}.001Z", log)
+    (folder / "run.log").write_text(text.replace(" ; ", "\n") + "\n", "utf-8")
+    (folder / "rules.dsc").write_text(rules, "utf-8")
+    return dscheck.verify(folder / "run.log", rules=folder / "rules.dsc", **options)
+
+
+def finding(folder, log, rules, **options):
+    report = verified(folder, log, rules, **options)
+    assert not report.errors, str(report)
+    return report.traces[0].findings[0]
+
+
+CASES = {
+    "stopped while busy": (BUSY, {}, "accepted"),
+    "finished": (BUSY, {"finished": True}, "rejected"),
+    "finished and served": ("a asks ; a gets it", {"finished": True}, "accepted"),
+    "no grace": ("a asks", {"constants": {"GRACE": "0s"}}, "rejected"),
+    "older than the grace": ("@0 a asks ; @9 the test is over", {}, "rejected"),
+    "older, without a stop": ("@0 a asks ; @8 b asks ; @9 b gets it", {}, "rejected"),
+    "longer grace": ("@0 a gets it ; @5 a asks ; @9 the test is over", {"constants": {"GRACE": "5s"}}, "accepted"),
+    "deadlock ends the log": ("@0 a asks ; @1 a gets it ; @8 a asks", {}, "unknown"),
+    "short run": ("@0 a asks ; @1 the test is over", {}, "unknown"),
+    "stop without a time": ("@0 a asks ; @1 a gets it ; @8 a asks ; the test is over", {}, "unknown"),
+    "request without a time": ("@0 a gets it ; a asks ; @9 the test is over", {}, "unknown"),
+    "no timestamps": ("a asks ; the test is over", {}, "unknown"),
+    "no timestamps, but served": ("a asks ; a gets it", {}, "accepted"),
+    "unknown unit": (
+        'ts=1 msg="a gets it" ; ts=8000000000 msg="a asks" ; ts=9000000000 msg="the test is over"',
+        {},
+        "unknown",
+    ),
+}
+
+
+@pytest.mark.parametrize(("log", "options", "outcome"), CASES.values(), ids=CASES)
+def test_cut_short_excuses_only_recent_work_of_a_stopped_run(tmp_path, log, options, outcome):
+    report = verified(tmp_path, log, SERVED, **options)
+    assert report.outcome == outcome, str(report)
+    if outcome == "unknown":
+        remedy = report.traces[0].findings[0].remedy
+        assert "--finished" in remedy
+        assert "`stopped`" in remedy
+
+
+def test_acceptance_lists_the_constants_and_counts_the_excused_events(tmp_path):
+    found = finding(tmp_path, BUSY, SERVED, constants={"GRACE": "3s"})
+    assert found.counts["excused events"] == 1
+    assert any("GRACE = 3s" in text for text in found.assumptions)
+    assert not found.warnings
+
+
+def test_acceptance_that_excuses_every_event_has_a_warning(tmp_path):
+    found = finding(tmp_path, "@0 a gets it ; @8 a asks ; @9 the test is over", SERVED)
+    assert [warning.kind for warning in found.warnings] == ["all excused"]
+
+
+@pytest.mark.parametrize(
+    ("formula", "outcome"),
+    [
+        ("exists q in ask: next(q, reply, node) == {}", "accepted"),
+        ("forall q in ask: next(q, reply, node) == {}", "rejected"),
+        ("forall g in reply: {} != previous(g, ask, node)", "accepted"),
+        ("forall q in ask: previous(q, ask, node) == {}", "rejected"),
+        ("reply == {}", "rejected"),
+    ],
+)
+def test_set_is_compared_with_the_empty_set(tmp_path, formula, outcome):
+    assert finding(tmp_path, BUSY, f"{EVENTS}rule r: {formula}\n").outcome == outcome
+
+
+@pytest.mark.parametrize(("value", "outcome"), [(False, "accepted"), (True, "rejected")])
+def test_constant_switches_a_rule(tmp_path, value, outcome):
+    rules = EVENTS + "const ONCE = false\nrule r: ONCE implies forall a, b in ask: a == b\n"
+    found = finding(tmp_path, BUSY, rules, constants={"ONCE": value})
+    assert found.outcome == outcome
+    assert ("not demanded" in found.reason) == (not value)
+
+
+@pytest.mark.parametrize("value", ["5", "true", "2 s", "5sec", ""])
+def test_override_of_another_type_is_an_error(tmp_path, value):
+    assert verified(tmp_path, BUSY, SERVED, constants={"GRACE": value}).errors
+
+
+def test_override_of_an_unknown_constant_is_an_error(tmp_path):
+    with pytest.raises(Exception, match="no constant `GRAEC`"):
+        verified(tmp_path, BUSY, SERVED, constants={"GRAEC": "1s"})
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("constants", "outcome"),
+    [({"N": 2, "MOST": 2}, "accepted"), ({"N": 2}, "rejected"), ({"MOST": 2}, "rejected")],
+)
+def test_override_may_belong_to_the_spec_the_rules_or_both(tmp_path, constants, outcome):
+    (tmp_path / "spec.dsc").write_text(SPEC, "utf-8")
+    rules = 'const N = 1\nconst MOST = 1\nevent ask = "{node} asks" as "action=ask"\nrule r: len(ask) <= min(N, MOST)\n'
+    report = verified(tmp_path, "@1 n1 asks ; @2 n2 asks", rules, spec=tmp_path / "spec.dsc", constants=constants)
+    assert report.outcome == outcome, str(report)
+
+
+@pytest.mark.second_tier
+def test_sidecar_sets_a_constant(tmp_path):
+    assert verified(tmp_path, "@0 a gets it ; @5 a asks ; @9 the test is over", SERVED).outcome == "rejected"
+    (tmp_path / "run.trace.toml").write_text('trace = "run.log"\nrules = "rules.dsc"\n[set]\nGRACE = "5s"\n', "utf-8")
+    command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "run.trace.toml"]
+    output = subprocess.run(command, capture_output=True, encoding="utf-8", cwd=tmp_path, check=False).stdout
+    assert "1 passed" in output, output
+
+
+@pytest.mark.parametrize(
+    ("log", "outcome"),
+    [
+        ("node3 is up ; node3 follows 3", "accepted"),
+        ("3 is up ; 3 follows node3", "accepted"),
+        ("node3 is up ; node3 follows 4", "rejected"),
+        ("node3 is up ; node3 follows client3", "rejected"),
+        ("node3 is up ; client3 is up ; node3 follows 3", "rejected"),
+    ],
+)
+def test_number_stands_for_the_node_with_that_number(tmp_path, log, outcome):
+    assert finding(tmp_path, log, KNOWN).outcome == outcome
+
+
+@pytest.mark.parametrize(("leader", "outcome"), [("node10", "accepted"), ("9", "rejected")])
+def test_numbered_nodes_are_ordered_by_their_numbers(tmp_path, leader, outcome):
+    rules = FOLLOWS + "rule r: forall v in view: forall u in up: u.node == v.leader or u.node < v.node\n"
+    log = f"node9 is up ; node10 is up ; node10 follows {leader}"
+    assert finding(tmp_path, log, rules).outcome == outcome
+
+
+def test_nodes_that_are_named_in_two_ways_are_reported(tmp_path):
+    log = "node3 is up ; 3 follows 3"
+    found = finding(tmp_path, log, FOLLOWS + "rule r: forall v in view: exists u in up: u.node == v.node\n")
+    assert (found.outcome, found.kind) == ("unknown", "node names")
+    found = finding(tmp_path, log, FOLLOWS + "rule r: forall v in view: not exists u in up: u.node == v.node\n")
+    assert [warning.kind for warning in found.warnings] == ["node names"]
