@@ -19,7 +19,19 @@ SPEC = ROOT / "specs" / "ricart_agrawala.dsc"
 
 def test_lesson_shows_the_shipped_declarations() -> None:
     shown = [text for language, text in BLOCK.findall(LESSON) if language == "dsc"]
-    assert shown == [(FOLDER / name).read_text("utf-8") for name in ("lock.dsc", "steps.dsc")]
+    assert shown == [(FOLDER / name).read_text("utf-8") for name in ("steps.dsc", "lock.dsc")]
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("log", "outcome"), [("fixed", "accepted"), ("buggy", "rejected"), ("stuck", "unknown")])
+def test_edited_templates_fit_the_program(tmp_path: Path, log: str, outcome: str) -> None:
+    rules = (ROOT / "specs" / "rules" / "lock_rules.dsc").read_text("utf-8")
+    (edited,) = (text for _, text in BLOCK.findall(LESSON) if text.startswith("event asks"))
+    for line in edited.splitlines():
+        rules = re.sub(rf"^event {line.split()[1]} .*", line, rules, flags=re.MULTILINE)
+    (tmp_path / "rules.dsc").write_text(rules, "utf-8")
+    report = dscheck.verify(FOLDER / f"{log}.log", rules=tmp_path / "rules.dsc", finished=True)
+    assert report.outcome == outcome, str(report)
 
 
 @pytest.mark.second_tier

@@ -260,7 +260,7 @@ def test_common_rules_of_the_guide(tmp_path: Path) -> None:
     formulas = re.findall(r"^\|[^|]+\| `(forall .*)` \|$", (ROOT / "docs/rules.md").read_text("utf-8"), re.MULTILINE)
     for formula, (healthy, violation) in zip(formulas, COMMON, strict=True):
         for log, expected in ((healthy, "accepted"), (f"{healthy} ; {violation}", "rejected")):
-            lines = [with_defaults(line, at) for at, line in enumerate(f"{log} ; idle ts=@59".split(" ; "))]
+            lines = [with_defaults(line, at) for at, line in enumerate(f"{log} ; stopped ts=@59".split(" ; "))]
             report = verified(tmp_path, f"rule r: {formula}", " ; ".join(lines))
             assert verdict(report) == expected, formula
 
