@@ -45,6 +45,7 @@ CASES = {
     "deadlock ends the log": ("@0 a asks ; @1 a gets it ; @8 a asks", {}, "unknown"),
     "short run": ("@0 a asks ; @1 the test is over", {}, "unknown"),
     "stop without a time": ("@0 a asks ; @1 a gets it ; @8 a asks ; the test is over", {}, "unknown"),
+    "stop without a time, after a slow start": ("@0 booting ; @8 a asks ; the test is over", {}, "unknown"),
     "request without a time": ("@0 a gets it ; a asks ; @9 the test is over", {}, "unknown"),
     "no timestamps": ("a asks ; the test is over", {}, "unknown"),
     "no timestamps, but served": ("a asks ; a gets it", {}, "accepted"),
@@ -150,6 +151,11 @@ def test_numbered_nodes_are_ordered_by_their_numbers(tmp_path, leader, outcome):
     rules = FOLLOWS + "rule r: forall v in view: forall u in up: u.node == v.leader or u.node < v.node\n"
     log = f"node9 is up ; node10 is up ; node10 follows {leader}"
     assert finding(tmp_path, log, rules).outcome == outcome
+
+
+def test_field_that_is_compared_with_a_string_keeps_its_spelling(tmp_path):
+    rules = FOLLOWS + 'rule r: forall v in view: v.leader != "3" or v.leader == v.node\n'
+    assert finding(tmp_path, "node3 is up ; node3 follows node3 ; node1 follows 3", rules).outcome == "rejected"
 
 
 def test_nodes_that_are_named_in_two_ways_are_reported(tmp_path):
