@@ -40,6 +40,10 @@ class Broadcasts:
         """Return whether an event may record a multicast of a rule although its set of receivers is empty."""
         return kind in self.logged_kinds and (rule, kind) in self._multicasts.of_one_kind
 
+    def role_of(self, rule: int, kind: str) -> tuple[bool, bool]:
+        """Return all that the grouping of a message depends on in its rule, unless that is torn."""
+        return (rule, kind) in self._multicasts.of_one_message, (rule, kind) in self._multicasts.of_one_kind
+
     def copies(self, sent: SentMessage, others: Iterable[SentMessage]) -> list[SentMessage]:
         """Return a message, and for each other receiver one of the `others` that has the same declared fields."""
         width = 1 + len(self._kinds[sent.message[0]].declared_fields)  # The kind comes first.

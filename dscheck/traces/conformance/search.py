@@ -325,7 +325,9 @@ class _VisitedConfigurations:
         self._seen: set[tuple[Cut, Configuration]] = set()
 
     def covers(self, explanation: Explanation) -> bool:
-        return (explanation.read, explanation.configuration) in self._seen
+        configuration = explanation.configuration
+        return (explanation.read, configuration.canonical or configuration) in self._seen
 
     def add(self, explanation: Explanation) -> None:
-        self._seen.add((explanation.read, explanation.configuration))
+        configuration = explanation.configuration
+        self._seen.add((explanation.read, configuration.canonical or configuration))
