@@ -27,6 +27,9 @@ class DiagramEvent:
         wrong: the keys of `values` that are incorrect.
         note: an annotation, such as the blamed values or the reason for a failure.
         state: the index of the resulting state, where 0 is the initial state; None if the diagram has no states.
+        place: for a rejected log, the file and line of the event, such as `n1.log:7`.
+        quote: the message of that line.
+        variables: for a trace that a spec rejects, the variables of the event's process after it.
     """
 
     name: str
@@ -39,6 +42,9 @@ class DiagramEvent:
     wrong: tuple[str, ...] = ()
     note: str = ""
     state: int | None = None
+    place: str = ""
+    quote: str = ""
+    variables: Mapping[str, str] = field(default_factory=dict)
 
 
 @record
@@ -133,6 +139,7 @@ class Diagram(ShownInNotebooks):
         end_time: for a missed deadline, a time after the last event until which nothing happens.
         byzantine: the names of the lanes whose processes are Byzantine.
         timers: for a run of a timed protocol, when its timers run.
+        initial: if the events have `variables`, their values before the first event, by names such as `n1.mode`.
     """
 
     title: str
@@ -146,6 +153,7 @@ class Diagram(ShownInNotebooks):
     end_time: str = ""
     byzantine: tuple[str, ...] = ()
     timers: tuple[TimerSpan, ...] = ()
+    initial: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def has_states(self) -> bool:

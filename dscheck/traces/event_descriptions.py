@@ -1,6 +1,7 @@
 """Short descriptions of events and counts, for the messages of trace checks."""
 
-from collections.abc import Mapping, Sequence
+import re
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from dscheck.base.wording import counted, listed
@@ -73,6 +74,17 @@ def applying(event: Event) -> str:
     """Describe the entry of an event, as in `applies x=1 at index 3`."""
     phrase = f"applies {visible(event.other[ENTRY])}"
     return phrase if event.other.get(INDEX) is None else f"{phrase} at index {shortened(event.other[INDEX])}"
+
+
+def natural_order(names: Iterable[str]) -> list[str]:
+    """Sort names so that `n2` precedes `n10`."""
+
+    def key(name: str) -> list[Any]:
+        parts: list[Any] = re.split(r"([0-9]{1,20})", name)
+        parts[1::2] = map(int, parts[1::2])
+        return parts
+
+    return sorted(sorted(names), key=key)
 
 
 def shortened(value: Any) -> str:

@@ -1,6 +1,7 @@
 """The HTML report in a real browser: navigation, what is in view, lanes, state and source."""
 
 import re
+from dataclasses import replace
 from itertools import pairwise
 from pathlib import Path
 
@@ -31,6 +32,21 @@ def show(tab, tmp_path):
 
 def report_of(spec: str, check: str) -> str:
     return report_as_html(dscheck.check(SPECS / f"{spec}.dsc", checks=check))
+
+
+@pytest.mark.parametrize("diagrams", [1, 2])
+def test_rejected_log_on_a_phone(show, diagrams):
+    folder = SPECS.parent / "traces" / "implementation"
+    spec = SPECS / "ricart_agrawala.dsc"
+    report = dscheck.verify(folder / "stuck.log", spec, rules=folder / "steps.dsc", finished=True)
+    tab = show(report_as_html(replace(report, traces=report.traces * diagrams)))
+    resize(tab, 360)
+    theme = tab.locator("#theme").bounding_box()
+    assert theme["width"] > theme["height"]
+    assert in_view(tab, ".page-controls > *")
+    assert "site 0 got Reply from 1" in tab.inner_text("#picture-0 .what")
+    assert "granted" in texts(tab, "#picture-0 .state th")
+    assert "\n  at the end:\n" in tab.inner_text("#picture-0 .why pre")
 
 
 def test_steps_forwards_and_back(show):

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
+from pathlib import PurePath
 
 from dscheck.base.record import record
 from dscheck.base.source import SourceFile
@@ -191,8 +192,8 @@ def _of_traces(report: TraceReport) -> Iterator[Figure]:
 
 
 def _of_diagram(name: str, diagram: Diagram, place: str, replay: str, why: tuple[Reason, ...] = ()) -> Figure:
-    """Build the figure for a diagram without states. The latest timestamps on each lane serve as the state."""
-    shown: dict[str, str] = {}
+    """Build the figure for a diagram without states. The state is each lane's variables, or else its timestamps."""
+    shown = dict(diagram.initial)
     frames = []
     arrows = arrows_by_event(diagram)
     rounded = with_decimals(diagram)
@@ -200,18 +201,21 @@ def _of_diagram(name: str, diagram: Diagram, place: str, replay: str, why: tuple
         event = rounded.events[index]
         lane = diagram.lanes[event.lane]
         changes = []
-        for clock, text in (*event.values.items(), *([("time", event.time)] if event.time else [])):
-            key = f"{lane}.{clock}"
+        time = {"time": event.time} if event.time and not diagram.initial else {}
+        for variable, text in {**event.values, **event.variables, **time}.items():
+            key = f"{lane}.{variable}"
             if shown.get(key) != text:
                 changes.append(Change(key, shown.get(key, ""), text))
                 shown[key] = text
-        notes = [f"t={with_approximation(exact)}"] if (exact := diagram.events[index].time) != event.time else []
-        notes += [_arrow_note(diagram, arrow, index) for _, arrow in arrows[index] if arrow.end == index]
-        notes += [_arrow_note(diagram, arrow, index) for _, arrow in arrows[index] if arrow.start == index]
+        notes = [f"{PurePath(event.place).name}: {event.quote}"] if event.quote else []
+        notes += [f"t={with_approximation(exact)}"] if (exact := diagram.events[index].time) != event.time else []
+        if not event.quote:  # A line says itself what it sends or receives.
+            notes += [_arrow_note(diagram, arrow, index) for _, arrow in arrows[index] if arrow.end == index]
+            notes += [_arrow_note(diagram, arrow, index) for _, arrow in arrows[index] if arrow.start == index]
         frames.append(
             Frame(f"{lane} {event.name}", index, tuple(changes), (*notes, *([event.note] if event.note else [])))
         )
-    return Figure(name, diagram.title, diagram, {}, tuple(frames), why, place, replay)
+    return Figure(name, diagram.title, diagram, diagram.initial, tuple(frames), why, place, replay)
 
 
 def _arrow_note(diagram: Diagram, arrow: Arrow, event: int) -> str:

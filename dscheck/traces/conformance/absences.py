@@ -1,14 +1,16 @@
 """When the nodes of a log may have been down. A process that is killed, or has not started, logs nothing."""
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 
 from dscheck.model.system import System
 from dscheck.traces.causality.late_sends import max_lag
 from dscheck.traces.causality.time_intervals import truncations
 from dscheck.traces.conformance.constraints import RecordedStep
+from dscheck.traces.conformance.event_classes import EventClasses
+from dscheck.traces.conformance.name_matching import rules_named
 from dscheck.traces.conformance.steps import Process
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import marks_of, times_of
 
 _Moment = tuple[int, int]  # a timestamp, or 0 if some event lacks one, and the index of an event
@@ -32,6 +34,32 @@ def may_recover(system: System, steps: Mapping[int, RecordedStep], hidden: Itera
         if fault:
             crashed.add(step.actor)
     return any(system.rules[at].kind == "recover" for at in hidden)
+
+
+def without_start_ups(
+    system: System, classes: EventClasses, chosen: Sequence[int], words: Mapping[str, str]
+) -> Sequence[int]:
+    """Omit the recoveries with which the log of a node begins, if the spec has none. They are its start-up lines.
+
+    Args:
+        chosen: the indices of events, in program order.
+    """
+
+    def is_bare_recovery(event: Event) -> bool:
+        has_values = bool(event.variables or event.before or event.arguments)
+        return event.kind == "internal" and words.get(event.action or "", event.action) == "recover" and not has_values
+
+    recoveries = {number for number, event in classes.representatives.items() if is_bare_recovery(event)}
+    if not recoveries or rules_named(system, "recover"):
+        return chosen
+    nodes = classes.column("node")
+    started = set()
+    kept = []
+    for at in chosen:
+        if nodes[at] in started or classes.class_of[at] not in recoveries:
+            started.add(nodes[at])
+            kept.append(at)
+    return kept
 
 
 def are_faults_dated(trace: Trace, system: System, steps: Mapping[int, RecordedStep], observers: Iterable[int]) -> bool:

@@ -25,7 +25,7 @@ from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.happens_before import is_program_log, matching_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import BROADCAST_PEERS
-from dscheck.traces.conformance.absences import Absences, fault_of
+from dscheck.traces.conformance.absences import Absences, fault_of, without_start_ups
 from dscheck.traces.conformance.broadcasts import NO_MULTICASTS
 from dscheck.traces.conformance.candidates import kinds_sent, multicasts, postponable_actions
 from dscheck.traces.conformance.constraints import Circumstances
@@ -74,6 +74,8 @@ from dscheck.traces.events.packed_events import sequence_numbers
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import (
     DURATIONS,
+    MATCHED_RUN,
+    OTHER_DESIGN,
     STUCK,
     UNLOGGED,
     UNPRINTED,
@@ -85,6 +87,7 @@ from dscheck.traces.finding import (
     limitations,
     unconfirmed,
     unknown,
+    without_data,
 )
 from dscheck.traces.formats.header_fields import RECORDER, REPLICATED_LOG, has_mark
 from dscheck.traces.unordered_lines import tied_places
@@ -153,6 +156,7 @@ def conforms(
     declarations: Sequence[Template] = (),
     ending: Ending | None = None,
     time: TimeSettings | None = None,
+    keeps_run: bool = False,
 ) -> TraceFinding:
     """Validate a trace against a spec.
 
@@ -172,6 +176,7 @@ def conforms(
         declarations: the templates that have an `as`.
         ending: how to examine the end of the run; None to skip that.
         time: how to compare the timestamps with the durations, for a system that notes them; None to ignore time.
+        keeps_run: leave `MATCHED_RUN` and `OTHER_DESIGN` in the data of a rejection, for the runner.
     """
     classes = EventClasses(trace.events, _names_of_values(system))
     distinct = {
@@ -180,10 +185,14 @@ def conforms(
         if _is_validated(event, frozenset(ignored), classes.flat_names, sends_only=sends_only)
     }
     chosen = classes.members(distinct)
+    if chosen and not is_declared_total(trace):
+        chosen = np.array(chosen)[np.argsort(sequence_numbers(trace.events)[chosen], kind="stable")].tolist()
+    if is_program_log(trace):
+        chosen = list(without_start_ups(system, classes, chosen, words or {}))
+        remaining = {classes.class_of[at] for at in chosen}
+        distinct = {event_class: event for event_class, event in distinct.items() if event_class in remaining}
     if not chosen:
         return _NO_STEPS
-    if not is_declared_total(trace):
-        chosen = np.array(chosen)[np.argsort(sequence_numbers(trace.events)[chosen], kind="stable")].tolist()
     steps = steps or Steps(system)
     if not sends_only:
         steps = steps.with_receipts
@@ -198,9 +207,10 @@ def conforms(
     )  # fmt: skip
     unread = [*unapplied, *unread_fields(classes, system, ignored, is_declared=Fact.DECLARED in trace.edges.facts)]
     try:
-        return _with_unseen_deliveries(problem, unread)
+        finding = _with_unseen_deliveries(problem, unread)
     except UnknownName as error:
         return unknown(NAME, "unknown node", error.doubt)
+    return finding if keeps_run else without_data(finding, MATCHED_RUN, OTHER_DESIGN)
 
 
 def _with_unseen_deliveries(problem: _Problem, unread: Sequence[str]) -> TraceFinding:

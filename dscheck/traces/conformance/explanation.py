@@ -4,6 +4,7 @@ The core of a rejection consists of the event, the steps and sends that its expl
 message, the events that set the variables shown, and the previous event of its node.
 """
 
+import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
@@ -17,6 +18,8 @@ from dscheck.semantics.explain import explain_formula
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.conformance.causes import clock_advice, correspondence, last_changes, roles_of, slots_of
 from dscheck.traces.conformance.constraints import RecordedStep
+from dscheck.traces.conformance.grouping import GroupedSteps
+from dscheck.traces.conformance.matched_run import MatchedRun
 from dscheck.traces.conformance.near_misses import NearMisses
 from dscheck.traces.conformance.refusals import Refusal, RefusedStep
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchResult
@@ -35,17 +38,27 @@ from dscheck.traces.conformance.unprinted_steps import UnprintedSteps
 from dscheck.traces.event_descriptions import described, witness
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import column_of, sequence_numbers
-from dscheck.traces.finding import DETAIL, UNPRINTED, TraceFinding, TraceOutcome, Witness, unconfirmed
+from dscheck.traces.finding import (
+    DETAIL,
+    MATCHED_RUN,
+    MISSING_SEND,
+    OTHER_DESIGN,
+    UNPRINTED,
+    TraceFinding,
+    TraceOutcome,
+    Witness,
+    unconfirmed,
+)
 from dscheck.traces.unordered_lines import tied_places
 
 NAME = "conformance"
-MISSING_SEND = "missing send"
 _MAX_LINE_LENGTH = 300
 _MAX_SOURCES = 200  # search states that are compared with the event
 _MAX_ALTERNATIVES = 3
 _MAX_DETAILS = 8  # candidate steps in the reason; the data of the finding lists all
 _MAX_REASONS = 8
 _MAX_CORE = 6
+_IS_UP = re.compile(rf"^(?P<indent> *(?:{DETAIL} *)?)(?P<name>.+) up(?: is|:) true$", re.MULTILINE)
 
 
 def rejected(kind: str, reason: str, core: Sequence[Witness] = (), **data: Any) -> TraceFinding:
@@ -53,7 +66,9 @@ def rejected(kind: str, reason: str, core: Sequence[Witness] = (), **data: Any) 
     return TraceFinding(NAME, TraceOutcome.REJECTED, reason, tuple(core[:1]), tuple(core[:_MAX_CORE]), kind, data=data)
 
 
-def explain_rejection(trace: Trace, search: ConformanceSearch, found: SearchResult) -> TraceFinding:
+def explain_rejection(
+    trace: Trace, search: ConformanceSearch, grouped: GroupedSteps, found: SearchResult
+) -> TraceFinding:
     """Explain why the search could not match the next recorded step."""
     item, sources = _refused_step(search, found)
     finding = _explain_refusal(trace, search, item, sources)
@@ -61,6 +76,10 @@ def explain_rejection(trace: Trace, search: ConformanceSearch, found: SearchResu
         # The kind and the event decide which other readings of the trace are tried, so only the explanation changes.
         cause = _explain_refusal(trace, search, blocking, sources)
         finding = replace(cause, kind=finding.kind, data={**finding.data, "refused": cause.data["refused"]})
+    finding = _with_assumed_up(finding, search, _assumed_up(search, sources[0]) - {item.actor})
+    holds_properties = any(not any(one.violation for one in source.path()) for source in sources)
+    run = MatchedRun(search, grouped, sources)
+    finding = replace(finding, data={**finding.data, MATCHED_RUN: run, OTHER_DESIGN: holds_properties})
     if not search.moves.habits.omits_steps:
         return finding
     unprinted = UnprintedSteps(search)
@@ -204,7 +223,8 @@ def _explain_missing_send(
         refusal.lines += [f"{text.message(missing)} is missing, or in another execution {' or '.join(options)}"]
     if missing.receiver in _silently_crashed(search, step.source):
         refusal.lines.append(f"that is if {text.process(missing.receiver)} has crashed, which no line says")
-    refusal.lines.append("if another line logs this send or a failed attempt, record it as a send too")
+    elif missing.receiver in _assumed_up(search, source):
+        refusal.lines.append(_up_by_assumption(text.process(missing.receiver)))
     roles = [*refusal.roles.items(), (item.index, f"continues without {missing.message[0]}")]
     send = None if item.is_lone_send else next(later_sends(search, source, item), None)
     if send and send.first.message and send.first.message.peer == missing.receiver:
@@ -232,6 +252,29 @@ def _silently_crashed(search: ConformanceSearch, end: Explanation) -> set[Proces
         return set()
     slots = zip(search.moves.matcher.layout.slots, end.state, strict=True)
     return {(one.indices[0].process, at[0]) for (one, at), is_up in slots if one.role == "up" and not is_up}
+
+
+def _assumed_up(search: ConformanceSearch, end: Explanation) -> set[Process]:
+    """Return the processes that may crash and are up in a search state, but have had no event."""
+    lanes = zip(search.step_order.lanes, end.read, strict=True)
+    acting = {step.actor for lane, read in lanes for step in lane.steps[:read]}
+    slots = zip(search.moves.matcher.layout.slots, end.state, strict=True)
+    up = ((one.indices[0].process, at[0]) for (one, at), is_up in slots if one.role == "up" and is_up)
+    return {process for process in up if process not in acting}
+
+
+def _up_by_assumption(name: str) -> str:
+    return f"{name} has no event yet, and the spec assumes that it is up"
+
+
+def _with_assumed_up(finding: TraceFinding, search: ConformanceSearch, silent: Collection[Process]) -> TraceFinding:
+    """Reword the lines of a reason which state that a silent process is up."""
+    names = set(map(search.moves.matcher.text.process, silent))
+
+    def reworded(fact: re.Match[str]) -> str:
+        return fact["indent"] + _up_by_assumption(fact["name"]) if fact["name"] in names else fact[0]
+
+    return replace(finding, reason=_IS_UP.sub(reworded, finding.reason))
 
 
 def unfinished_step(search: ConformanceSearch, end: Explanation) -> Doubt | None:
@@ -286,7 +329,9 @@ def _explain_observation(
     return rejected("values", reason, core, event=item.index, refused=[[option] for option in options])
 
 
-def violation_finding(trace: Trace, search: ConformanceSearch, found: SearchResult) -> TraceFinding | None:
+def violation_finding(
+    trace: Trace, search: ConformanceSearch, grouped: GroupedSteps, found: SearchResult
+) -> TraceFinding | None:
     """Report the first property violation along the execution that was found, if there is one."""
     path = found.furthest[0].path()
     at, violation = next(((at, entry.violation) for at, entry in enumerate(path) if entry.violation), (0, None))
@@ -309,7 +354,9 @@ def violation_finding(trace: Trace, search: ConformanceSearch, found: SearchResu
     previous = _previous_at_node(trace, event)
     roles = [(item.index, "broken here"), *((index, "before it") for index in previous)]
     core = _witnesses(trace, [*roles, *roles_of(last_changes(search, slots_of(conditions), path[at]))], previous)
-    return rejected(broken.kind, "\n  ".join(lines), core, property=broken.name)
+    run = {MATCHED_RUN: MatchedRun(search, grouped, path[-1:])}
+    finding = rejected(broken.kind, "\n  ".join(lines), core, property=broken.name, **run)
+    return _with_assumed_up(finding, search, _assumed_up(search, path[at]))
 
 
 def reason_lines(reasons: Sequence[Reason]) -> list[str]:

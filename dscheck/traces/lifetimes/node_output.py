@@ -187,6 +187,13 @@ class NodeOutput:
             self._lines[node] = [line for _, line in sorted(ranked, key=lambda pair: pair[0])]
         return self._lines[node]
 
+    def unread_lines(self, node: str) -> Iterator[tuple[Place, str]]:
+        """Yield the place and the message of each line of a node that no template matches."""
+        for file, printed in self._by_node.get(node, {}).items():
+            for line in printed:
+                if (file, line.number) not in self._events:
+                    yield Place(file, line.number), line.message.read() or ""
+
     def lives_of(
         self, node: str, *, strict: bool = False, same_banner: bool = False, ignored: Collection[Place] = ()
     ) -> list[list[Line]]:

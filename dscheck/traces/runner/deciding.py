@@ -28,7 +28,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, LogSpans, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.facts import with_facts
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import MATCHED_RUN, TraceFinding, TraceOutcome, without_data
 from dscheck.traces.formats.header_fields import REPLICATED_LOG, header_value, header_with_field, resolve_spec_path
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.options import VerifyOptions, names_a_spec
@@ -221,8 +221,8 @@ class Decider:
     def _with_diagrams(self, result: TraceResult, trace: Trace) -> TraceResult:
         if not self._supervisor.is_interrupted:
             with suppress(LimitReached, MemoryError), self._limits.enforced():
-                return with_diagrams(result, trace, self._options.drawn_from)
-        return result
+                result = with_diagrams(result, trace, self._options.drawn_from)
+        return replace(result, findings=tuple(without_data(one, MATCHED_RUN) for one in result.findings))
 
     def _with_stated_completeness(self, trace: Trace, file: str) -> Trace:
         """Apply --gaps, and --complete except to a run that lacks an unreadable file.

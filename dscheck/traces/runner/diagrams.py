@@ -1,26 +1,31 @@
 """Builds space-time diagrams of traces: the core of a rejection with its context, or else a range of events."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
-from typing import TypeAlias
+from typing import TYPE_CHECKING, TypeAlias
 
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind
 from dscheck.results.timeline import Timeline
 from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.causality.happens_before import is_program_log
 from dscheck.traces.causality.known_order import in_causal_order
 from dscheck.traces.checks import mutual_exclusion, single_leader
-from dscheck.traces.event_descriptions import applying, shortened
+from dscheck.traces.event_descriptions import applying, natural_order, shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ENTRY, Event, Fact, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.finding import STUCK, TraceFinding, TraceOutcome, is_of_rule
+from dscheck.traces.finding import MATCHED_RUN, STUCK, TraceFinding, TraceOutcome, is_of_rule
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.readers.go_cache import has_replay_time
+from dscheck.traces.readers.log_formats import LOG_FORMATS
 from dscheck.traces.runner.source_lines import with_source_lines
 from dscheck.traces.time_formatting import format_time_in
 from dscheck.traces.verdict import TraceResult
+
+if TYPE_CHECKING:
+    from dscheck.traces.conformance.matched_run import MatchedMessage, MatchedRun
 
 MAX_EVENTS = 30
 MAX_OVERVIEW_EVENTS = 200  # keeps the diagram of a long accepted trace small
@@ -113,7 +118,11 @@ def diagram_of_finding(trace: Trace, finding: TraceFinding) -> Diagram | None:
     core = sorted(places, key=lambda at: places[at] != witnesses[0].place)[:MAX_EVENTS]
     if not core:
         return None
-    chosen = _chosen(trace, core)
+    run = _run_of(finding, trace, core)
+    matched = [one for one in run.messages() if one.start is not None] if run else []
+    pairs = [(one.start, one.end) for one in matched if one.start is not None and one.end is not None]
+    is_short = run is not None and len(trace.events) <= MAX_EVENTS
+    chosen = _unpacked(trace, range(len(trace.events))) if is_short else _chosen(trace, core, pairs)
     notes = {at: f"line {places[at].line}: {roles[places[at]]}".removesuffix(": ") for at in core}
     if is_of_rule(finding):  # Its witnesses quote the fields that it reads, and may come from several files.
         labels = {witness.place: witness.text for witness in witnesses}
@@ -126,7 +135,18 @@ def diagram_of_finding(trace: Trace, finding: TraceFinding) -> Diagram | None:
         drawn_nodes = len({event.node for event in chosen.values()})
         nodes = len(nodes_in(trace.events))
         title += f", {drawn_nodes} of {nodes:,} nodes" if drawn_nodes < nodes else ""
-    return _diagram(title, trace, chosen, list(_messages(chosen)), notes)
+    messages = list(_messages(chosen))
+    if run is not None and (diagram := _diagram(title, trace, chosen, messages, notes, run, matched)):
+        return diagram
+    return _diagram(title, trace, chosen, messages, notes)
+
+
+def _run_of(finding: TraceFinding, trace: Trace, core: Sequence[int]) -> "MatchedRun | None":
+    """Return the execution behind a rejection by a spec, if that has numbered the events as `trace` does."""
+    run: MatchedRun | None = finding.data.get(MATCHED_RUN)
+    if run is None or len(run.events) != len(trace.events):
+        return None
+    return run if all(run.events[at].place == trace.events[at].place for at in core) else None
 
 
 def with_labels(diagram: Diagram, labels: Mapping[Place, str]) -> Diagram:
@@ -170,15 +190,31 @@ def _with_overview(result: TraceResult, trace: Trace, line: int) -> TraceResult:
 
 
 def _diagram(
-    title: str, trace: Trace, chosen: _Events, messages: Sequence[tuple[int, int]], notes: Mapping[int, str]
+    title: str,
+    trace: Trace,
+    chosen: _Events,
+    messages: Sequence[tuple[int, int]],
+    notes: Mapping[int, str],
+    run: "MatchedRun | None" = None,
+    matched: Sequence["MatchedMessage"] = (),
 ) -> Diagram | None:
-    """Draw the chosen events and their messages. Events with a note are highlighted."""
-    order = _causes_first(chosen, messages)
+    """Draw the chosen events and their messages. Events with a note are highlighted.
+
+    Args:
+        messages: the sends and deliveries that ids or clocks link.
+        run: an execution of a spec, which adds its variables and the `matched` messages.
+    """
+    linked = {end for _, end in messages}
+    ends = ((one.start, one.end, one) for one in matched if one.start in chosen and one.end in chosen)
+    paired = [(start, end, one) for start, end, one in ends if start is not None and end is not None and start != end]
+    paired = [(start, end, one) for start, end, one in paired if end not in linked]
+    order = _causes_first(chosen, [*messages, *((start, end) for start, end, _ in paired)])
     if order is None:
         return None
     nodes = list(dict.fromkeys(chosen[at].node for at in chosen))
     known = [node for node in trace.header.nodes if node in nodes]
-    lanes = tuple(dict.fromkeys([*known, *nodes]))
+    is_log = trace.format in LOG_FORMATS or is_program_log(trace)
+    lanes = tuple(natural_order(nodes) if is_log else dict.fromkeys([*known, *nodes]))
     times = [time for at in order if (time := chosen[at].time) is not None]
     on_one_axis = len(times) == len(order) and times == sorted(times)
     on_one_axis &= not any(has_replay_time(event.place) for event in chosen.values())
@@ -189,11 +225,32 @@ def _diagram(
         event = chosen[at]
         if notes or not number or not _same_step(chosen[order[number - 1]], event):
             drawn = _drawn(event, lanes, notes.get(at, ""), clocks=bool(notes), variables=variables)
+            drawn = replace(drawn, place=str(event.place)) if notes and is_log else drawn
             events.append(replace(drawn, time=format_time_in(trace, times[number])) if on_one_axis else drawn)
         place[at] = len(events) - 1
     arrows = [Arrow(_message(chosen[start]), place[start], place[end]) for start, end in messages]
     arrows += [] if notes else _unreceived(chosen, place, {start for start, _ in messages}, lanes)
-    return Diagram(title, lanes, tuple(events), tuple(sorted(arrows, key=lambda arrow: arrow.start)))
+    initial: dict[str, str] = {}
+    if run is not None:
+        arrows += [Arrow(run.text.content(one.sent.message), place[start], place[end]) for start, end, one in paired]
+        arrows += _in_flight(run, matched, place, lanes)
+        for at, before, after in run.variables(chosen):
+            events[place[at]] = replace(events[place[at]], variables=after)
+            for name, value in before.items():
+                initial.setdefault(f"{chosen[at].node}.{name}", value)
+    return Diagram(title, lanes, tuple(events), tuple(sorted(arrows, key=lambda arrow: arrow.start)), initial=initial)
+
+
+def _in_flight(
+    run: "MatchedRun", matched: Sequence["MatchedMessage"], place: Mapping[int, int], lanes: tuple[str, ...]
+) -> Iterator[Arrow]:
+    """Yield the recorded sends that are still in flight when the whole trace is matched."""
+    if not run.is_whole:
+        return
+    for one in matched:
+        if one.is_in_flight and one.is_recorded and one.start is not None and one.start in place:
+            to = next((lanes.index(node) for node in run.receiver_of(one) if node in lanes), None)
+            yield Arrow(run.text.content(one.sent.message), place[one.start], to=to, under_way=True)
 
 
 def _unreceived(chosen: _Events, place: Mapping[int, int], arriving: set[int], lanes: tuple[str, ...]) -> list[Arrow]:
@@ -236,8 +293,16 @@ def _inferred_messages(chosen: _Events) -> Iterator[tuple[int, int]]:
                 yield stamped[other, count], at
 
 
-def _chosen(trace: Trace, core: list[int]) -> _Events:
-    """Select the core, then the other ends of its messages, then its neighbours, up to the size limit."""
+def _chosen(trace: Trace, core: list[int], matched: Sequence[tuple[int, int]]) -> _Events:
+    """Select the core, then the other ends of its messages, then its neighbours, up to the size limit.
+
+    Args:
+        matched: the sends and deliveries that a spec has paired. Those of the neighbours come last.
+    """
+
+    def other_ends(positions: Collection[int]) -> list[int]:
+        return [at for pair in matched if pair[0] in positions or pair[1] in positions for at in pair]
+
     columns = columns_of(trace)
     ids = {trace.events[at].msg for at in core} - {None}
     ends = np.flatnonzero(columns.events.messages_among(ids))[: 2 * MAX_EVENTS].tolist()
@@ -248,7 +313,8 @@ def _chosen(trace: Trace, core: list[int]) -> _Events:
         for other in (row - distance, row + distance)
         if 0 <= other < len(columns.index) and columns.node[other] == columns.node[row]
     ]
-    return _unpacked(trace, list(dict.fromkeys((*core, *ends, *neighbours)))[:MAX_EVENTS])
+    wanted = (*core, *ends, *other_ends(set(core)), *neighbours, *other_ends(set(neighbours)))
+    return _unpacked(trace, list(dict.fromkeys(wanted))[:MAX_EVENTS])
 
 
 def _messages(chosen: _Events) -> Iterator[tuple[int, int]]:

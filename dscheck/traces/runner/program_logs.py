@@ -22,14 +22,22 @@ from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.happens_before import is_program_log, may_log_sends_late
 from dscheck.traces.conformance.checker import EFFORT
 from dscheck.traces.conformance.endings.ending import FINAL
-from dscheck.traces.conformance.endings.verdicts import advised
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.free_clocks import lamport_clocks, recorded_timestamps, timestamp_names
 from dscheck.traces.conformance.moves import NO_HABITS, Habits
 from dscheck.traces.conformance.search import TOO_MANY
 from dscheck.traces.events.event import EVERYWHERE, Fact, Trace
 from dscheck.traces.events.packed_events import nodes_in
-from dscheck.traces.finding import DURATIONS, STUCK, TraceFinding, TraceOutcome, assuming
+from dscheck.traces.finding import (
+    DURATIONS,
+    OTHER_DESIGN,
+    STUCK,
+    TraceFinding,
+    TraceOutcome,
+    advised,
+    assuming,
+    without_data,
+)
 
 PROGRAM_CHECK = "real_programs"
 _HEADING = re.compile(r'^protocol \w+ ".+"', re.MULTILINE)
@@ -76,7 +84,10 @@ def with_spec_advice(finding: TraceFinding, trace: Trace, checked: CheckedSpec, 
     Args:
         skips_check: `--sends-only` has kept the declared settings.
     """
-    if finding.outcome is not TraceOutcome.REJECTED:
+    is_rejected = finding.outcome is TraceOutcome.REJECTED
+    if not (is_rejected and has_program_check(checked) and finding.data.get(OTHER_DESIGN)):
+        finding = without_data(finding, OTHER_DESIGN)
+    if not is_rejected:
         return finding
     if skips_check and has_program_check(checked):
         advice = f"--check {PROGRAM_CHECK} allows more designs than the settings that --sends-only keeps"

@@ -8,6 +8,7 @@ from itertools import islice
 from pathlib import PurePath
 from typing import Any
 
+from dscheck.results.spacetime import DiagramEvent
 from dscheck.traces.checks import CHECKS, CONFORMANCE
 from dscheck.traces.events.event import Place
 from dscheck.traces.finding import DURATIONS, TraceFinding, TraceOutcome, Witness, is_of_rule
@@ -42,6 +43,9 @@ def with_quotations(report: TraceReport, files: Iterable[str], options: VerifyOp
             for witness in _quotable(trace, finding):
                 lines[witness.place.file].add(witness.place.line)
                 formats[witness.place.file] = _formats(trace)
+            for place in filter(None, map(_place_of, finding.diagram.events if finding.diagram else ())):
+                lines[place.file].add(place.line)
+                formats[place.file] = _formats(trace)
     entries = {
         Place(str(file), line): entry
         for file in dict.fromkeys(files)
@@ -60,6 +64,11 @@ def with_quotations(report: TraceReport, files: Iterable[str], options: VerifyOp
 
 def _formats(trace: TraceResult) -> list[str]:
     return re.split(", | and ", trace.format)
+
+
+def _place_of(event: DiagramEvent) -> Place | None:
+    file, _, line = event.place.rpartition(":")
+    return Place(file, int(line)) if line.isdecimal() else None
 
 
 def _quotable(trace: TraceResult, finding: TraceFinding) -> tuple[Witness, ...]:
@@ -95,6 +104,14 @@ def _quoted(
             quote = f"{time} {quote}"
         return replace(witness, quote=quote)
 
+    def with_line(event: DiagramEvent) -> DiagramEvent:
+        place = _place_of(event)
+        if place is None or place not in entries:
+            return event
+        return replace(event, quote=_message(entries[place], Witness(place, event.name), keys, of_rule=False))
+
+    if (diagram := finding.diagram) is not None:
+        finding = replace(finding, diagram=replace(diagram, events=tuple(map(with_line, diagram.events))))
     if finding.diagram is not None and is_of_rule(finding):
         labels = {
             one.place: _message(own[one.place], one, keys, of_rule=True) for one in finding.core if one.place in own

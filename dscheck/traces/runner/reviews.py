@@ -106,6 +106,12 @@ OF_DECLARED_EVENTS: "Table[DeclaredCase]" = (
     Review("counted messages", EXCLUSION, UNKNOWN, lambda found, case: case.with_counted_messages(found)),
     # No template captures a node, so a whole file has become one.
     Review("one node", EVERY_CHECK, APPLIED, lambda found, case: case.unless_one_node(found)),
+    # A node restarts, which the spec does not model.
+    Review("restarts", (CONFORMANCE,), REJECTED, lambda found, case: case.unless_spec_lacks_recoveries(found)),
+    # A send may be missing only because no template reads its line. The outcome stays.
+    Review("unread sends", (CONFORMANCE,), REJECTED, lambda found, case: case.with_unread_send(found)),
+    # Two templates may match a line that is meant as one event. The outcome stays.
+    Review("two templates", EVERY_CHECK, REJECTED, lambda found, case: case.with_overlapping_declarations(found)),
     # A slip in a declaration may be the cause. The outcome stays.
     Review("hints", EVERY_CHECK, NOT_ACCEPTED, lambda found, case: case.with_hint(found)),
     # No clock was compared with that of a sender.
@@ -134,6 +140,8 @@ OF_A_RUN: Table[RunCase] = (
     JointReview("misread declarations", run_cases.unless_declarations_are_misread),
     # The lines of tests that ran at the same time may have been mixed.
     JointReview("parallel tests", run_cases.unless_tests_are_parallel),
+    # A correct program of another design is refused too. The outcome stays.
+    JointReview("other designs", run_cases.with_other_designs),
 )
 
 # Step 11. These options do not pass what no check has examined.

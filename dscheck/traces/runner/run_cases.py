@@ -1,14 +1,21 @@
 """What a review of a whole run may consult, and the rows of `reviews.OF_A_RUN`."""
 
+from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from dscheck.traces.events.event import Trace
+from dscheck.traces.finding import OTHER_DESIGN, TraceOutcome
 from dscheck.traces.runner.delimited_runs import among_parallel_tests
 from dscheck.traces.verdict import TraceResult
 
 if TYPE_CHECKING:
     from dscheck.traces.runner.declared_runs import Declarations
     from dscheck.traces.runner.rule_runs import RuleRun
+
+_OTHER_DESIGN = (
+    "The run differs from this design, which is a bug or another design. To check only what the service promises, "
+    "`dscheck examples NAME` copies lock_rules, election_rules, replication_rules or ledger_rules."
+)
 
 
 class RunCase(NamedTuple):
@@ -64,3 +71,11 @@ def unless_tests_are_parallel(result: TraceResult, case: RunCase) -> TraceResult
     if not case.trace.edges.has_parallel_tests:
         return result
     return among_parallel_tests(result)
+
+
+def with_other_designs(result: TraceResult, _: RunCase) -> TraceResult:
+    """Point to the rule files if the only violation is a step that a spec for programs refuses."""
+    rejections = [one for one in result.findings if one.outcome is TraceOutcome.REJECTED]
+    if not rejections or not all(one.data.get(OTHER_DESIGN) for one in rejections):
+        return result
+    return replace(result, notes=(_OTHER_DESIGN, *result.notes))

@@ -82,6 +82,21 @@ TRACEBACK = Input(
     '  File "job.py", line 9, in <module> ;     step() ; KeyError: 3',
     'rule calm: forall e in events: e.level != "ERROR"\n',
 )
+DOES = 'event begins = "{node} begin" as "action=begin"\n'
+BOOTS = 'event boots = "{node} boots" as "action=recover"\n'
+RESTS = 'event rests = "{node} rests" as "action=rest"\n'
+TELLING = """protocol Telling
+message Ok
+process Node[3]:
+    var told: bool = false
+    action tell when not told:
+        told = true
+        send Ok to others
+    action rest when told:
+        told = false
+    on Ok:
+        told = false
+"""
 STEPS = """protocol Steps
 process Worker:
     var phase: 0..3 = 0
@@ -114,6 +129,11 @@ process Worker:
 # By row: an input, its result, and its result without the row.
 VERDICTS = {
     "killed holders": (Input(SILENT_LEADER, LEADS), "unknown: silent leader", "rejected: overlap seen"),
+    "restarts": (
+        Input("w begin ; w boots", DOES + BOOTS, STEPS),
+        "unknown: no recoveries",
+        "rejected: no such name",
+    ),
     "cut operations": (
         Input(
             "@1 node=a kind=ok f=write value=1 ; @2 node=b kind=invoke f=write value=2 ; "
@@ -265,6 +285,9 @@ VERDICTS = {
 EXPLANATIONS = {
     "causal order": Input("node=a role=leader term=2 ; node=c role=leader term=3 ; node=b role=leader term=2"),
     "hints": Input(TWO_LEADERS, LEADS),
+    "unread sends": Input("0 tells 1 ; 0 fails to tell 2 ; 0 rests", RESTS + MESSAGES.partition("\n")[0], TELLING),
+    "two templates": Input("w begin now", DOES + 'event again = "{node} begin now" as "action=begin"', STEPS),
+    "other designs": Input("w begin ; w begin", DOES, STEPS + "check real_programs expect holds\n"),
 }
 
 
@@ -286,7 +309,7 @@ def test_explanation_changes_without_the_row(row, tmp_path, monkeypatch):
     remove(monkeypatch, row)
     without_row = verified(tmp_path, EXPLANATIONS[row])
     assert with_row.outcome == without_row.outcome == "rejected"
-    assert with_row.findings != without_row.findings
+    assert (with_row.findings, with_row.notes) != (without_row.findings, without_row.notes)
 
 
 def test_repeated_check_has_exactly_the_rows_above():

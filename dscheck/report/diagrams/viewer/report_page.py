@@ -184,8 +184,9 @@ def _run_columns(number: int, picture: Figure, layout: Layout) -> str:
         "aria_label": f"Space-time diagram: {picture.title}",
     }
     svg = element("svg", attributes, "\n" + drawing(layout, f"picture-{number}"))
+    markup = _paragraphs if picture.run is None else _reasons
     explanation = "".join(
-        f"<h2>{heading}</h2>\n{''.join(_reasons(reasons))}" for heading, reasons in _sections(picture) if reasons
+        f"<h2>{heading}</h2>\n{''.join(markup(reasons))}" for heading, reasons in _sections(picture) if reasons
     )
     explanation += _fairness(picture.run) if picture.run is not None and picture.run.fairness else ""
     why = f'<div class="why">{explanation}</div>\n' if explanation else ""
@@ -222,7 +223,7 @@ def _cycle_columns(picture: Figure) -> str:
     frame = {"class": "dscheck cycle", "width": cycle.width, "viewBox": f"0 0 {cycle.width:g} {cycle.height:g}"}
     return f"""<div class="viewer">
 <div class="column"><div class="drawing">{element("svg", frame, cycle.drawing())}</div></div>
-<div class="column why"><h2>Why</h2>\n{"".join(_reasons(picture.why))}</div>
+<div class="column why"><h2>Why</h2>\n{"".join(_paragraphs(picture.why))}</div>
 </div>
 """
 
@@ -263,6 +264,11 @@ def _fairness(run: Counterexample) -> str:
     )
     head = "" if run.stops else f"<p>{CYCLE_IS_FAIR}</p>\n"
     return f"<h2>Fairness</h2>\n{head}<ul>{items}</ul>\n"
+
+
+def _paragraphs(reasons: Sequence[Reason]) -> Iterator[str]:
+    """Keep the lines and the indentation with which the rejection of a trace is explained."""
+    return (f"<pre>{escaped(reason.text)}</pre>\n" for reason in reasons)
 
 
 def _reasons(reasons: Sequence[Reason]) -> Iterator[str]:

@@ -22,6 +22,7 @@ from dscheck.traces.conformance.endings.missing_steps import steps_to_final
 from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.explanation import joined, reason_lines, rejected
 from dscheck.traces.conformance.grouping import GroupedSteps
+from dscheck.traces.conformance.matched_run import MatchedRun
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
 from dscheck.traces.conformance.send_causes import (
     describe_step,
@@ -35,7 +36,7 @@ from dscheck.traces.conformance.send_causes import (
 from dscheck.traces.conformance.steps import Process
 from dscheck.traces.event_descriptions import witness
 from dscheck.traces.events.event import Event, Place
-from dscheck.traces.finding import STUCK, TraceFinding, Witness
+from dscheck.traces.finding import MATCHED_RUN, STUCK, TraceFinding, Witness
 
 OPEN = "open"  # in the data of the rejection: what is left undone, the most telling first
 MID_STEP = "mid_step"  # also there: whether the sends of some step are missing
@@ -86,6 +87,7 @@ class StuckRun:
         self._search = search
         self._settling = settling
         self._end = end
+        self._run = MatchedRun(search, grouped, [end])
         self._moves = search.moves
         self._matcher = search.moves.matcher
         self._system = search.moves.matcher.text.system
@@ -128,7 +130,7 @@ class StuckRun:
             if event := self._last_event(process):
                 core.append(witness(event, f"last event of {self._name(process)}"))
             else:
-                lines.append(f"{self._name(process)} has no event")
+                lines.append(self._without_event(process))
         core += [one.witness for one in undone if one.witness]
         if crashed := self._crashes_that_settle():
             lines.append(crash_advice(map(self._node, crashed)))
@@ -140,8 +142,14 @@ class StuckRun:
             "nodes": list(map(self._node, self._concerned)),
             OPEN: [one.text for one in undone],
             MID_STEP: bool(self._owed),
+            MATCHED_RUN: self._run,
         }
         return replace(rejected(STUCK, joined(lines), core, **data), core=tuple(core))
+
+    def _without_event(self, process: Process) -> str:
+        may_crash = any(rule.kind == "crash" and rule.process == process[0] for rule in self._system.rules)
+        assumption = ", and the spec assumes that it is up" if may_crash and process in self._live else ""
+        return f"{self._name(process)} has no event{assumption}"
 
     def _nothing_open(self) -> str:
         inboxes = (channel for (_, receiver), channel in self._matcher.channels.items() if receiver in self._live)

@@ -8,6 +8,7 @@ from dscheck.base.time_units import UNITS
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind, EventMark, TimerSpan
 from dscheck.traces.conformance.constraints import ends_of
 from dscheck.traces.conformance.timed.execution import Execution, Span, length_text
+from dscheck.traces.event_descriptions import natural_order
 
 _AROUND = 3  # moves that are drawn before and after each annotated one
 _MAX_MOVES = 24  # Up to this number, all moves between the annotated ones are drawn.
@@ -20,7 +21,7 @@ def diagram_of(execution: Execution, span: Span, times: Sequence[float], notes: 
     rows = {move: row for row, move in enumerate(moves, start=1)}
     origin = min(times[move] for move in moves)
     shown = [length_text(times[move] - origin) for move in moves]
-    lanes = tuple(sorted({execution.name(execution.actor(move)) for move in moves}))
+    lanes = tuple(natural_order({execution.name(execution.actor(move)) for move in moves}))
     events = tuple(
         _event(execution, move, lanes, rows[move], time, notes.get(move, ""))
         for move, time in zip(moves, shown, strict=True)
