@@ -49,6 +49,8 @@ def compare(seed):
     expected = first_check(text, search="bfs", max_states=MAX_STATES, workers=1)
     if expected.met is None or expected.statistics.states >= MAX_STATES:
         return None
+    if any("separate search" in note for note in expected.notes):  # The limit may have led to a proof by deadlines.
+        expected = first_check(text, search="bfs", workers=1)
     events = ["holds" if expected.met else "violated"]
     threads = threading.active_count()
     # On one worker the scout runs first, and its cutoff comes at once or after a few polls. On two, the lanes race.
