@@ -7,11 +7,11 @@ import pytest
 import dscheck
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import CheckOptions, Limits
-from dscheck.base.source import SourceFile
+from dscheck.base.source import SourceFile, Span
 from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.language.formatting.formatter import format_spec
-from dscheck.language.order_of_ids import why_ordered
+from dscheck.language.order_of_ids import without_order
 from dscheck.model.plans import plans_of
 from dscheck.pipeline import check_text
 from dscheck.semantics.evaluate import scope_of
@@ -122,7 +122,7 @@ AGREE = "invariant agree: len({p.pick for p in Node if p.done}) <= 1"
 def test_a_tie_between_ids_goes_either_way(body):
     assert violated(spec(body, AGREE)) == {"agree"}
     assert violated(spec(body, AGREE, modifier=" ordered")) == set()
-    assert "needs the order" in why_ordered(checked(spec(body, AGREE, modifier=" ordered")), "Node")
+    assert isinstance(without_order(checked(spec(body, AGREE, modifier=" ordered")), "Node"), Span)
 
 
 def function(*lines):
