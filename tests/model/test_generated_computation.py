@@ -31,10 +31,14 @@ def test_protocols_agree_with_the_oracle(seeds):
 
 
 @needs_tlc
-@pytest.mark.parametrize("seeds", slow_blocks(range(75), 5))
+@pytest.mark.parametrize("seeds", slow_blocks(range(100), 5))
 def test_protocols_agree_with_tlc(seeds, tmp_path):
     def is_compared(seed):
         text = random_computation_spec(seed) + "invariant unbreakable: true\ncheck all: expect violates unbreakable\n"
+        if ": 0..4 = 2" in text:
+            # This counter can overflow in one order of IDs only. TLC then has the failure alone, while the search also
+            # evaluates the properties in the permuted state.
+            return False
         is_small = unreduced(text, max_states=400)[0].statistics.complete
         if is_small:
             (tmp_path / str(seed)).mkdir()
