@@ -145,7 +145,18 @@ class _Element(NamedTuple):
 
 @record
 class _Explanation:
-    """Explains the formulas of one system. `reasons` explains a condition, and `_operand` any other value.
+    """Explains the formulas of one system. The methods call each other, following the structure of the formula.
+
+        method       explains                                  example
+        `reasons`    why a condition is true or false          `a and b`, by `b`
+        `_operands`  the values below a line                   `x + 1 < y`, by `x + 1` and `y`
+        `_operand`   one of those values, with its own line    `x + 1 = 3`, and below it `x = 2`
+        `_call`      an inlined function, under its call       `votes(p) = 2`, and below it the body
+        `_parameter` a name in such a body, by its argument    `p = Node[0]`
+
+    An expression with `span.calls` is the whole of an inlined function. It may have any form, so that case comes
+    first. A `Let` named `COMPUTED` marks the result of an algorithm, such as a sort, which is explained by its
+    `_inputs` instead of its steps. The variables behind a count or a quantifier are only named, in `Node.variables`.
 
     Attributes:
         given: A lazy explanation for each name bound by `Let`, such as a function parameter.
@@ -339,6 +350,7 @@ class _Explanation:
             return "left" if first < second else "right"
         if operator in {"==", "!="}:
             return "neither"
+        # The sides are equal, so the small one is that whose growth would change the result.
         return "left" if operator in {"<=", ">"} else "right"
 
     def _operand(self, expression: Expression, scope: EvaluationScope) -> Iterator[Node]:

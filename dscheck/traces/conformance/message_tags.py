@@ -13,9 +13,11 @@ overtaken `a`. The search therefore keeps *tags* beside each state, which say wh
 
 A step of the spec comes before the events that record its sends, so a new message first gets a `Mark`. The send event
 replaces that with a *ticket*, which stands for its id. An event's `Link` has its tickets; see `message_links`.
+There is one for each receiver, so a broadcast has several, and a delivery has at most one.
 
 A log may lack a send, so that a delivery has an *orphan* id, and no ticket. Such a delivery can consume any message
-whose send has no id. All deliveries of one orphan id must get the same content.
+whose send has no id. All deliveries of one orphan id must get the same content. If there are several, `Link.repeats`
+is their common name, which serves as the tag of that content.
 
 Tags follow their messages through deliveries, losses, duplications and crashes. If a step may have affected any of
 several equal messages, it has one result for each choice.
@@ -52,7 +54,11 @@ _Tag = Mark | Ticket | _HasId
 
 
 class _Entry(NamedTuple):
-    """A message and its tags. Its content omits the ghost fields, which change in flight."""
+    """A message and its tags.
+
+    A message is a tuple of its kind, its declared fields, and any *ghost fields*, in which the lowering keeps its
+    causal past. Those change in flight, so the `content` is only the part before them.
+    """
 
     content: Value
     tags: frozenset[_Tag]
@@ -183,18 +189,20 @@ class MessageTags:
         entries = self._entries(table, place, before)
         positions = self._positions(entries, place, content, note, step, before)
         is_redelivered = self._rules[step.rule].fault_variant == "repeat"
-        copies_left = 2 if kind == "duplicated" else int(is_redelivered)
+        copies_left = 2 if kind == "duplicated" else int(is_redelivered)  # The others remove the message.
 
         for at in {entries[at].tags: at for at in positions}.values():  # Equal tags are the same choice.
             entry = entries[at]
             if delivery is not None and not self._may_consume(delivery, content, entry.tags):
                 continue
             after = {**table, place: entries[:at] + (entry,) * copies_left + entries[at + 1 :]}
-            if delivery is not None and not delivery.tickets and content[0] not in self._persistent_kinds:
+            is_orphan = delivery is not None and not delivery.tickets
+            if is_orphan and content[0] not in self._persistent_kinds:  # Its send event may come, but without an id.
                 taken = _Place(place.sender, place.receiver, _Store.TAKEN_BY_ORPHAN)
                 after[taken] = (*table.get(taken, ()), entry)
             yield after
 
+        # A bag has no entries for its untagged messages, so the loop above has not tried those.
         needs_ticket = delivery is not None and delivery.tickets
         if not needs_ticket and place.store is _Store.BAG:
             equal_messages = sum(one[: len(content)] == content for one in before[self._slots[place]])
@@ -335,6 +343,7 @@ def _reads_channel(rule: Rule) -> bool:
     if rule.kind not in ("arrival", "discard") or rule.handles_persistent or rule.fault_variant == "lie":
         return False
     messages = rule.parameters[2].over  # The first two parameters are the ends of the message.
+    # The message is any of a bag, or the front of a queue.
     return isinstance(messages, Read) or (isinstance(messages, Apply) and messages.operator == "front")
 
 

@@ -237,7 +237,7 @@ class TimestampParser:
         return self._add_to_clock(date, node)
 
     def _on_reference_day(self, value: Any) -> Timestamp | None:
-        """Salvage a date whose day cannot be read, unless the log began with timestamps that can."""
+        """Count a date like `03/04/25 10:00` from the first such day, unless the log began with readable timestamps."""
         began_with_unread_day = self._style == "dates" and self._reference_day.day
         if self.defaults.layout or not (self._style is None or began_with_unread_day):
             return None

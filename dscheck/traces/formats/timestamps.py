@@ -174,7 +174,8 @@ def _parse_date(text: str, zone: str | None, year: int | None) -> Timestamp | No
         hour = hour % _NOON + (_NOON if half[0] in "Pp" else 0)
     is_rewritten_klog = form is KLOG_FORM and text[0].isalpha() and parts["zone"] == "Z"
     if zone is None and is_rewritten_klog:
-        # klog names no zone. A mapping writes a date in UTC like this, to compare it with those of klog.
+        # A mapping has rewritten a date in UTC in the form of klog, to compare it with klog's own. Those name no zone,
+        # so this one needs their scale.
         parts["zone"] = None
     month = parts.get("month")
     period = 0
@@ -296,7 +297,7 @@ def with_finer_time(date: str, time_of_day: str) -> str:
     # Zones differ by multiples of `ZONE_STEP`, so the remainder is the time that the line took to reach syslog.
     delay = (outer.time - inner.time + MAX_LEAD) % ZONE_STEP - MAX_LEAD
     seconds, nanoseconds = divmod(outer.time - delay, SECOND)
-    fraction = f".{nanoseconds:09}"[: len(str(SECOND // inner.resolution))]
+    fraction = f".{nanoseconds:09}"[: len(str(SECOND // inner.resolution))]  # with as many digits as the service wrote
     layout = {0: "%Y-%m-%d %H:%M:%S", YEAR: "%m-%d %H:%M:%S", DAY: "%H:%M:%S"}[outer.period]
     zone = "Z" if outer.scale.startswith(UTC) else ""
     return f"{_EPOCH + timedelta(seconds=seconds):{layout}}{fraction}{zone}"

@@ -124,7 +124,7 @@ class Neighbourhood:
             return end
         # In a totally ordered group, the last of those members vouches for the others. Elsewhere, fall back on the
         # position below which all events of the log precede this one.
-        last = self._members[end - 1]
+        last = self._members[end - 1]  # It is arbitrary if there are none, but the fallback then finds none either.
         is_doubtful = ~(self._is_totally_ordered[groups] & known_before(log, last, first_twins))
         safe_end = log.column(Order.END_OF_PAST)[first_twins[is_doubtful]]
         end[is_doubtful] = self._index_from(groups[is_doubtful], safe_end)

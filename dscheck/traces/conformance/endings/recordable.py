@@ -16,7 +16,8 @@ lacks, and its deadlock would pass. So the user's *declarations* decide: the tem
 
 *Declared* thus means that a line would be read if the program printed it, and *recorded* that this trace has one.
 `declarations` works out what each declaration covers. A *rule* is a guarded step of the spec, identified by its index,
-and a *process set* is a `process` of the spec with all its instances.
+and a *process set* is a `process` of the spec with all its instances. A *bare hold* declares `hold=true` or
+`hold=false`, without naming the action that takes or releases the lock.
 """
 
 from collections import defaultdict

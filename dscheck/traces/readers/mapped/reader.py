@@ -11,6 +11,10 @@ events with *native* fields, such as `node`, `role` and `ts`. Three lazy stages 
 A mapping file may replace any of these guesses by rules. The stages share a `FileContext`, where they count the lines
 that they skip, and record *doubts*: reasons why an event may have been missed or misread, which prevent an acceptance.
 `MappedReader` connects the stages, and assembles the trace from what they have found.
+
+Some doubts can be *settled* only after the last record. In a Compose log, `cache-1 | became leader` has no field, and
+is a reason for doubt only if `cache` turns out to be a service with events. If that depends on the other files of the
+run, the trace carries the doubt to them: in `claims`, or in a *quiet source*, a container or file without events.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -117,17 +121,18 @@ class MappedReader:
         context = self._context
         events = self._events(records, format_name)
 
-        # Settle the doubts that depend on the whole file.
+        # Settle the doubts that depend on the whole file. Of those with one cause, the report quotes the first.
         self.skipped.settle()
         service = service_of_file(context.file, context.options.run.files)
-        unrelated = unrelated_containers(self.skipped, context.node_logs, events)
+        unrelated = unrelated_containers(self.skipped, context.node_logs, events)  # of the services without events
         quiet_sources = settle_prose(self.skipped, context.file, self._quiet_sources(events, service), unrelated)
         if not (events or context.options.part.may_lack_events):
             self._report_no_events()
         for problem in mapping_doubts(self.mapping):
             self.skipped.doubt(0, problem, Cause.SETUP)
-        leader_claims = context.guards.settle_claims(self._nodes.key, unrelated)
+        leader_claims = context.guards.settle_claims(self._nodes.key, unrelated)  # Another file may confirm them.
 
+        # Add what the reviews of a verdict need besides the events. `Trace` describes each attribute.
         trace, facts = self._ordered_trace(events, format_name, why)
         logs_of = context.node_logs.of_matched if context.has_own_pattern else context.node_logs.of
         has_mentions = self.mapping.detect or self.mapping.mentions
@@ -236,7 +241,11 @@ class MappedReader:
                 self.skipped.doubt(place.line, problem, Cause.ORDER)
 
     def _header(self, defaults: TraceHeader) -> TraceHeader:
-        """Apply the `header.` rules of the mapping."""
+        """Apply the `header.` rules of the mapping, which override whatever is known so far.
+
+        The header is needed three times, each time with more `defaults`: for its order while the events are built, for
+        its nodes once the unit of time is known, and as a whole once the events have their final names.
+        """
         return self.mapping.header(defaults, self._translator.header_record, self._context.options.order)
 
     def _completed_header(self, declared: TraceHeader, events: Sequence[Event], timing: Timing) -> TraceHeader:
@@ -267,6 +276,7 @@ class MappedReader:
         context = self._context
         options = context.options
         nodes = self._nodes
+        # The lines that are no events still show when the file was written.
         skipped_times = self._translator.selector.skipped_times if options.run.among_others else []
         parsed = (parse_time(str(time), options.times) for time in skipped_times)
         origins = replace(
@@ -285,7 +295,8 @@ class MappedReader:
             origins = replace(origins, guessed_nodes=dict.fromkeys(nodes_in(events), nodes.key))
         file_node = self._translator.file_node
         maps_file_name = FILE in self.mapping.source_paths
-        if nodes.key == FILE or maps_file_name or file_node in nodes.named:
+        is_named_after_file = nodes.key == FILE or maps_file_name or file_node in nodes.named
+        if is_named_after_file:
             origins = replace(origins, file_node=file_node, file_names=((context.file, file_node, maps_file_name),))
         may_skip_lines = context.is_service_log or context.is_known_system or self.skipped.permitted
         if may_skip_lines:
