@@ -50,10 +50,10 @@ PICTURES = {
         (0, 1, 0),
     ),
     "worksheet": from_spec("lamport_worksheet", "sheet"),
-    "overtaken_request": from_spec("lamport_mutex", "reordered", 2),
+    "overtaken_request": from_spec("lamport_mutex", "reordered"),
     "two_leaders": from_spec("bully", "early_timeout"),
     "late_write": from_spec("chubby_lease", "unfenced", 2),
-    "in_doubt": from_spec("two_phase_commit", "blocking", 2),
+    "in_doubt": from_spec("two_phase_commit", "blocking"),
     "one_of_three": Recipe(
         ("check page.dsc --check one_of_three_lies --format json -o saved.json", "report saved.json --format svg"),
         (0, 0),

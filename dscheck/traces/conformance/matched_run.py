@@ -42,7 +42,7 @@ class _Move(NamedTuple):
     before: Explanation
     after: Explanation
     step: RecordedStep | None
-    index: int | None
+    position: int | None
 
 
 class MatchedRun:
