@@ -113,6 +113,7 @@ def explain(lark: Lark, error: UnexpectedToken | ParseError, text: str, chunk: C
     at = _start(error, chunk)
     sign = (
         _diagnose_option(text, chunk, at)
+        or _diagnose_escaped_quote(text, chunk, at)
         or diagnose_omitted_feature(text, at)
         or _diagnose_temporal_chain(text, chunk, at)
         or _diagnose_operator(lark, text, chunk, at)
@@ -149,6 +150,15 @@ def _diagnose_option(text: str, chunk: Chunk, at: int) -> Diagnostic | None:
     if option[1] in OPTIONS[chunk.word] or before.count("(") > before.count(")"):
         return None
     return unknown_option(chunk.word, option[1], Span(*option.span(1)))
+
+
+def _diagnose_escaped_quote(text: str, chunk: Chunk, at: int) -> Diagnostic | None:
+    """Diagnose a backslash before a quote in the template of an event."""
+    escape = text.find('\\"', chunk.span.start, at)
+    if chunk.word not in ("event", "optional") or escape < 0:
+        return None
+    remedy = "write `'`, which matches a single or a double quote"
+    return Diagnostic("DS0102", '`\\"` is not allowed here', Span(escape, escape + 2), "ends the template", help=remedy)
 
 
 def _diagnose_temporal_chain(text: str, chunk: Chunk, at: int) -> Diagnostic | None:

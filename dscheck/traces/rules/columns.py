@@ -311,6 +311,8 @@ class Log:
         codes = self.codes(over, name)
         if name == NODE or (over, name) in self.aliases:  # As a number, `node3` is 3.
             names = {self.values.texts[code] for code in used_codes(codes).tolist()}
+            if name != NODE:  # A number that stands for no node has kept its spelling.
+                names = {text for text in names if not text.isdecimal()}
             replacements = {self.values[node]: self.values[number] for node, number in numbers_of(names).items()}
             if replacements:
                 table = np.arange(len(self.values.texts))

@@ -75,14 +75,14 @@ def message_of(entry: LogEntry) -> str:
     return message[:end] if end or is_record else message
 
 
-def nearest_template(text: str, lines: Iterable[str]) -> str:
+def nearest_template(text: str, lines: Iterable[str], min_similarity: float = _MIN_SIMILARITY) -> str:
     """Return the template of the line that is most similar to a template, or an empty string if none is similar."""
     templates = {}
     for line in lines:
         with suppress(DamagedLine):
             template = masked(message_of(entry_of_text(line)))
             templates[template.lower()] = template
-    return templates.get(closest(HOLE.sub("{_}", text).lower(), templates, _MIN_SIMILARITY), "")
+    return templates.get(closest(HOLE.sub("{_}", text).lower(), templates, min_similarity), "")
 
 
 def listing(paths: Iterable[str], form: str | None, options: ReadOptions) -> list[Listed]:

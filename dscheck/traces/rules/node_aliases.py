@@ -5,6 +5,7 @@ fail, or pass, for no reason in the run. Such a field is therefore respelled as 
 not, since the server `1` and `client1` may well be two nodes; their mismatch is only reported.
 """
 
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
 
 from dscheck.language.rules.terms import Field, Operation, Term, Value
@@ -16,15 +17,31 @@ Texts = Callable[[str, str], Collection[str]]  # the distinct values of a column
 
 
 def aliases_of(terms: Sequence[Term], texts: Texts) -> dict[Column, dict[str, str]]:
-    """Return, for each field that is compared with a node, the node that each differently spelled value stands for."""
+    """Return, for each field that is compared with a node, the node that each differently spelled value stands for.
+
+    Fields that are compared with each other are respelled alike, so that equal values stay equal.
+    """
     literals = {_column(field) for field, other in _equalities(terms) if _is_string(other)}
-    nodes: dict[Column, set[str]] = {}
+    compared_nodes: defaultdict[Column, set[Column]] = defaultdict(set)
+    groups: dict[Column, frozenset[Column]] = {}
     for field, other in _equalities(terms):
-        if field.name != NODE and _is_node(other) and _column(field) not in literals:
-            assert isinstance(other, Field)
-            nodes.setdefault(_column(field), set()).update(texts(*_column(other)))
-    found = {column: _respelled(texts(*column), own) for column, own in nodes.items()}
-    return {column: aliases for column, aliases in found.items() if aliases}
+        if field.name == NODE or not isinstance(other, Field):
+            continue
+        columns = [_column(field)]
+        if other.name == NODE:
+            compared_nodes[_column(field)].add(_column(other))
+        else:
+            columns.append(_column(other))
+        group = frozenset(columns).union(*(groups.get(column, ()) for column in columns))
+        groups.update(dict.fromkeys(group, group))
+    found: dict[Column, dict[str, str]] = {}
+    for group in set(groups.values()):
+        nodes = {node for column in group for other in compared_nodes[column] for node in texts(*other)}
+        if not nodes or group & literals:
+            continue
+        if aliases := _respelled({value for column in group for value in texts(*column)}, nodes):
+            found.update(dict.fromkeys(group, aliases))
+    return found
 
 
 def mismatch_of(terms: Sequence[Term], texts: Texts) -> str:

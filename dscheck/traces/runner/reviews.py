@@ -132,6 +132,8 @@ OF_A_RUN: Table[RunCase] = (
     JointReview("uncaught exception", run_cases.with_uncaught_exception),
     # A typo in an optional template hides its lines from every check. An acceptance gets a warning.
     JointReview("mistyped templates", run_cases.with_mistyped_templates),
+    # A `--set` under a wrong name leaves a demand switched off. An acceptance gets a warning.
+    JointReview("unused overrides", run_cases.with_unused_overrides),
     # The declarations give no check anything to examine.
     JointReview("nothing declared", run_cases.unless_nothing_is_declared),
     # A rejection may rest on a guess at which node owns an entry of a vector clock.

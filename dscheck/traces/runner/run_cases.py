@@ -45,6 +45,13 @@ def with_mistyped_templates(result: TraceResult, case: RunCase) -> TraceResult:
     return case.rules.with_typo_warnings(result, case.trace)
 
 
+def with_unused_overrides(result: TraceResult, case: RunCase) -> TraceResult:
+    """Warn of a `--set` that names no constant."""
+    if case.rules is None:
+        return result
+    return case.rules.with_override_warnings(result)
+
+
 def unless_nothing_is_declared(result: TraceResult, case: RunCase) -> TraceResult:
     """Add an unknown finding if no check applies to the declared events."""
     if case.declarations is None:

@@ -168,3 +168,9 @@ def test_new_runs_of_the_program_have_the_same_verdicts(tmp_path, problem):
         command = [sys.executable, LOGS / "cluster.py", problem, *flags]
         (tmp_path / f"{name}.log").write_bytes(subprocess.check_output(command, timeout=60))
     assert_only_the_bug_is_rejected(problem, tmp_path / "healthy.log", tmp_path / "faulty.log")
+
+
+def test_lock_rules_without_their_fields_do_not_pass(tmp_path):
+    rules = tmp_path / "rules.dsc"
+    rules.write_text(re.sub(r' as "lock=.*', "", rules_of("lock").read_text("utf-8")), "utf-8")
+    assert rejecting(dscheck.verify(LOGS / "lock_healthy.log", rules=rules, finished=True)) == "declared"

@@ -164,3 +164,64 @@ def test_nodes_that_are_named_in_two_ways_are_reported(tmp_path):
     assert (found.outcome, found.kind) == ("unknown", "node names")
     found = finding(tmp_path, log, FOLLOWS + "rule r: forall v in view: not exists u in up: u.node == v.node\n")
     assert [warning.kind for warning in found.warnings] == ["node names"]
+
+
+JOBS = """event send = "{node} sends to {to}"
+event ack = "{node} has an ack from {by}"
+rule r: %s
+rule not_self: forall s in send: s.to != s.node
+"""
+
+
+@pytest.mark.parametrize(
+    ("formula", "outcome"),
+    [
+        ("forall s in send: exists a in ack: a.by == s.to", "accepted"),
+        ("forall s in send: s.to == 3 or not exists a in ack: a.by == s.to", "rejected"),
+        ("forall s in send: s.to < 4", "accepted"),
+    ],
+)
+def test_alias_changes_no_other_comparison(tmp_path, formula, outcome):
+    log = "n1 sends to 2 ; n1 has an ack from 2 ; n2 sends to 3 ; n2 has an ack from 3"
+    assert finding(tmp_path, log, JOBS % formula).outcome == outcome
+
+
+def test_field_keeps_its_spelling_if_its_partner_is_compared_with_a_string(tmp_path):
+    rules = JOBS % 'exists a in ack: a.by == "n2" or (exists s in send: s.to == a.by and s.to == s.node)'
+    assert finding(tmp_path, "n2 sends to 2 ; n2 has an ack from 2", rules).outcome == "rejected"
+
+
+@pytest.mark.second_tier
+def test_override_of_a_spec_spares_a_namesake_of_another_type(tmp_path):
+    (tmp_path / "spec.dsc").write_text(SPEC, "utf-8")
+    rules = 'const N = 5s\nevent ask = "{node} asks" as "action=ask"\nrule r: forall q in ask: elapsed(q) < N\n'
+    report = verified(tmp_path, "@1 n1 asks ; @2 n2 asks", rules, spec=tmp_path / "spec.dsc", constants={"N": 2})
+    assert report.outcome == "accepted", str(report)
+
+
+@pytest.mark.parametrize(
+    ("template", "line", "warns"),
+    [
+        ("Killed node {victim}", "*** killing node 4 ***", True),
+        ("{node} steps down", "n1 is stepping down now", True),
+        ("{node} became leader in term {term}", "n1 became LEADER for term 2 with 3 votes", True),
+        ("{node} becames leader", "n1 became LEADER for term 2 with 3 votes", False),
+        ("killed node {victim}", "started node 4", False),
+        ("errors {count}", "there was no error 4 to report", False),
+    ],
+)
+def test_optional_template_that_nearly_matches_gets_a_warning(tmp_path, template, line, warns):
+    events = f'event up = "{{node}} joins"\nevent won = "{{node}} became LEADER"\noptional event rare = "{template}"\n'
+    log = f"n1 joins ; n2 became LEADER ; {line}"
+    found = finding(tmp_path, log, events + "rule r: len(rare) < len(up) + len(won)\n")
+    assert [warning.kind for warning in found.warnings] == ["mistyped template"] * warns
+
+
+def test_log_without_timestamps_assumes_nothing_about_clocks(tmp_path):
+    rules = FOLLOWS + "rule r: forall v in view: exists u in up: u.ts == none or v.ts - u.ts < 1s\n"
+    assert "clocks" not in str(verified(tmp_path, "n1 is up ; n2 follows n1", rules))
+
+
+def test_escaped_quote_in_a_template_gets_a_remedy(tmp_path):
+    report = verified(tmp_path, 'n1 got "x"', 'event got = "{node} got \\"{value}\\""\nrule r: len(got) > 0\n')
+    assert "write `'`" in str(report)

@@ -245,6 +245,16 @@ VERDICTS = {
         "accepted: warning of mistyped template",
         "accepted",
     ),
+    "unused overrides": (
+        Input(
+            "@1 job 1 ends",
+            'const MOST = 1\nevent end = "job {id} ends"\nrule few: len(end) <= MOST\n',
+            "",
+            {"constants": {"N": 3}},
+        ),
+        "accepted: warning of unused constant",
+        "accepted",
+    ),
     "nothing declared": (
         Input("@1 a steps ; @2 b steps", 'event steps = "{node} steps" as "action=step"\n'),
         "unknown: missing field",
