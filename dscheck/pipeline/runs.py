@@ -2,9 +2,11 @@
 
 from collections import deque
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from functools import cached_property, partial
 from typing import TYPE_CHECKING
 
+from dscheck.base.limits import LimitReached
 from dscheck.model.constraints import constrained
 from dscheck.model.system import System
 from dscheck.pipeline.lowering import lower_without_drift
@@ -38,6 +40,18 @@ class CheckRuns:
         from dscheck.explanations.shortening import Shrinker
 
         return Shrinker(constrained(self._check.system))
+
+    def is_possible(self, violation: Violation) -> bool:
+        """See `RunEditor`."""
+        system = self._check.system
+        if system.timing is None:
+            return True
+        from dscheck.verdicts.timed_runs import doubt_about_fairness, has_times, is_maximal
+
+        with suppress(LimitReached), self._check.finding_times():
+            if has_times(system, violation) and not doubt_about_fairness(system, violation):
+                return violation.loop is None or is_maximal(system, violation)
+        return False
 
     def confirmed(self, found: Exploration, search: Callable[[System], Exploration]) -> Exploration:
         """See `RunEditor`."""

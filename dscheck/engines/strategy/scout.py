@@ -57,7 +57,10 @@ _NO_PROGRESS = Progress(states=0, transitions=0, queue=0, depth=0, seconds=0, me
 
 
 class RunEditor(Protocol):
-    """The work on the scout's runs that needs the layers above the engines. The scout's thread calls it."""
+    """The work on the scout's runs that needs the layers above the engines. One thread at a time calls it."""
+
+    def is_possible(self, violation: Violation) -> bool:
+        """Return whether a run is known to be possible in real time, without any further search."""
 
     def confirmed(self, found: Exploration, search: Callable[[System], Exploration]) -> Exploration:
         """Keep only the runs that are possible in real time. `search` looks for others in a variant of the system."""
@@ -172,7 +175,7 @@ class Scout:
         if not self.has_found:
             if self._guide.is_exhausted:
                 self._notes.append("guided search ran out of states, so breadth-first search decided the result")
-            return self._problem is None and not self._has_reached_limit
+            return self._problem is None and (self._result is None or not self._has_reached_limit)
         assert self._result is not None
         # No lasso is claimed to be shortest, so a search without a cutoff would only delay it.
         return self._has_cutoff or any(violation.loop is None for violation in self._decisive_runs(self._result))
@@ -246,9 +249,17 @@ class Scout:
             assert runs is not None
             result = runs
         else:
-            result = lane if runs is None else with_findings(lane, runs)
+            result = lane if runs is None else with_findings(self._without_impossible_rivals(lane, runs), runs)
         result = replace(with_notes(result, *self._notes), end=interrupted or result.end)
         return with_notes(result, _CUT_OFF) if result.end is SearchEnd.CUTOFF else result
+
+    def _without_impossible_rivals(self, lane: Exploration, runs: Exploration) -> Exploration:
+        """Drop the lane's runs that would displace a confirmed one, but have no real times: a cycle may stop time."""
+        if self._editor is None:
+            return lane
+        rivals = lane.violations.keys() & {run.property for run in self._decisive_runs(runs)}
+        impossible = {name for name in rivals if not self._editor.is_possible(lane.violations[name])}
+        return replace(lane, violations={name: run for name, run in lane.violations.items() if name not in impossible})
 
     # --- in the scout's thread ---
 

@@ -16,11 +16,13 @@ from dscheck.engines import registry
 from dscheck.engines.checkpoints import saved_states
 from dscheck.engines.merging import only_runs
 from dscheck.engines.native.guided import exploration
+from dscheck.engines.native.liveness import LivenessChecker
 from dscheck.engines.reductions.symmetry import SymmetryReduction
 from dscheck.engines.request import Request
 from dscheck.engines.strategy import explore_system, scout, shares
 from dscheck.pipeline import check_text
 from dscheck.results.verdict import Outcome
+from dscheck.verdicts.running_check import RunningCheck
 from tests.support.fixtures.lanes import DEEP, SMALL, TIMER, early_lassos, fake_clock, with_needle
 from tests.support.fixtures.manual import ROOT
 from tests.support.oracles.agreement import system_of
@@ -261,6 +263,66 @@ def test_a_lasso_without_real_times_does_not_end_the_other_lane():
     assert not scouts[0].has_found
 
 
+def check_with_unfinished_lane(spec, end, monkeypatch):
+    """Run a check whose breadth-first lane ends for this reason, after the scout and with all its own runs."""
+
+    def unfinished(check, recorder):
+        if check.scout is None or check.scout._thread is not None:
+            pytest.fail("the check searches again")
+        check.scout.watch()
+        assert check.scout.has_found
+        return replace(explore_system(check.system, reduce="none"), end=end)
+
+    monkeypatch.setattr("dscheck.pipeline.lanes._search", unfinished)
+    monkeypatch.setattr(RunningCheck, "search_again", lambda check, _: unfinished(check, None))
+    monkeypatch.setattr(scout, "SCOUT_RETRY_STATES", 0)
+    with early_lassos(), fake_clock():
+        return run("expect holds", spec, reduce="none")
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("end", [SearchEnd.INTERRUPTED, SearchEnd.TIMEOUT, SearchEnd.CUTOFF])
+def test_a_cycle_that_stops_time_does_not_displace_the_run_of_the_scout(end, monkeypatch):
+    spin = (ROOT / "tests/cases/clocks/spin.dsc").read_text("utf-8").partition("\ncheck ")[0]
+    spec = spin.replace("issues: Generator.issued", "issues: Generator.issued and Climber.height < 5")
+    climber = "process Climber:\n    var height: 0..5 = 0\n    action climb when height < 5: height += 1\n"
+    assert check_with_unfinished_lane(f"{spec}\n{climber}", end, monkeypatch).met is False
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("timer", ["", TIMER], ids=["untimed", "timed"])
+def test_a_shorter_run_of_an_unfinished_lane_is_reported(timer, monkeypatch):
+    spec = with_needle(4).replace("action climb", "action climb when height < 20").partition("invariant sane")[0]
+    spec = spec.replace("digit: 0..9", "digit: 0..5").replace("d in 0..9", "d in 0..5").replace("% 9", "% 5")
+    result = check_with_unfinished_lane(f"{spec}final: true\n{timer}", SearchEnd.CUTOFF, monkeypatch)
+    assert result.counterexamples[0].length == 4
+
+
+def test_breadth_first_search_follows_a_scout_that_gives_up_while_it_confirms_a_run():
+    def confirmed(found, search):
+        lanes._has_reached_limit = True  # as in a search for another run
+        raise MemoryError
+
+    system = system_of(TINY)
+    request = Request(system, "auto", Limits(), "low".__eq__, None, NativeOptions(), time.monotonic())
+    lanes = scout.Scout(request, SearchMode("guided"), "none", SimpleNamespace(confirmed=confirmed))
+    assert "low" in lanes.run_with(lambda: explore_system(system)).violations
+
+
+@pytest.mark.second_tier
+def test_a_sweep_decides_the_other_cells_after_a_cutoff(tmp_path):
+    def cells(**options):
+        rows = dscheck.sweep(path, workers=1, timeout=None, **options).tables[0].rows
+        return [[(cell.name, cell.outcome) for cell in row.properties] for row in rows]
+
+    path = tmp_path / "tiny.dsc"
+    path.write_text(f"{TINY}invariant lower: Counter.n < 2\neventually top: Counter.n > 3\n", "utf-8")
+    with early_lassos(), fake_clock() as scouts:
+        actual = cells()
+    assert any(one._is_cut_off for one in scouts)
+    assert actual == cells(search="bfs")
+
+
 def test_the_scout_never_falls_back_to_python(monkeypatch):
     def refusing(*_):
         raise Refused("planted")
@@ -370,6 +432,20 @@ def test_a_finished_lane_interrupts_a_scout_that_does_not_poll(monkeypatch):
     with fake_clock(patience=0):
         lanes = scout_of(TINY, "sane", SearchMode())
         assert lanes.run_with(lambda: (lanes.watch(), has_begun.wait(), complete)[2]) == complete
+
+
+def test_the_model_cannot_be_halted_while_a_lasso_is_reconstructed(monkeypatch):
+    def recording(checker, *arguments):
+        if guide := checker.supervisor._guide:
+            halts.append(guide.halt)
+        check(checker, *arguments)
+
+    halts = []
+    check = LivenessChecker.check
+    monkeypatch.setattr(LivenessChecker, "check", recording)
+    with early_lassos(), fake_clock():
+        assert run("only = top expect violates top", f"{SMALL}eventually top: Climber.height > 41\n").met
+    assert set(halts) == {None}
 
 
 def test_verbose_lists_the_searches():

@@ -68,6 +68,9 @@ class DeepRuns:
         ):
             if end := guided.advance_within_limits(pursuit.states, self._supervisor, self._guide):
                 raise LimitReached(end)
+            # A halted model takes no steps, so a lasso could not be reconstructed. The poll notices an earlier halt.
+            self._guide.halt = None
+            job.request.poll_watch()
             self._check_visited(job, guided, results)
 
     def _check_visited(self, job: SearchJob, guided: GuidedSearch, results: PartialResults) -> None:
