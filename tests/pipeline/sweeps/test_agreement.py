@@ -2,6 +2,8 @@
 
 import shutil
 from collections import Counter
+from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -9,16 +11,28 @@ import pytest
 import dscheck
 from dscheck.pipeline import check_names
 from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.generators.protocols.context import Features
 from tests.support.generators.protocols.specs import random_liveness_spec, random_markov_spec, random_spec
 from tests.support.generators.protocols.timed import random_timed_spec
 from tests.support.oracles.sweep_cells import compare_cells
 
 SPECS = Path(__file__).parents[3] / "specs"
-GENERATORS = (random_spec, random_liveness_spec, random_spec, random_timed_spec, random_markov_spec)
+# Each cell is compiled three times, so the specs are small. The sweep itself adds the faults.
+PLAIN = Features(collections=False, depth=1)
+TIMERS = Features(collections=False, failing=False, timers=True, faults=True, assumptions=True, depth=1)
+UNTIMED = (
+    partial(random_spec, features=PLAIN),
+    partial(random_liveness_spec, features=TIMERS),
+    partial(random_spec, features=TIMERS),
+    partial(random_markov_spec, features=replace(PLAIN, chance=True)),
+    partial(random_spec, features=replace(PLAIN, failing=False, links=True)),
+)
+COSTLY = (random_timed_spec, partial(random_spec, features=replace(PLAIN, quorums=True)))
+GENERATORS = UNTIMED * 4 + COSTLY
 
 
 @pytest.mark.parametrize(
-    "seeds", [pytest.param(range(1, 3), id="few", marks=pytest.mark.second_tier), *slow_blocks(range(5, 305), 10)]
+    "seeds", [pytest.param((0, 3, 4), id="few", marks=pytest.mark.second_tier), *slow_blocks(range(5, 305), 12)]
 )
 def test_cells_of_generated_specs_agree_with_checks(seeds, tmp_path):
     counts = Counter()
