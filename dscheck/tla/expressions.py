@@ -84,6 +84,8 @@ def stored(scope: ExportScope, node: syntax.Expression, domain: Domain) -> Value
 
 def _translate(scope: ExportScope, node: syntax.Expression) -> Value:
     if core := scope.tables.core.get(id(node)):
+        if isinstance(core, syntax.LetBlock):  # `sorted` or a key, whose names are used in nested loops
+            return _let_block(scope, core.values, core.result, is_eager=True)
         return translate(scope, core)
     match node:
         case syntax.Number(number):
@@ -152,8 +154,13 @@ def _translate(scope: ExportScope, node: syntax.Expression) -> Value:
             raise AssertionError(f"the type checker allows no {type(node).__name__} here")
 
 
-def _let_block(scope: ExportScope, values: Sequence[syntax.LocalValue], result: syntax.Expression) -> Value:
-    """Translate the `let` lines of a function. A `LET` is lazy, but the hazards of an unused value still count."""
+def _let_block(
+    scope: ExportScope, values: Sequence[syntax.LocalValue], result: syntax.Expression, *, is_eager: bool = False
+) -> Value:
+    """Translate the `let` lines of a function. A `LET` is lazy, but the hazards of an unused value still count.
+
+    TLC may evaluate a `LET` again at each use. With `is_eager`, a bound variable holds the value instead.
+    """
     if not values:
         return translate(scope, result)
     first, *rest = values
@@ -161,13 +168,19 @@ def _let_block(scope: ExportScope, values: Sequence[syntax.LocalValue], result: 
     if scope.primed:
         value = replace(value, argument=(scope, first.value))
     if value.text.isidentifier() or value.text.isdecimal():  # `_entry` recognises `self` by its text.
-        return _let_block(scope.bind(first.name.name, value), rest, result)
+        return _let_block(scope.bind(first.name.name, value), rest, result, is_eager=is_eager)
     name = scope.fresh(first.name.name, value.text)
     inner = scope.assuming().reserving(value.text).bind(first.name.name, replace(value, text=name))
-    body = _let_block(inner, rest, result)
+    body = _let_block(inner, rest, result, is_eager=is_eager)
 
     def defined(text: str) -> str:
-        return f"(LET {name} == {value.text} IN {text})" if name in tla.names_in(text) else text
+        if name not in tla.names_in(text):
+            return text
+        return (
+            f"Only({tla.image(name, f'{{{value.text}}}', text)})"
+            if is_eager
+            else f"(LET {name} == {value.text} IN {text})"
+        )
 
     if inner.hazards:
         scope.add(Hazard(defined(fails(inner.hazards)), defined(failure_kinds(inner.hazards))))

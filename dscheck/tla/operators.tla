@@ -3,6 +3,8 @@ When(condition) == condition = TRUE
 
 Range(f) == {f[x] : x \in DOMAIN f}
 
+Only(S) == CHOOSE x \in S : TRUE
+
 AnyOne(S) == {CHOOSE x \in S : TRUE}
 
 Min(S) == CHOOSE x \in S : \A y \in S : x <= y
