@@ -89,8 +89,9 @@ def diagnose(text: str, chunk: Chunk) -> Diagnostic:
     error = _parse_error(lark, text, chunk)
     assert error is not None, "the grammar allows what the parser refused"
     before = LAST_WORD.search(text, text.rfind("\n", 0, _start(error, chunk)) + 1, _start(error, chunk))
-    if before is not None and before["word"] in KEYWORDS:
+    if before is not None and before["word"] in KEYWORDS - {"lambda"}:
         # In `m = send R to q`, the parser reads `send` as a name and fails after it. Blame the keyword instead.
+        # The advice for a misplaced `lambda` depends on the parameters that follow it.
         strict = _parse_error(lark, text, chunk, before.start("word"))
         only_a_name = isinstance(strict, UnexpectedToken) and strict.accepts == {"NAME"}
         if strict is not None and not (only_a_name and _start(strict, chunk) == before.start("word")):
