@@ -53,7 +53,10 @@ TOKEN_CLASSES = (
     TokenClass(frozenset({"optional"}), "Keyword.Declaration", "storage.type.dscheck", r"(?=[ \t]+event\b)"),
     TokenClass(frozenset({"as"}), "Keyword", "keyword.control.dscheck", r'(?=[ \t]*")'),
     TokenClass(
-        frozenset({"cut_short", "elapsed", "remaining"}), "Name.Builtin", "support.function.dscheck", _PARENTHESIS
+        frozenset({"as_node", "cut_short", "elapsed", "remaining"}),
+        "Name.Builtin",
+        "support.function.dscheck",
+        _PARENTHESIS,
     ),
     TokenClass(HARD_KEYWORDS - OPERATORS, "Keyword", "keyword.control.dscheck"),
     TokenClass(frozenset({"count"}), "Keyword", "keyword.control.dscheck", _PARENTHESIS),

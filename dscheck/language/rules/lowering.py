@@ -57,6 +57,7 @@ from dscheck.language.rules.terms import (
 )
 
 _DECLARATION = re.compile(r"rule \w+:|def \w+\(|(?:const|(?:optional )?event) \w+ =")
+_UNCHECKED = re.compile(r"^# *Not checked:.*(?:\n# *[^#\s].*)*", re.MULTILINE)
 _BUILT_IN: Scope = {
     "true": Typed(TRUE, Type.BOOLEAN),
     "false": Typed(FALSE, Type.BOOLEAN),
@@ -94,7 +95,22 @@ def read_rules(source: SourceFile, overrides: Mapping[str, str] | None = None) -
         raise SpecError(source, findings.errors())
     optional = frozenset(event.name.name for event in events if event.is_optional)
     templates = tuple(declared.templates)
-    return RuleFile(source.path, templates, optional, declared.rules, declared.statements, declared.constants)
+    return RuleFile(
+        source.path,
+        templates,
+        optional,
+        declared.rules,
+        declared.statements,
+        declared.constants,
+        frozenset(declared.node_fields),
+        _unchecked(source),
+    )
+
+
+def _unchecked(source: SourceFile) -> str:
+    """Return the paragraph of comments that begins with `Not checked:`, on one line."""
+    paragraph = _UNCHECKED.search(source.text)
+    return " ".join(line.lstrip("#").strip() for line in paragraph[0].splitlines()) if paragraph else ""
 
 
 class _Declarations:
@@ -110,6 +126,7 @@ class _Declarations:
         self._events = events
         self._scope = _BUILT_IN
         self._formulas = FormulaLowering(events)
+        self.node_fields = self._formulas.node_fields
 
     def _require_new(self, name: syntax.Identifier, *, is_taken: bool) -> None:
         if is_taken:
@@ -178,12 +195,16 @@ class FormulaLowering:
     Args:
         events: the names of the templates. Without any, every name may be an event.
         all_events: what `events` ranges over.
+
+    Attributes:
+        node_fields: the events and fields that have been an argument of `as_node`.
     """
 
     def __init__(self, events: Collection[str] = (), all_events: str = ALL_EVENTS) -> None:
         self._events = events
         self._all_events = all_events
         self._numbers = count()
+        self.node_fields: set[tuple[str, str]] = set()
 
     def claims(self, node: syntax.Expression, scope: Scope) -> tuple[Claim, ...]:
         """Split the formula of a rule into its conjuncts."""
@@ -411,6 +432,8 @@ class FormulaLowering:
                 return self._arithmetic(operator, left, right, scope)
             case syntax.Call(syntax.Identifier("elapsed" | "remaining" as name), (event,)):
                 return Typed(Operation(name, (self._field(event, TIMESTAMP, scope),)), Type.DURATION)
+            case syntax.Call(syntax.Identifier("as_node"), (operand,)):
+                return self._as_node(operand, scope)
             case syntax.Call(syntax.Identifier("len"), (members,)):
                 variable, condition, member = self._members("", members, scope)
                 variable_name = variable.name or "e"
@@ -432,6 +455,13 @@ class FormulaLowering:
             case syntax.TupleOf(items):
                 return Typed(NONE, Type.TUPLE, items=tuple(self.typed(item, scope) for item in items))
         return Typed(self._formula(node, scope), Type.BOOLEAN)
+
+    def _as_node(self, operand: syntax.Expression, scope: Scope) -> Typed:
+        value = self.typed(operand, scope)
+        if value.type is not Type.FIELD or not isinstance(value.term, Field):
+            raise RuleError("DS0793", "expected a field", operand.span, "give one, as in `as_node(v.leader)`")
+        self.node_fields.add((value.term.variable.over, value.term.name))
+        return value
 
     def _field(self, event: syntax.Expression, name: str, scope: Scope) -> Field:
         return Field(self._event(event, scope), name)

@@ -120,6 +120,7 @@ class Log:
         declares_lines: `lines` is one of the user's events.
         is_finished: the run came to rest, so that nothing was cut short.
         has_durations: the difference of any two timestamps is a duration in a known unit.
+        node_fields: the events and fields that the rules declare to name nodes.
 
     Attributes:
         aliases: for each event and field, the values such as `3` that stand for a node such as `node3`.
@@ -139,6 +140,7 @@ class Log:
         declares_lines: bool = False,
         is_finished: bool = False,
         has_durations: bool = True,
+        node_fields: frozenset[tuple[str, str]] = frozenset(),
     ) -> None:
         self.is_finished = is_finished
         self._has_durations = has_durations
@@ -174,7 +176,7 @@ class Log:
         self.dotted: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
         self.dotted_ids: set[str] = set()
         self.texts = cache(self._distinct_texts)
-        self.aliases = aliases_of(terms, self.texts)
+        self.aliases = aliases_of(terms, self.texts, node_fields)
         for field in (term for term in terms if isinstance(term, Field)):
             self.field_codes(field)
         strings = (term.text or "" for term in terms if isinstance(term, Value) and not term.is_number)

@@ -26,6 +26,8 @@ def near_misses(text: str, lines: Iterable[str], declared: Sequence[Template]) -
     by_stems = _pattern(map(_stem, words))
     for line in lines:
         own = _words(line[:_MAX_LENGTH])
+        if any(f"{word}s" in own and word not in own for word in words):  # a summary, such as `jobs failed: 0`
+            continue
         if any(template.exact.search(line) for template in declared):
             is_near = by_words.search(" ".join(own) + " ")
         else:

@@ -1,8 +1,9 @@
 """Relates `3` to `node3` where a rule compares a field with a node.
 
 A program often writes `the leader is 3` to `node1.log`. Then `v.leader == w.node` would never hold, and a rule would
-fail, or pass, for no reason in the run. Such a field is therefore respelled as the nodes are. Two `node` fields are
-not, since the server `1` and `client1` may well be two nodes; their mismatch is only reported.
+fail, or pass, for no reason in the run. But in `client1 sends to 1`, the server `1` is another node, and the log
+does not show the difference. So a field is respelled as the nodes are only if `as_node` declares it. Any other
+mismatch is only reported.
 """
 
 from collections import defaultdict
@@ -16,8 +17,8 @@ Column = tuple[str, str]  # the name of an event, and one of its fields
 Texts = Callable[[str, str], Collection[str]]  # the distinct values of a column
 
 
-def aliases_of(terms: Sequence[Term], texts: Texts) -> dict[Column, dict[str, str]]:
-    """Return, for each field that is compared with a node, the node that each differently spelled value stands for.
+def aliases_of(terms: Sequence[Term], texts: Texts, declared: Collection[Column]) -> dict[Column, dict[str, str]]:
+    """Return, for each declared field that is compared with a node, the nodes that its values stand for.
 
     Fields that are compared with each other are respelled alike, so that equal values stay equal.
     """
@@ -35,7 +36,7 @@ def aliases_of(terms: Sequence[Term], texts: Texts) -> dict[Column, dict[str, st
         group = frozenset(columns).union(*(groups.get(column, ()) for column in columns))
         groups.update(dict.fromkeys(group, group))
     found: dict[Column, dict[str, str]] = {}
-    for group in set(groups.values()):
+    for group in {groups[column] for column in declared if column in groups}:
         nodes = {node for column in group for other in compared_nodes[column] for node in texts(*other)}
         if not nodes or group & literals:
             continue
@@ -53,6 +54,17 @@ def mismatch_of(terms: Sequence[Term], texts: Texts) -> str:
             others = texts(*_column(other))
             for spelling, node in _respelled(own, others).items():
                 return f"`{field.variable.over}` names a node `{spelling}`, but `{other.variable.over}` `{node}`."
+    return ""
+
+
+def undeclared_alias(terms: Sequence[Term], texts: Texts, declared: Collection[Column]) -> str:
+    """Describe a field that is compared with a node, and may need `as_node`; or return ``""``."""
+    for field, other in _equalities(terms):
+        if _is_node(other) and not _is_node(field) and _column(field) not in declared:
+            assert isinstance(other, Field)
+            for spelling, node in _respelled(texts(*_column(field)), texts(*_column(other))).items():
+                remedy = f"If they are one, write `as_node({field.variable.name}.{field.name})`."
+                return f"As a `{field.name}`, `{spelling}` differs from the node `{node}`. {remedy}"
     return ""
 
 

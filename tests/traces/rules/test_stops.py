@@ -16,7 +16,7 @@ optional event stopped = "the test is over"
 SERVED = EVENTS + "rule r: forall q in ask: next(q, reply, node) != {} or cut_short(q, GRACE, stopped)\n"
 BUSY = "@0 a asks ; @1 a gets it ; @8 a asks ; @9 the test is over"
 FOLLOWS = 'event up = "{node} is up"\nevent view = "{node} follows {leader}"\n'
-KNOWN = FOLLOWS + "rule r: forall v in view: exists u in up: u.node == v.leader\n"
+KNOWN = FOLLOWS + "rule r: forall v in view: exists u in up: u.node == as_node(v.leader)\n"
 SPEC = "protocol P\nconst N = 1\nprocess Node[N]:\n    action ask:\n        pass\n"
 
 
@@ -148,28 +148,54 @@ def test_number_stands_for_the_node_with_that_number(tmp_path, log, outcome):
 
 @pytest.mark.parametrize(("leader", "outcome"), [("node10", "accepted"), ("9", "rejected")])
 def test_numbered_nodes_are_ordered_by_their_numbers(tmp_path, leader, outcome):
-    rules = FOLLOWS + "rule r: forall v in view: forall u in up: u.node == v.leader or u.node < v.node\n"
+    rules = FOLLOWS + "rule r: forall v in view: forall u in up: u.node == as_node(v.leader) or u.node < v.node\n"
     log = f"node9 is up ; node10 is up ; node10 follows {leader}"
     assert finding(tmp_path, log, rules).outcome == outcome
 
 
 def test_field_that_is_compared_with_a_string_keeps_its_spelling(tmp_path):
-    rules = FOLLOWS + 'rule r: forall v in view: v.leader != "3" or v.leader == v.node\n'
+    rules = FOLLOWS + 'rule r: forall v in view: v.leader != "3" or as_node(v.leader) == v.node\n'
     assert finding(tmp_path, "node3 is up ; node3 follows node3 ; node1 follows 3", rules).outcome == "rejected"
 
 
 def test_nodes_that_are_named_in_two_ways_are_reported(tmp_path):
     log = "node3 is up ; 3 follows 3"
-    found = finding(tmp_path, log, FOLLOWS + "rule r: forall v in view: exists u in up: u.node == v.node\n")
+    rules = FOLLOWS + "rule r: forall v in view: exists u in up: u.node == v.node\n"
+    found = finding(tmp_path, log, rules)
+    assert found.outcome == "rejected"
+    assert any("names a node" in text for text in found.assumptions)
+    found = finding(tmp_path, log, rules + "rule own: forall v in view: as_node(v.leader) == v.node\n")
     assert (found.outcome, found.kind) == ("unknown", "node names")
     found = finding(tmp_path, log, FOLLOWS + "rule r: forall v in view: not exists u in up: u.node == v.node\n")
     assert [warning.kind for warning in found.warnings] == ["node names"]
 
 
+@pytest.mark.parametrize(
+    ("formula", "plain", "declared"),
+    [("%s != s.node", "accepted", "rejected"), ("exists t in send: t.node == %s", "rejected", "accepted")],
+)
+def test_number_stands_for_a_node_only_if_declared(tmp_path, formula, plain, declared):
+    rules = f'event send = "{{node}} sends to {{to}}"\nrule r: forall s in send: {formula}\n'
+    log = "client1 sends to 1 ; client2 sends to 1"
+    for field, outcome in (("s.to", plain), ("as_node(s.to)", declared)):
+        found = finding(tmp_path, log, rules % field)
+        assert found.outcome == outcome
+        assert any("as_node(s.to)" in text for text in found.assumptions) == (field == "s.to")
+
+
+def test_as_node_needs_a_field(tmp_path):
+    assert verified(tmp_path, "n1 is up", FOLLOWS + "rule r: forall u in up: as_node(1) == u.node\n").errors
+
+
+def test_acceptance_repeats_what_the_file_does_not_check(tmp_path):
+    rules = "# Rules\n#\n# Not checked: votes,\n# and terms.\n#\n# Edit the templates.\n" + KNOWN
+    assert "Not checked: votes, and terms." in finding(tmp_path, "n1 is up ; n1 follows n1", rules).assumptions
+
+
 JOBS = """event send = "{node} sends to {to}"
 event ack = "{node} has an ack from {by}"
 rule r: %s
-rule not_self: forall s in send: s.to != s.node
+rule not_self: forall s in send: as_node(s.to) != s.node
 """
 
 
@@ -207,6 +233,8 @@ def test_override_of_a_spec_spares_a_namesake_of_another_type(tmp_path):
         ("{node} became leader in term {term}", "n1 became LEADER for term 2 with 3 votes", True),
         ("{node} becames leader", "n1 became LEADER for term 2 with 3 votes", False),
         ("killed node {victim}", "started node 4", False),
+        ("job {id} failed", "jobs failed: 0", False),
+        ("request {id} timed out", "summary of the last minute, requests timed out: 0", False),
         ("errors {count}", "there was no error 4 to report", False),
     ],
 )
