@@ -144,6 +144,7 @@ class Log:
     ) -> None:
         self.is_finished = is_finished
         self._has_durations = has_durations
+        self._numbers_name_nodes = bool(node_fields)
         self.trace = trace
         self.size = len(trace.events)
         self.values = Values()
@@ -311,7 +312,7 @@ class Log:
 
     def _numbers(self, over: str, name: str, is_duration: bool) -> tuple[Column, int]:
         codes = self.codes(over, name)
-        if name == NODE or (over, name) in self.aliases:  # As a number, `node3` is 3.
+        if (name == NODE and self._numbers_name_nodes) or (over, name) in self.aliases:  # As a number, `node3` is 3.
             names = {self.values.texts[code] for code in used_codes(codes).tolist()}
             if name != NODE:  # A number that stands for no node has kept its spelling.
                 names = {text for text in names if not text.isdecimal()}

@@ -183,6 +183,11 @@ def test_number_stands_for_a_node_only_if_declared(tmp_path, formula, plain, dec
         assert any("as_node(s.to)" in text for text in found.assumptions) == (field == "s.to")
 
 
+def test_node_is_not_its_number_without_a_declaration(tmp_path):
+    rules = FOLLOWS + "rule r: forall u in up: u.node != 1\n"
+    assert finding(tmp_path, "client1 is up ; client1 follows 1", rules).outcome == "accepted"
+
+
 def test_as_node_needs_a_field(tmp_path):
     assert verified(tmp_path, "n1 is up", FOLLOWS + "rule r: forall u in up: as_node(1) == u.node\n").errors
 
