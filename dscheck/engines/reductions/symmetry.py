@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
+from itertools import permutations
 from math import factorial, prod
 from typing import Self
 
@@ -249,7 +250,8 @@ def _refuse_loops_that_hide_failures(system: System, sets: Collection[str]) -> N
                             rule.span,
                         )
                     if isinstance(effect, Write) and _counts_both_ways(system, effect):
-                        reason = f"a loop of {rule.name} counts {effect.variable} up and down; use `sum` instead"
+                        counter = effect.variable.partition("·")[0]  # The cell of a local has a serial number.
+                        reason = f"a loop of {rule.name} counts {counter} up and down; use `sum` instead"
                         raise Prevented(reason, rule.span)
 
 
@@ -263,9 +265,10 @@ def _may_block(effect: Effect) -> bool:
 
 def _counts_both_ways(system: System, write: Write) -> bool:
     for part in parts_of(write.value):
-        match part:
-            case Apply("+" | "-", (counter, amount)) if isinstance(amount.domain, Int) and amount.domain.low < 0:
-                if write.variable in read_by(system, counter):
+        if isinstance(part, Apply) and part.operator in {"+", "-"}:
+            for counter, amount in permutations(part.arguments, 2):  # `x = d + x` counts as `x += d` does.
+                may_be_negative = isinstance(amount.domain, Int) and amount.domain.low < 0
+                if may_be_negative and write.variable in read_by(system, counter):
                     return True
     return False
 

@@ -17,7 +17,7 @@ from dscheck.language.typechecking.comparisons import check_ordered
 from dscheck.language.typechecking.derived_forms import infer_as, refuse_counting_values, refuse_named_argument
 from dscheck.language.typechecking.expectations import check_condition, check_iterable, unwrapped
 from dscheck.language.typechecking.type_rules import element_of, has_order, parts_of, phrase, plain
-from dscheck.language.types import Difference, Empty, List, Time, Tuple, Type, Unknown, Vector
+from dscheck.language.types import Bool, Difference, Empty, List, Time, Tuple, Type, Unknown, Vector
 
 KEY = Tuple(())
 """The expected type under which an expression may be a tuple."""
@@ -305,6 +305,10 @@ def _is_totally_ordered(ctx: Context, call: syntax.Call, node: syntax.Expression
         return key != Unknown()
     parts = key.items if isinstance(key, Tuple) else (key,)
     culprit = next(part for part in parts if not has_order(part, ctx.declarations.ordered_types))
+    if culprit == Bool():
+        advice = "turn the condition into a number, as in `1 if c else 0`"
+        ctx.findings.error("DS0304", f"`{name}` cannot order by a Boolean", node.span, "it has no order", advice=advice)
+        return False
     return check_ordered(ctx, node, culprit, f"`{name}` compares")
 
 
