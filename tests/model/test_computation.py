@@ -138,6 +138,7 @@ REFUSED = [
     ("pick = f()", function("let p = min(load, key = lambda q: 0)", "return p"), "DS0441"),
     ("let l = sorted(Node)", "", "DS0305"),
     ("let l = sorted([{1}, {2}])", "", "DS0304"),
+    ("let l = sorted([1], key = lambda x: (x > 0, x))", "", "DS0304"),
     ("let l = sorted([now, now])", "clock vector", "DS0304"),
     ("let l = sorted([now, now])", "clock physical", "DS0304"),
     ("let l = sorted(values(load))", "", "DS0310"),
@@ -234,13 +235,22 @@ def test_symmetry_hides_no_failure_of_a_loop_in_a_function(lines, failure, sign)
     assert violated(text, "symmetry") == violated(text) == {failure}
 
 
+@pytest.mark.parametrize("update", ["n = {} + n", "x = {} + x", "x = x + {}"])
+@pytest.mark.parametrize("sign", ["==", "!="])
+def test_symmetry_hides_no_overflow_of_a_counter_that_moves_both_ways(update, sign):
+    step = update.format(f"(1 if p {sign} self else -1)")
+    text = spec(f"require self == chosen\nvar x: 0..1 = 0\nfor p in Node:\n    {step}", "one chosen in Node")
+    assert violated(text, "symmetry") == {"range"}
+
+
 def test_a_local_adds_no_state():
     counted = "var x = 0\nfor i in 1..2:\n    choose y in {0, 1}:\n        x += y"
     assert explored(spec(counted)).statistics.states == explored(spec()).statistics.states
 
 
-def test_a_local_does_not_mask_a_futile_retry():
-    text = """protocol P
+@pytest.mark.parametrize("block", ["if true", "for entry in log"])
+def test_a_local_does_not_mask_a_futile_retry(block):
+    text = f"""protocol P
 message Ping kept
 process A:
     action retry:
@@ -249,9 +259,10 @@ process A:
             x = 1
         send Ping to B
 process B:
+    var log: list[0..1, 10] = [1]
     on Ping:
         var y = 0
-        if true:
+        {block}:
             y = 1
 final: false
 """

@@ -36,8 +36,8 @@ def test_protocols_agree_with_tlc(seeds, tmp_path):
     def is_compared(seed):
         text = random_computation_spec(seed) + "invariant unbreakable: true\ncheck all: expect violates unbreakable\n"
         if ": 0..4 = 2" in text:
-            # This counter can overflow in one order of IDs only. TLC then has the failure alone, while the search also
-            # evaluates the properties in the permuted state.
+            # This counter can overflow in one order of IDs only. The export stops a step that fails in any order. The
+            # search reports the failure too, but also continues in the mirrored run, which is a real one.
             return False
         is_small = unreduced(text, max_states=400)[0].statistics.complete
         if is_small:

@@ -76,10 +76,14 @@ def changes(lowering: Lowering, effects: Effects, of_write: Callable[[Write], Ex
 def changes_state(lowering: Lowering, effects: Effects) -> Expression:
     """Like `changes`, but a write to the cell of a local is no change, unless that is too complex to determine."""
     assignable = {name for name, variable in lowering.variables.items() if variable.role in _ASSIGNABLE}
-    if any(lowering.variables[write.variable].role == "local" for write in writes_in(effects)):
+    if _writes_cell(lowering, effects):
         with suppress(GuardTooLarge):
             return _net_change(lowering, effects, assignable, partial(_is_new, lowering))
     return changes(lowering, effects)
+
+
+def _writes_cell(lowering: Lowering, effects: Effects) -> bool:
+    return any(lowering.variables[write.variable].role == "local" for write in writes_in(effects))
 
 
 def _requirements_hold(lowering: Lowering, effect: Effect) -> Expression:
@@ -289,7 +293,9 @@ def _net_change(
 
     differs = (Apply("!=", (rewritten(entry, read_copy), entry), BOOL) for entry in entries.values())
     on_copies = map_effects(rewritten_in(effects, read_copy), write_copy)
-    return rewritten(precondition(lowering, on_copies, disjunction(flag, *differs)), initial_value)
+    # The fallback assumes that no write is undone, which is never true of a cell.
+    changed = precondition(lowering, on_copies, disjunction(flag, *differs), needed=_writes_cell(lowering, effects))
+    return rewritten(changed, initial_value)
 
 
 def _handler_reacts(handler: Rule, effect: Expression, given: dict[str, Expression], depth: int) -> Expression:

@@ -45,23 +45,25 @@ class GuardTooLarge(Exception):
     """The exact guard would exceed the size limits."""
 
 
-def precondition(lowering: Lowering, effects: Effects, after: Expression = TRUE) -> Expression:
+def precondition(lowering: Lowering, effects: Effects, after: Expression = TRUE, *, needed: bool = False) -> Expression:
     """Return the condition that some path through `effects` fails, or completes in a state that satisfies `after`.
+
+    With `needed`, the full size limits apply even if the check does not need exact guards.
 
     Raises:
         GuardTooLarge: The formula would be too large.
     """
-    return _Deriver(lowering).block(effects, after)
+    return _Deriver(lowering, needed).block(effects, after)
 
 
 class _Deriver:
     """Transforms a postcondition backwards. With the postcondition `false`, the result says that some path fails."""
 
-    def __init__(self, lowering: Lowering) -> None:
+    def __init__(self, lowering: Lowering, needed: bool) -> None:
         self._unordered = lowering.unordered
         self._channels = {name for name, variable in lowering.variables.items() if variable.role == "channel"}
         self._serial = count()
-        fraction = 1 if lowering.needs_exact_guards or lowering.uses_enabled else _OPTIONAL_FRACTION
+        fraction = 1 if needed or lowering.needs_exact_guards or lowering.uses_enabled else _OPTIONAL_FRACTION
         self._max_nodes = _MAX_GUARD_NODES // fraction
         self._max_iterations = _MAX_UNROLLED_ITERATIONS // fraction
 
