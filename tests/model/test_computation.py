@@ -92,6 +92,7 @@ BODIES = [
     ("assert f([0, 2]) == 2", FIRST_EVEN.format("x", 9), {"division"}),
     ("assert f([2]) == none and f([1]) == 9", FIRST_EVEN.format("none", 9), set()),
     ("assert min([1, 2], key = f) == 2", "def f(x):\n    if x > 1:\n        return (0, x)\n    return (1, x)", set()),
+    ("assert f([x for x in [1, 0] if x > n]) == 9", FIRST_EVEN.format("x", 9), set()),
     ("var x = 3\nfor i in 1..30:\n    x = x * 3\nassert x == 617673396283947", "", set()),
     ("var x: 0..1 = 0\nfor i in 1..2:\n    x += 1", "", {"range"}),
     ("var m = {p: 0 for p in Node}\nfor p in Node:\n    m[p] += 5\nassert m[self] == 5", "", set()),
@@ -141,6 +142,7 @@ REFUSED = [
     ("let l = sorted([1], key = lambda x: (x > 0, x))", "", "DS0304"),
     ("let l = sorted([now, now])", "clock vector", "DS0304"),
     ("let l = sorted([now, now])", "clock physical", "DS0304"),
+    ("let l = min([1], key = lambda x: now - now)", "clock physical", "DS0304"),
     ("let l = sorted(values(load))", "", "DS0310"),
     ("let l = sorted([1], default = 0)", "", "DS0309"),
     ("assert low < high", "", "DS0304"),
@@ -159,6 +161,9 @@ REFUSED = [
     ("var x = 0\nfor p in Node:\n    x = max(x, load[p])\n    x += 1", "", "DS0411"),
     ("for p in Node:\n    var x = load[p]\n    n = x", "", "DS0411"),
     ("for p in Node:\n    let b = min(load, key = lambda q: 0)\n    if b == p:\n        pick = b", "", "DS0411"),
+    ("for p in Node:\n    n = max(n, load[p], key = lambda x: 0)", "", "DS0411"),
+    ("var l = [0]\nfor p in Node:\n    l = l + [load[p]]", "", "DS0411"),
+    ("for p in Node:\n    var x = 0\n    x = n\n    load[p] = x\n    n += 1", "", "DS0411"),
     ("pick = f()", function("for p in Node:", "    return p", "return self"), "DS0411"),
     ("n = f()", function("for p in Node:", "    if p == self: return 1", "    return 2", "return 0"), "DS0411"),
     ("n = f()", function("var x = 0", "for p in Node:", "  if p == self: return x", "  x += 1", "return 0"), "DS0411"),
@@ -205,6 +210,10 @@ def test_a_check_that_shows_the_order_of_sends_is_refused_with_both_places(setti
     assert text[error.related[-1].span.start : error.related[-1].span.end] in setting
 
 
+def test_sends_in_a_loop_keep_a_process_set_ordered():
+    assert isinstance(without_order(checked(spec(SEND_EACH, modifier=" ordered")), "Node"), Span)
+
+
 @pytest.mark.parametrize(
     "body",
     [
@@ -233,6 +242,40 @@ def test_symmetry_hides_no_failure_of_a_loop_in_a_function(lines, failure, sign)
     body = "\n".join(lines).replace("p == self", f"p {sign} self")
     text = spec("require self == chosen\nn = f()", "one chosen in Node", function(body))
     assert violated(text, "symmetry") == violated(text) == {failure}
+
+
+@pytest.mark.parametrize("sign", ["==", "!="])
+def test_symmetry_hides_no_failure_of_a_quantifier_over_ids_with_ordered_enums(sign):
+    claim = f"exists r in {{Report(build, p) for p in Node}}: 1 / (1 if r.who {sign} self else 0) == 1"
+    top = "one chosen in Node\nrecord Report(stage: Stage, who: Node)"
+    assert violated(spec(f"require self == chosen\nassert {claim}", top), "symmetry") == {"division"}
+
+
+def test_symmetry_hides_no_kind_of_failure_of_a_loop_in_a_function():
+    step = "    x += [0][1] if p == self else 1 / n"
+    members = function("var x = 0", "for p in Node:", step, "return x")
+    text = spec("require self == chosen\nassert f() == 0", "one chosen in Node", members)
+    assert violated(text, "symmetry") == {"absent", "division"}
+
+
+def test_a_total_that_can_overflow_before_a_return_has_no_symmetry():
+    members = function("var x: 0..1 = 0", "for p in Node:", "    if p == self: return 0", "    x += 1", "return 1")
+    assert system_of(spec("n = f()", members=members).replace("Node[2]", "Node[3]")).symmetric == set()
+
+
+def test_a_local_that_holds_an_id_names_a_process():
+    assert violated(spec("var p = self\np = p + 1", modifier=" ordered")) == {"range"}
+
+
+def test_a_function_with_statements_cannot_use_old():
+    top = "def f(p):\n    var x = p.n\n    return {}\nstep s: forall p in Node: f(p) >= 0"
+    assert codes(spec(top=top.format("x"))) == []
+    assert codes(spec(top=top.format("old(x)"))) != []
+
+
+def test_a_guard_may_follow_only_the_assignment_of_a_local():
+    assert codes(spec("var x = 0\nx = 1\nrequire x == 1")) == []
+    assert codes(spec("var x = 0\nx = 1, n = 1\nrequire x == 1")) != []
 
 
 @pytest.mark.parametrize("update", ["n = {} + n", "x = {} + x", "x = x + {}"])
@@ -267,6 +310,29 @@ process B:
 final: false
 """
     assert violated(text) == {"deadlock"}
+
+
+def test_a_local_does_not_make_a_redelivery_count_as_an_effect():
+    text = """protocol P
+message Ping kept
+process A:
+    var got = false
+    on start:
+        send Ping to self
+    on Ping:
+        {}
+        got = true
+eventually e: A.got
+final: true
+"""
+    with_local = explored(text.format("var y = 0\n        if got: y = 1"))
+    assert with_local.statistics.states == explored(text.format("pass")).statistics.states
+
+
+def test_a_local_cannot_bring_the_state_into_a_signed_claim():
+    handler = "on Vote(v) from q:\n    var w = v\n    w = n\n    require signed(Vote({}), q)\n    n = w"
+    assert codes(spec("send Vote(0) to self", "message Vote(v: 0..3)", handler.format("v"))) == []
+    assert codes(spec("send Vote(0) to self", "message Vote(v: 0..3)", handler.format("w"))) == ["DS0423"]
 
 
 def test_a_property_calls_the_functions_of_a_process():
