@@ -258,6 +258,12 @@ def test_symmetry_hides_no_kind_of_failure_of_a_loop_in_a_function():
     assert violated(text, "symmetry") == {"absent", "division"}
 
 
+@pytest.mark.parametrize("collection", ["Node", "[q for q in Node for i in 0..1]"])
+def test_symmetry_hides_no_kind_of_failure_of_a_key(collection):
+    best = f"let b = min({collection}, key = lambda p: [0][1] if p == self else 1 / n)"
+    assert violated(spec(f"require self == chosen\n{best}", "one chosen in Node"), "symmetry") == {"absent", "division"}
+
+
 def test_a_total_that_can_overflow_before_a_return_has_no_symmetry():
     members = function("var x: 0..1 = 0", "for p in Node:", "    if p == self: return 0", "    x += 1", "return 1")
     assert system_of(spec("n = f()", members=members).replace("Node[2]", "Node[3]")).symmetric == set()

@@ -20,9 +20,9 @@ from dscheck.model.analysis.intervals import max_elements
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.analysis.rewriting import rewritten_in
 from dscheck.model.analysis.traversal import effects_in, parts_of
-from dscheck.model.domains import Int, Vector, clocks_in, iteration_order_depends_on
+from dscheck.model.domains import Int, List, Vector, clocks_in, iteration_order_depends_on
 from dscheck.model.effects import Choose, Effect, ForEach, Require, Write
-from dscheck.model.expressions import Apply, Collected, Expression, Literal, Quantified
+from dscheck.model.expressions import Apply, Bound, Collected, Expression, Let, Literal, Quantified
 from dscheck.model.lowering.context import BOOL, negation
 from dscheck.model.physical_time import reading_variable
 from dscheck.model.system import BYZANTINE_CHOICE, Property, System
@@ -303,12 +303,24 @@ def _failures_depend_on_order(system: System, sets: Collection[str]) -> bool:
     """Return whether the order of the processes can affect whether or how something fails."""
     failures = FailureAnalysis(system.definitions, by_labels=True)
     return any(
-        failures.can_fail(part)
+        failures.can_fail(visit)
         for part in parts_of((*system.rules, *system.properties, *system.definitions.values()))
-        if isinstance(part, Quantified | Collected) and iteration_order_depends_on(part.over.domain, sets)
+        if (visit := _visit_of_ids(part, sets))
     ) or any(
         failures.effects_can_fail((loop,))
         for rule in system.rules
         for loop in effects_in(rule.body)
         if isinstance(loop, ForEach) and iteration_order_depends_on(loop.over.domain, sets)
     )
+
+
+def _visit_of_ids(part: object, sets: Collection[str]) -> Expression | None:
+    """Return the expression by which a node visits the processes of `sets` in order, if it does."""
+    match part:
+        case Quantified(over=over) | Collected(over=over) if iteration_order_depends_on(over.domain, sets):
+            return part
+        # `min` and `max` list their elements first, and then compute the keys in the order of that list.
+        case Let(name, items, Let(_, Collected(over=Bound() as over) as keys)) if over.name == name:
+            is_unordered = isinstance(items.domain, List) and any(_visit_of_ids(one, sets) for one in parts_of(items))
+            return keys if is_unordered else None
+    return None
