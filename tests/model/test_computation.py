@@ -284,7 +284,7 @@ def test_a_guard_may_follow_only_the_assignment_of_a_local():
     assert codes(spec("var x = 0\nx = 1, n = 1\nrequire x == 1")) != []
 
 
-@pytest.mark.parametrize("update", ["n = {} + n", "x = {} + x", "x = x + {}"])
+@pytest.mark.parametrize("update", ["n = {} + n", "x = {} + x", "x = x + {}", "x -= {}"])
 @pytest.mark.parametrize("sign", ["==", "!="])
 def test_symmetry_hides_no_overflow_of_a_counter_that_moves_both_ways(update, sign):
     step = update.format(f"(1 if p {sign} self else -1)")
@@ -316,6 +316,38 @@ process B:
 final: false
 """
     assert violated(text) == {"deadlock"}
+
+
+LONG_LOG = """protocol P
+message Ping kept
+process A:
+    action retry:
+        send Ping to B
+process B:
+    var log: list[0..1, {size}] = [1]
+    var last: 0..1 = 0
+    def newest():
+        var y = 0
+        for entry in log:
+            y = entry
+        return y
+    on Ping:
+{body}
+final: {final}
+"""
+WALK = indent("var y = 0\nfor entry in log:\n    y = entry\nlast = y", " " * 8)
+
+
+def test_a_retry_that_is_too_complex_to_judge_is_refused_where_it_could_mask_a_deadlock():
+    with pytest.raises(SpecError, match="DS0505"):
+        system_of(LONG_LOG.format(size=33, body=WALK, final="false"))
+    assert violated(LONG_LOG.format(size=33, body=WALK, final="true")) == set()
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("size", "body"), [(32, WALK), (33, "        last = newest()")], ids=["local", "function"])
+def test_a_futile_retry_is_found_at_the_limit_and_beyond_it_with_a_function(size, body):
+    assert violated(LONG_LOG.format(size=size, body=body, final="false")) == {"deadlock"}
 
 
 def test_a_local_does_not_make_a_redelivery_count_as_an_effect():

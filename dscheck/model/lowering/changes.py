@@ -184,8 +184,12 @@ class _EffectAnalysis:
 
     def _list(self, text: str) -> None:
         """Add an assumption to the result, unless neither deadlock nor quiescence depends on retries."""
-        if self._lowering.checks_deadlock or self._lowering.uses_quiescence:
+        if self._affects_verdict:
             self._lowering.approximate(text)
+
+    @property
+    def _affects_verdict(self) -> bool:
+        return self._lowering.checks_deadlock or self._lowering.uses_quiescence
 
     def _has_effect(self, rule: Rule, chain: tuple[str, ...]) -> Expression:
         """Return the formula that some path of a rule has an effect. `chain` has the messages that led to it."""
@@ -198,6 +202,10 @@ class _EffectAnalysis:
             try:
                 return _net_change(lowering, body, assignable, lambda write: self._matters(write, chain))
             except GuardTooLarge:
+                if self._affects_verdict and _writes_cell(lowering, body):  # A step always sets its cells back.
+                    message = f"`{rule.name}` is too complex to determine whether a retransmission has an effect"
+                    advice = "move the computation with locals into a function that returns its result"
+                    raise lowering.refuse("DS0505", message, rule.span, advice) from None
                 self._assume(rule, "never undoes its own assignments")
         return changes(lowering, body, lambda write: self._matters(write, chain))
 
