@@ -51,7 +51,8 @@ def checked(claims):
 def test_verdict_follows_the_stored_times(claims, outcome):
     result = checked(claims)
     assert result.outcome is outcome
-    assert not result.warnings
+    is_true_at_the_start = claims == CASES["initial state"][0]
+    assert len(result.warnings) == is_true_at_the_start
 
 
 def test_reason_has_the_formula_and_its_times():

@@ -23,6 +23,7 @@ from tests.support.generators.protocols import (
     random_timed_spec,
 )
 from tests.support.generators.protocols.clocks import faulty_protocol, random_protocol, spec_of
+from tests.support.generators.protocols.computation import random_computation_spec
 from tests.support.generators.protocols.properties import random_clients, random_refinement, random_trap_spec
 from tests.support.generators.protocols.temporal import random_cyclic_spec
 from tests.support.generators.protocols.timed import goals_for_all_values
@@ -117,7 +118,7 @@ def never_generated(wanted, texts):
 
 @pytest.mark.second_tier
 def test_every_expression_and_statement_is_generated():
-    """The specs are among those that `test_generated_specs.py` and `test_physical_clocks.py` compare with an oracle."""
+    """The specs are among those that other tests, such as `test_generated_specs.py`, compare with an oracle."""
     node_types = set(get_args(syntax.Expression | syntax.Statement | syntax.Member | syntax.Type)) - NEVER_LOWERED
     wanted = [variant for node_type in node_types for variant in variants_of(node_type)]
     wanted += [(syntax.Call, "function", syntax.Identifier(name)) for name in BUILTINS]
@@ -129,7 +130,9 @@ def test_every_expression_and_statement_is_generated():
         for seed in range(200)
         for name in ("everything", "byzantine", "conveniences")
     )
-    assert never_generated(wanted, chain([random_clients(0, "register")[0]], temporal, timed, texts)) == set()
+    computing = map(random_computation_spec, range(30))
+    register = [random_clients(0, "register")[0]]
+    assert never_generated(wanted, chain(register, temporal, timed, computing, texts)) == set()
 
 
 @pytest.mark.second_tier

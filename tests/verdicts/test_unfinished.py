@@ -7,7 +7,6 @@ import pytest
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import CheckOptions, Limits, NativeOptions
-from dscheck.pipeline import check as pipeline_check
 from dscheck.pipeline import check_text
 from dscheck.report.text.as_text import TextOptions, report_as_text
 from dscheck.verdicts.unfinished import initial_states
@@ -89,7 +88,7 @@ def interrupt(*_arguments, **_keywords):
 @pytest.mark.parametrize("has_begun", [True, False])
 def test_an_interrupted_search_gets_advice(has_begun, monkeypatch):
     if not has_begun:
-        monkeypatch.setattr(pipeline_check, "explore_system", interrupt)
+        monkeypatch.setattr("dscheck.pipeline.lanes.explore_system", interrupt)
     text = SPEC.format(**PLAIN | {"modifier": " ordered"})
     report = check_text(text, CheckOptions(engine="reference", constants={"N": "9"}), observer=interrupt)
     (check,) = report.checks
