@@ -41,6 +41,7 @@ SMALL_SPECS = {
 # The type checker rejects these expressions in a protocol, and these blocks are never lowered.
 NEVER_LOWERED = {
     syntax.Scaled,  # The parser never makes one. `test_decimal_factors.py` generates them.
+    syntax.SortKey,  # Likewise. The analysis makes one of each generated `key`.
     *(syntax.Decimal, syntax.Quantity, syntax.Placeholder, syntax.Text, syntax.EventQuantifier),
     *(syntax.Schedule, syntax.Schedules, syntax.Timing, syntax.Scenario, syntax.Rule, syntax.EventTemplate),
 }
