@@ -176,8 +176,7 @@ class Log:
         self._time_column = cache(self._compute_time_column)
         self.dotted: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
         self.dotted_ids: set[str] = set()
-        self.texts = cache(self._distinct_texts)
-        self.aliases = aliases_of(terms, self.texts, node_fields)
+        self.aliases = aliases_of(terms, cache(self._logged_texts), node_fields)
         for field in (term for term in terms if isinstance(term, Field)):
             self.field_codes(field)
         strings = (term.text or "" for term in terms if isinstance(term, Value) and not term.is_number)
@@ -301,7 +300,13 @@ class Log:
         codes[members] = np.fromiter(map(self.values.__getitem__, values), np.int32, len(values))
         return codes
 
-    def _distinct_texts(self, over: str, name: str) -> set[str]:
+    def texts(self, over: str, name: str) -> set[str]:
+        """Return the distinct values of a field, as rules compare them. A timestamp has none."""
+        if name == TIMESTAMP:
+            return set()
+        return {self.values.texts[code] for code in used_codes(self.codes(over, name)).tolist()}
+
+    def _logged_texts(self, over: str, name: str) -> set[str]:
         """Return the strings and integers that a field has, as they were logged."""
         values = self.logged_values(over, name)
         return set(map(str, {value for value in values if type(value) in (str, int)}))
@@ -313,7 +318,7 @@ class Log:
     def _numbers(self, over: str, name: str, is_duration: bool) -> tuple[Column, int]:
         codes = self.codes(over, name)
         if (name == NODE and self._numbers_name_nodes) or (over, name) in self.aliases:  # As a number, `node3` is 3.
-            names = {self.values.texts[code] for code in used_codes(codes).tolist()}
+            names = self.texts(over, name)
             if name != NODE:  # A number that stands for no node has kept its spelling.
                 names = {text for text in names if not text.isdecimal()}
             replacements = {self.values[node]: self.values[number] for node, number in numbers_of(names).items()}
