@@ -16,22 +16,20 @@ from dscheck.base.source import on_one_line
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.configuration import IMPLICIT
-from dscheck.model.analysis.folding import constant_truth, is_empty
+from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.analysis.read_sets import reads_in
 from dscheck.model.analysis.traversal import conjuncts
-from dscheck.model.domains import Id
-from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note, Write
-from dscheck.model.expressions import Apply, Expression, Literal
+from dscheck.model.expressions import Expression
 from dscheck.model.lowering.context import TRUE
 from dscheck.model.plans import Plan
 from dscheck.model.settings import declared_settings, full_key
 from dscheck.model.system import Property, Rule, System
 from dscheck.model.temporal import Compound, range_test, subformulas
-from dscheck.model.timer_entries import is_start
 from dscheck.results.verdict import Caution, Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.verdicts.vacuity.follow_up_searches import MAPPING_CHANGES
+from dscheck.verdicts.vacuity.triggers import switched_on, triggers_in
 
 if TYPE_CHECKING:
     from dscheck.verdicts.vacuity.near_misses import NearMisses
@@ -132,7 +130,7 @@ def _unused_rules(system: System, exploration: Exploration, near_misses: _Detail
     fired: dict[tuple[int, str], int] = {}
     first: dict[tuple[int, str], Rule] = {}
     honestly: set[tuple[int, str]] = set()
-    enabled = set(map(id, _switched_on(system)))
+    enabled = set(map(id, switched_on(system)))
     for rule, count in zip(system.rules, exploration.fired, strict=True):
         if (
             rule.span is None
@@ -168,64 +166,9 @@ def _always_postponed(system: System, exploration: Exploration) -> set[tuple[str
     if system.timing is None:
         return set()
     fired = [rule for rule, count in zip(system.rules, exploration.fired, strict=True) if count]
-    started = {cause for body in (system.initial, *(rule.body for rule in fired)) for cause in _causes(body)}
+    started = {cause for body in (system.initial, *(rule.body for rule in fired)) for cause in triggers_in(body)}
     expired = {(rule.process, rule.about) for rule in fired if rule.kind in {"timeout", "expiry"}}
     return {timer for timer in system.timing.durations.timers if (".".join(timer), "timer") in started} - expired
-
-
-def _switched_on(system: System) -> list[Rule]:
-    """Return the rules that the constants do not disable.
-
-    A rule also counts as disabled if only disabled rules send its message or start its timer.
-    """
-    enabled = [
-        rule for rule in system.rules if constant_truth(rule.guard) is not False and not _has_no_binding(system, rule)
-    ]
-    every = {cause for rule in system.rules for cause in _causes(rule.body, written=True)}
-    while True:
-        caused = {cause for body in (system.initial, *(rule.body for rule in enabled)) for cause in _causes(body)}
-        left = [rule for rule in enabled if _cause_of(rule) not in every - caused]
-        if len(left) == len(enabled):
-            return enabled
-        enabled = left
-
-
-def _has_no_binding(system: System, rule: Rule) -> bool:
-    """Return whether the constants leave a parameter without values. A quorum larger than its set is still a bug."""
-    is_excused = rule.kind != "quorum" or 0 in system.processes.values()
-    return is_excused and any(is_empty(parameter.over) for parameter in rule.parameters)
-
-
-def _cause_of(rule: Rule) -> tuple[str, str]:
-    """Return the send or timer start that must precede a rule."""
-    # Byzantine senders are ignored, because they may be too few for a quorum.
-    if rule.handles_persistent or rule.tally:
-        return f"kept for {rule.process}", rule.subject
-    if rule.kind == "arrival":
-        sender = rule.parameters[1].domain
-        assert isinstance(sender, Id)
-        return f"network {sender.process}->{rule.process}", rule.subject
-    return f"{rule.process}.{rule.subject}", "timer" if rule.kind == "timeout" else ""
-
-
-def _causes(effects: Effects, message: str = "timer", *, written: bool = False) -> Iterator[tuple[str, str]]:
-    """Yield the sends and timer starts in `effects`. With `written`, include those that the constants disable."""
-    for effect in effects:
-        match effect:
-            case Write(variable) if message != "timer" or is_start(effect, variable):
-                yield variable, message
-            case Note("sent", _, _, receiver) if isinstance(receiver.domain, Id):
-                yield f"kept for {receiver.domain.process}", message
-            case If(test, then, otherwise):
-                truth = None if written else constant_truth(test)
-                yield from _causes(then if truth is not False else (), message, written=written)
-                yield from _causes(otherwise if truth is not True else (), message, written=written)
-            case LetIn(_, Apply("message", (Literal(kind), *_)), body):
-                yield from _causes(body, kind, written=written)
-            case LetIn(_, _, body) | ForEach(_, _, body) | Choose(_, _, body):
-                yield from _causes(body, message, written=written)
-            case _:
-                pass
 
 
 def _is_assumed_away(system: System, rule: Rule) -> bool:
