@@ -77,13 +77,14 @@ class TraceResult:
     @property
     def assumptions(self) -> tuple[str, ...]:
         """The notes on the trace except the routine ones, and what its accepting checks assumed or left unchecked."""
-        conditional = [
-            f"{finding.check}: {text}"
-            for finding in self.findings
-            if finding.outcome is TraceOutcome.ACCEPTED
-            # A saved report may have its assumptions only within the reason.
-            for text in finding.assumptions or {finding.reason} - {finding.unconditional}
-        ]
+        checks: dict[str, list[str]] = {}  # by assumption
+        for finding in self.findings:
+            if finding.outcome is TraceOutcome.ACCEPTED:
+                # A saved report may have its assumptions only within the reason.
+                for text in finding.assumptions or {finding.reason} - {finding.unconditional}:
+                    checks.setdefault(text, []).append(finding.check)
+        # What several checks share appears once, without their names.
+        conditional = [f"{names[0]}: {text}" if len(names) == 1 else str(text) for text, names in checks.items()]
         return (*(note for note in self.notes if note not in self.routine_notes), *conditional)
 
     @property

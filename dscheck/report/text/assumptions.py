@@ -9,6 +9,7 @@ from dscheck.base.wording import counted, listed
 from dscheck.results.verdict import EXIT_MET, BlockResult, CheckResult, FileResult, Report, verdict_code
 
 if TYPE_CHECKING:
+    from dscheck.traces.finding import Omission
     from dscheck.traces.verdict import TraceReport, TraceResult
 
 WARNING = "warning: "  # begins the text of a trace's warning
@@ -90,13 +91,16 @@ def caveats_of_passes(report: "Report | TraceReport") -> list[Caveat]:
 
 def warnings_of_trace(trace: "TraceResult") -> Iterator[Caveat]:
     """Yield what the accepting checks of a trace could not have seen, and how to check it."""
+    checks: dict[Omission, list[str]] = {}
     for finding in trace.findings:
         for warning in finding.warnings:
-            text = f"{WARNING}{finding.check}: {warning.reason} {warning.remedy}"
-            if warning.place is None:
-                yield Caveat(trace.name, text, trace.file, is_warning=True)
-            else:
-                yield Caveat(trace.name, text, warning.place.file, warning.place.line, is_warning=True)
+            checks.setdefault(warning, []).append(finding.check)
+    for warning, names in checks.items():
+        text = f"{WARNING}{', '.join(names)}: {warning.reason} {warning.remedy}"
+        if warning.place is None:
+            yield Caveat(trace.name, text, trace.file, is_warning=True)
+        else:
+            yield Caveat(trace.name, text, warning.place.file, warning.place.line, is_warning=True)
 
 
 def merge_equal(entries: Iterable[Caveat]) -> list[Caveat]:
