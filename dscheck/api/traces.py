@@ -25,7 +25,7 @@ from dscheck.traces.input_files import (
     trace_files,
     working_directory,
 )
-from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
+from dscheck.traces.options import DEFAULT_CONTEXT, UNSET, IsolationLevel, VerifyOptions
 from dscheck.traces.readers import read_traces as read_files
 from dscheck.traces.readers.go_cache import GoCache
 from dscheck.traces.reading.mapping.named_mappings import mapping_names
@@ -214,6 +214,7 @@ def verify(
     max_memory: int | None = None,
     draw_from: int | None = None,
     with_order: bool = True,
+    context: int = DEFAULT_CONTEXT,
     order: OrderKind | None = None,
     merge: bool | None = None,
     format: str | None = None,  # noqa: A002
@@ -276,6 +277,7 @@ def verify(
         max_memory: bytes of resident memory of this process; None for three quarters of the machine's memory.
         draw_from: also draw traces that are not rejected, starting at this line.
         with_order: list the linearization of an accepted history, which can take longer than finding it.
+        context: the most lines of the log to show with a rejection; 0 for none.
         order: overrides the header's order of the lines: `total`, `causal` or `per-node`.
         merge: whether several files are one run; detected by default. Recorders are one run by default.
         format: the name of the file format; detected by default.
@@ -335,6 +337,7 @@ def verify(
         max_memory=max_memory,
         drawn_from=draw_from,
         with_order=with_order,
+        context=context,
     )
     sources, reading = trace_sources(trace, options.reading)
     report = verify_traces(sources, replace(options, reading=reading))

@@ -22,7 +22,7 @@ from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
 from dscheck.traces.checks import NAMES, could_precede
 from dscheck.traces.durations import Duration, has_unit, in_unit
 from dscheck.traces.histories.models.catalogue import MODELS
-from dscheck.traces.options import DELIVERY_WORDS, ISOLATION_LEVELS, UNSET, WORKLOADS, VerifyOptions
+from dscheck.traces.options import DEFAULT_CONTEXT, DELIVERY_WORDS, ISOLATION_LEVELS, UNSET, WORKLOADS, VerifyOptions
 from dscheck.traces.runner.verification import verify as verify_traces
 
 
@@ -150,6 +150,13 @@ _OUTPUT_OPTIONS = (
         metavar="LINE",
         help="First line to draw of a trace that is not rejected. Adds the diagram to JSON output.  [default: 1]",
     ),
+    click.option(
+        "--context",
+        type=click.IntRange(min=0),
+        default=DEFAULT_CONTEXT,
+        metavar="N",
+        help=f"Show at most N lines of the log with a rejection; 0 for none.  [default: {DEFAULT_CONTEXT}]",
+    ),
     click.option("-v", "--verbose", is_flag=True, help="Print full explanations, and why checks were skipped."),
     click.option("-q", "--quiet", is_flag=True, help="Hide accepted results and progress."),
 )
@@ -273,6 +280,8 @@ def _verify_options(flags: Mapping[str, Any]) -> VerifyOptions:
         max_memory=flags["max_memory"],
         timeout=flags["timeout"],
         drawn_from=flags["draw_from"] or (1 if flags["form"] in _DIAGRAM_FORMATS else None),
+        context=flags["context"] if flags["form"] in ("text", "html") else 0,
+        opens_helpers=flags["verbose"],
         could_precede=flags["could_precede"],
         **{name: flags[name] for name in _BOUNDS},
     )

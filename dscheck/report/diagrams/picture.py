@@ -12,6 +12,7 @@ from dscheck.report.errors import NoSuchResult
 from dscheck.report.text.assumptions import warnings_of_trace
 from dscheck.report.text.columns import printable
 from dscheck.report.text.decimal_times import with_approximation, with_decimals
+from dscheck.report.text.excerpt_as_text import excerpt_rows
 from dscheck.report.text.run_ending import deciding_first, violation_text
 from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.report.text.spacetime_layout import drawing_order
@@ -28,6 +29,9 @@ from dscheck.traces.verdict import TraceReport
 
 class NothingToDraw(NoSuchResult):
     """The report has no run, schedule or rejected trace to draw."""
+
+
+_EXCERPT_WIDTH = 80
 
 
 @record
@@ -67,6 +71,7 @@ class Figure:
         timelines: the objects of a history. SVG and HTML draw these instead of `diagram`.
         cycle: the dependency cycle of an isolation anomaly, which SVG and HTML also draw instead of `diagram`.
         settings: the settings of the run's check.
+        excerpt: the rows that show selected lines of a rejected log.
     """
 
     name: str
@@ -83,6 +88,7 @@ class Figure:
     timelines: tuple[Timeline, ...] = ()
     cycle: tuple[CycleStep, ...] = ()
     settings: Mapping[str, str] = field(default_factory=dict)
+    excerpt: tuple[str, ...] = ()
 
     @property
     def history(self) -> Timeline | None:
@@ -188,7 +194,10 @@ def _of_traces(report: TraceReport) -> Iterator[Figure]:
                 why = (Reason(explanation, ""), *(Reason(one.text, "") for one in warnings_of_trace(trace)))
                 figure = _of_diagram(f"{trace.name} · {finding.check}", finding.diagram, place, "", why)
                 title = history_title(finding.timelines[0]) if finding.timelines else figure.title
-                yield replace(figure, title=title, timelines=finding.timelines, cycle=cycle_of(finding))
+                excerpt = tuple(excerpt_rows(trace, finding, _EXCERPT_WIDTH))
+                yield replace(
+                    figure, title=title, timelines=finding.timelines, cycle=cycle_of(finding), excerpt=excerpt
+                )
 
 
 def _of_diagram(name: str, diagram: Diagram, place: str, replay: str, why: tuple[Reason, ...] = ()) -> Figure:

@@ -45,6 +45,14 @@ def entries_at(
         return {}
 
 
+def line_count(file: str) -> int:
+    """Return the number of lines of a file, or 0 if it is no longer readable."""
+    try:
+        return sum(block.line_count for block in open_source(file).line_blocks("backslashreplace", limit_length=False))
+    except (TraceError, PipeNotKept):
+        return 0
+
+
 def _is_document(source: Source, form: str) -> bool:
     """Return whether a line cannot be read without the rest of its file."""
     if form in EXPORTS:
@@ -65,7 +73,8 @@ def _entries_of_document(
         start.append(block)
         size += len(block.data)
     spans = {line: range(line, line + _MAX_RECORD_LINES) for line in lines}
-    texts = dict(_excerpt(chain(start, blocks), {number for span in spans.values() for number in span}))
+    ends = (span for line, span in spans.items() if line + 1 not in spans)
+    texts = dict(_excerpt(chain(start, blocks), {*lines, *chain.from_iterable(ends)}))
     entries = {}
     for line, span in spans.items():
         if texts.get(line, "").strip() != "{":

@@ -11,6 +11,7 @@ from time import perf_counter
 from typing import TYPE_CHECKING, NamedTuple
 
 from dscheck.base.diagnostics import SpecError
+from dscheck.base.explanation_errors import explaining
 from dscheck.base.limits import LimitReached
 from dscheck.host.interpreter import gc_paused
 from dscheck.traces.account import Cause
@@ -125,6 +126,11 @@ class Decider:
         else:
             result = self._by_rules(self._rules, trace, file)
         result = reviews.reviewed(result, reviews.OF_A_RUN, RunCase(trace, self._rules, declarations))
+        if result.outcome is TraceOutcome.REJECTED and self._options.context and trace.events:
+            from dscheck.traces.runner.excerpts.outline import with_outline
+
+            with explaining():
+                result = with_outline(result, trace)
         return replace(result, seconds=perf_counter() - start_time)
 
     def _by_declarations(self, rules: "RuleRun", trace: Trace, file: str) -> tuple[TraceResult, "Declarations"]:

@@ -30,7 +30,8 @@ _START = 60  # characters
 _AROUND = 16  # characters on each side of a value
 _MAX_OCCURRENCES = 4  # of one value, since the first need not be the captured one
 _WORD = re.compile(r"\w(?:[\w./:-]*\w)?")
-_VALUE = re.compile(r"=([^\s…]+)")
+VALUE = re.compile(r"=([^\s…]+)")  # in the description of a witness
+_NOTABLE_LEVEL = re.compile("warn|err|crit|fatal|panic|severe|alert|emerg", re.IGNORECASE)
 _DATE = re.compile(r".*?[ T](?=\d\d:\d\d)|")  # what precedes the time of day, if anything
 
 
@@ -42,10 +43,10 @@ def with_quotations(report: TraceReport, files: Iterable[str], options: VerifyOp
         for finding in trace.findings:
             for witness in _quotable(trace, finding):
                 lines[witness.place.file].add(witness.place.line)
-                formats[witness.place.file] = _formats(trace)
+                formats[witness.place.file] = formats_of(trace)
             for place in filter(None, map(_place_of, finding.diagram.events if finding.diagram else ())):
                 lines[place.file].add(place.line)
-                formats[place.file] = _formats(trace)
+                formats[place.file] = formats_of(trace)
     entries = {
         Place(str(file), line): entry
         for file in dict.fromkeys(files)
@@ -62,7 +63,8 @@ def with_quotations(report: TraceReport, files: Iterable[str], options: VerifyOp
     return replace(report, traces=tuple(traces))
 
 
-def _formats(trace: TraceResult) -> list[str]:
+def formats_of(trace: TraceResult) -> list[str]:
+    """Return the formats of the files of a run."""
     return re.split(", | and ", trace.format)
 
 
@@ -74,7 +76,7 @@ def _place_of(event: DiagramEvent) -> Place | None:
 def _quotable(trace: TraceResult, finding: TraceFinding) -> tuple[Witness, ...]:
     """Return the witnesses of a failure in a log. An operation of a history spans two lines, and keeps its text."""
     is_of_history = not is_of_rule(finding) and any(one.of_history and one.name == finding.check for one in CHECKS)
-    if finding.outcome is TraceOutcome.ACCEPTED or is_of_history or set(_formats(trace)).isdisjoint(LOG_FORMATS):
+    if finding.outcome is TraceOutcome.ACCEPTED or is_of_history or set(formats_of(trace)).isdisjoint(LOG_FORMATS):
         return ()
     return (*finding.events, *finding.core)
 
@@ -88,7 +90,7 @@ def _quoted(
     is_about_time = finding.kind == DURATIONS if finding.check == CONFORMANCE else finding.data.get("by_timestamps")
     times = {one.place: one.offset for one in finding.core if one.offset}
     if is_about_time and not times:
-        times = _times({place: entry for place, entry in own.items() if not has_replay_time(place)})
+        times = logged_times({place: entry for place, entry in own.items() if not has_replay_time(place)})
     keys = set(mapped) if is_of_rule(finding) else {*mapped, *FIELDS, *_WORD.findall(finding.reason)}
 
     def with_quote(witness: Witness) -> Witness:
@@ -97,7 +99,7 @@ def _quoted(
         quote = _message(entry, witness, keys, of_rule=is_of_rule(finding))
         if not quote:
             return witness
-        is_named_by_file = trace.files and PurePath(witness.place.file).stem == witness.node
+        is_named_by_file = PurePath(witness.place.file).stem == witness.node
         if trace.nodes > 1 and not is_named_by_file and _lacks_node(quote, witness.node, entry):
             quote = f"{witness.node}: {quote}"
         if (time := times.get(witness.place, "")) and not quote.startswith(time):
@@ -120,7 +122,7 @@ def _quoted(
     return replace(finding, events=tuple(map(with_quote, finding.events)), core=tuple(map(with_quote, finding.core)))
 
 
-def _times(entries: Mapping[Place, LogEntry]) -> dict[Place, str]:
+def logged_times(entries: Mapping[Place, LogEntry]) -> dict[Place, str]:
     """Return the timestamps as they were logged, without a date that all share."""
     times = {place: str(entry.time) for place, entry in entries.items() if entry.time is not None}
     dates = {_DATE.findall(time)[0] for time in times.values()}
@@ -146,7 +148,7 @@ def _message(entry: LogEntry, witness: Witness, keys: Collection[str], *, of_rul
     """
     description = witness.text.removeprefix(witness.node)
     words = _WORD.findall(description)
-    values = _VALUE.findall(description) if of_rule else words
+    values = VALUE.findall(description) if of_rule else words
     message = entry.message() or ""
     line = _without_time(entry)
     if entry.is_prose:
@@ -172,6 +174,20 @@ def _message(entry: LogEntry, witness: Witness, keys: Collection[str], *, of_rul
             if is_named or (value in values and value not in message):
                 text += f" {key}={value}"
     return _shortened(text.strip(), values)
+
+
+def whole_message(entry: LogEntry) -> str:
+    """Return the message of an entry with all its fields, but without its time, its writer and a routine level."""
+    message = entry.message() or ""
+    if entry.is_prose:
+        for _, name in entry.writer:
+            message = message.removeprefix(f"[{name}] ")
+    if not entry.is_prose or (entry.layout.messages and not entry.record.get(TEXT)):  # The latter: `[n1] {"msg": "x"}`
+        pairs = _pairs(entry, "", ())
+        message = " ".join((message, *(f"{key}={value}" for key, value in pairs.items()))).strip()
+    level = str(entry.level() or "")
+    is_notable = _NOTABLE_LEVEL.match(level) and not message.lower().startswith(level.lower())
+    return f"{level} {message}" if is_notable else message or _without_time(entry)
 
 
 def _pairs(entry: LogEntry, node: str, read: Collection[str]) -> dict[str, str]:

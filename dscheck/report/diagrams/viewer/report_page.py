@@ -163,6 +163,13 @@ def _settings(picture: Figure) -> str:
     return f'<p class="settings"><b>Settings</b> {items}</p>\n' if items else ""
 
 
+def _excerpt(picture: Figure) -> str:
+    if not picture.excerpt:
+        return ""
+    rows = escaped("\n".join(picture.excerpt))
+    return f'<details class="panel excerpt" open><summary>Run</summary>\n<pre>{rows}</pre></details>\n'
+
+
 def _history(picture: Figure) -> str:
     if picture.history is None:
         return ""
@@ -201,7 +208,7 @@ def _run_columns(number: int, picture: Figure, layout: Layout) -> str:
 </div></div>
 {why}</div>
 <div class="column">
-{_history(picture)}{STATE_PANELS}
+{_excerpt(picture)}{_history(picture)}{STATE_PANELS}
 {SOURCE_PANEL}
 {_steps(picture)}{replay}</div>
 </div>

@@ -1,0 +1,109 @@
+"""Reads the lines of a run around some places again, and puts them in one order."""
+
+import re
+from collections.abc import Collection, Iterable, Sequence
+
+from dscheck.traces.events.event import Place
+from dscheck.traces.formats.timestamps import parse_time
+from dscheck.traces.options import VerifyOptions
+from dscheck.traces.readers.excerpts import entries_at, line_count
+from dscheck.traces.readers.go_cache import has_replay_time
+from dscheck.traces.reading.entries import LogEntry
+from dscheck.traces.runner.excerpts.outline import Outline, OutlinedEvent
+from dscheck.traces.runner.quotations import whole_message
+
+_WIDE = 300  # lines on each side of the core, and before the end of the run
+_NARROW = 20  # lines on each side of a landmark
+_MAX_SHAPE = 200  # characters
+_VALUES = re.compile(r"(?<![\w.:-])[\w.:-]*?\d[\w.:-]*+")
+_LISTS = re.compile(r"#(?:\W++#)++")
+
+
+class Line:
+    """A line of a log, which need not be an event.
+
+    Attributes:
+        shape: the text without its numbers and ids. Lines of one shape mostly come from one print statement.
+        follows_gap: the lines before it in its file were not read.
+        writer: the node or other process that it belongs to, or an empty string.
+        label: how the log names that writer. It is empty if the line merely mentions it.
+        mentions: the nodes that its text names.
+        is_fault: it reports a crash, a restart or another step of the test script.
+        position: its index among the lines that were read.
+    """
+
+    writer = ""
+    label = ""
+    mentions: Sequence[str] = ()
+    is_fault = False
+    follows_gap = False
+    position = 0
+
+    def __init__(self, place: Place, entry: LogEntry, event: OutlinedEvent | None) -> None:
+        self.place = place
+        self.entry = entry
+        self.event = event
+        self.text = whole_message(entry)
+        self.shape = _LISTS.sub("#", _VALUES.sub("#", self.text[:_MAX_SHAPE]))
+
+    @property
+    def kind(self) -> tuple[str, str]:
+        """What the repetitions of a line share."""
+        return self.writer, self.shape
+
+
+def ends_of(files: Iterable[str], outline: Outline) -> list[Place]:
+    """Return the last line that a run has in each file."""
+    own = outline.line_numbers
+    return [Place(file, own.extent.stop - 1 if own else line_count(file)) for file in files]
+
+
+def lines_around(
+    centres: Collection[Place],
+    landmarks: Collection[Place],
+    files: Sequence[str],
+    outline: Outline,
+    formats: Collection[str],
+    options: VerifyOptions,
+) -> list[Line]:
+    """Return many lines around each centre, and a few around each landmark. A file that is gone has none."""
+    lines = []
+    for file in files:
+        numbers = _window(file, centres, _WIDE) | _window(file, landmarks, _NARROW)
+        if not numbers:
+            continue
+        own = {number for number in numbers if not outline.line_numbers or number in outline.line_numbers}
+        events = outline.events_at(file, own)
+        for number, entry in sorted(entries_at(file, own, formats, options.reading).items()):
+            line = Line(Place(file, number), entry, events.get(number))
+            line.follows_gap = number - 1 not in numbers
+            lines.append(line)
+    if len(files) > 1:
+        lines = _by_time(lines, options)
+    for position, line in enumerate(lines):
+        line.position = position
+    return lines
+
+
+def _window(file: str, places: Iterable[Place], reach: int) -> set[int]:
+    centres = {place.line for place in places if place.file == file}
+    return {number for centre in centres for number in range(max(1, centre - reach), centre + reach + 1)}
+
+
+def _by_time(lines: list[Line], options: VerifyOptions) -> list[Line]:
+    """Merge the files by their timestamps, each in its own order. Those without any come first."""
+    latest: dict[str, float] = {}
+    times = {}
+    for line in lines:
+        file = line.place.file
+        latest[file] = times[line] = max(latest.get(file, float("-inf")), _instant(line, options))
+    return sorted(lines, key=times.__getitem__)
+
+
+def _instant(line: Line, options: VerifyOptions) -> float:
+    if line.entry.time is None or has_replay_time(line.place):
+        return float("-inf")
+    text = str(line.entry.time)
+    if timestamp := parse_time(text, options.reading.times):
+        return timestamp.time
+    return float(text) if re.fullmatch(r"\d+(?:\.\d+)?", text) else float("-inf")

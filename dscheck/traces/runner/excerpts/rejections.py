@@ -1,0 +1,147 @@
+"""Gives the first rejections of a report their excerpts."""
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+
+from dscheck.traces.checks import CONFORMANCE
+from dscheck.traces.events.event import Place
+from dscheck.traces.finding import (
+    AWAITS_EVENT,
+    EXAMINES_END,
+    OFFENDERS,
+    OUTLINE,
+    ExcerptLine,
+    TraceFinding,
+    TraceOutcome,
+    is_of_rule,
+)
+from dscheck.traces.options import VerifyOptions
+from dscheck.traces.readers.go_cache import has_replay_time
+from dscheck.traces.runner.excerpts.lines import Line, ends_of, lines_around
+from dscheck.traces.runner.excerpts.masking import masked
+from dscheck.traces.runner.excerpts.outline import Outline
+from dscheck.traces.runner.excerpts.selection import MAX_LENGTH, Focus, repetitions, selected
+from dscheck.traces.runner.excerpts.writers import assign_writers, mark_faults
+from dscheck.traces.runner.quotations import VALUE, formats_of, logged_times
+from dscheck.traces.verdict import TraceReport, TraceResult
+
+_MAX_FILES = 16
+_MAX_NODES = 5  # whose histories are followed
+_MAX_PROOF = 4  # lines of a core around which many lines are read
+_MAX_OFFENDERS = 50  # groups whose nodes are looked up
+_MAX_ATTEMPTS = 6  # rejections for which the logs are read again
+_BELOW_MILLISECONDS = re.compile(r"(?<=\d\d:\d\d:\d\d[.,]\d{3})\d*Z?$")
+
+
+def with_excerpts(report: TraceReport, files: Iterable[str], options: VerifyOptions) -> TraceReport:
+    """Give one rejection `options.context` lines, and two more half as many, unless they would show nothing new.
+
+    Args:
+        files: the inputs that can be read again.
+    """
+    budgets = [options.context, options.context // 2, options.context // 2]
+    attempts = _MAX_ATTEMPTS
+    readable = {file: file for file in files}  # A value may be a `NamedText`, which carries its content.
+    shown: set[Place] = set()
+    traces = []
+    for trace in report.traces:
+        own_files = [readable[file] for file in trace.files or (trace.file,) if file in readable]
+        findings = list(trace.findings)
+        for at, finding in enumerate(findings):
+            if not (budgets and attempts and _may_have_excerpt(finding)):
+                continue
+            attempts -= 1
+            excerpt = tuple(_excerpt(trace, finding, own_files, budgets[0], options))
+            if any(not (line.is_in_core or line.place in shown) for line in excerpt):
+                findings[at] = replace(finding, excerpt=excerpt)
+                shown.update(line.place for line in excerpt)
+                del budgets[0]
+        traces.append(replace(trace, findings=tuple(findings)))
+    return replace(report, traces=tuple(traces))
+
+
+def _may_have_excerpt(finding: TraceFinding) -> bool:
+    """Conformance explains the run by the steps of its spec, and a history has no lines besides its operations."""
+    is_rejection = finding.outcome is TraceOutcome.REJECTED and OUTLINE in finding.data
+    is_quoted = any(witness.quote for witness in finding.core) or (is_of_rule(finding) and not finding.core)
+    return is_rejection and is_quoted and finding.check != CONFORMANCE
+
+
+def _excerpt(
+    trace: TraceResult, finding: TraceFinding, files: Sequence[str], budget: int, options: VerifyOptions
+) -> Iterator[ExcerptLine]:
+    outline: Outline = finding.data[OUTLINE]
+    core = [witness.place for witness in (*finding.events, *finding.core)]
+    files = sorted(files, key=lambda file: all(place.file != file for place in core))[:_MAX_FILES]
+    proof = _proof(finding)
+    nodes = _affected_nodes(finding, outline)
+    to_the_end = not proof or any(map(finding.data.get, (EXAMINES_END, AWAITS_EVENT)))
+    centres = [*proof, *(ends_of(files, outline) if to_the_end else ())]
+    landmarks: list[Place] = []
+    if proof:
+        centres += outline.places_beside(proof[0]) if len(files) > 1 else ()
+        landmarks += outline.landmarks(nodes, proof[0], to_the_end=to_the_end)
+    lines = lines_around(centres, [*landmarks, *core], files, outline, formats_of(trace), options)
+    by_place = {line.place: line for line in lines}
+    if not lines or any(place not in by_place for place in proof):
+        return
+    assign_writers(lines, outline.nodes, tuple(trace.files))
+    mark_faults(lines)
+
+    def lines_at(places: Iterable[Place]) -> list[Line]:
+        return [by_place[place] for place in dict.fromkeys(places) if place in by_place]
+
+    values = {value for witness in finding.core for value in VALUE.findall(witness.text)}.difference(outline.nodes)
+    nodes = list(dict.fromkeys((*(line.writer for line in lines_at(proof) if not line.is_fault), *nodes)))
+    focus = Focus(lines_at(core), lines_at(proof), lines_at(landmarks), nodes, values, to_the_end)
+    yield from _described(selected(lines, focus, budget), lines, focus, finding)
+
+
+def _proof(finding: TraceFinding) -> list[Place]:
+    """Return the places of the core, beginning with the offending one. Events that are merely counted are omitted."""
+    witnesses = (*finding.events, *finding.core)
+    places = [witness.place for witness in witnesses if not witness.role.startswith(("counted", "possible counted"))]
+    return list(dict.fromkeys(places))[:_MAX_PROOF]
+
+
+def _affected_nodes(finding: TraceFinding, outline: Outline) -> list[str]:
+    """Return the nodes of the core, those of the other offenders, and those that the core names, such as a leader."""
+    proof = _proof(finding)
+    witnesses = [witness for witness in (*finding.events, *finding.core) if witness.place in proof]
+    nodes = [witness.node for witness in witnesses]
+    offenders: dict[str, list[int]] = {}
+    for group in finding.data.get(OFFENDERS, ())[:_MAX_OFFENDERS]:
+        file, _, line = group["places"][0].rpartition(":")
+        if line.isdecimal():
+            offenders.setdefault(file, []).append(int(line))
+    nodes += (event.node for file, lines in offenders.items() for event in outline.events_at(file, lines).values())
+    nodes += (value for witness in witnesses for value in VALUE.findall(witness.text))
+    return [node for node in dict.fromkeys(nodes) if node in outline.nodes][:_MAX_NODES]
+
+
+def _described(
+    chosen: Sequence[Line], lines: Sequence[Line], focus: Focus, finding: TraceFinding
+) -> Iterator[ExcerptLine]:
+    times = logged_times({line.place: line.entry for line in chosen if not has_replay_time(line.place)})
+    quotes = {witness.place: witness.quote for witness in finding.core}
+    core_has_times = any(place in times and times[place] in quote for place, quote in quotes.items())
+    similar = repetitions(lines, set(chosen), focus.core)
+    last_lines = {line.writer: line for line in lines if line.label and not line.is_fault}
+    for line in chosen:
+        time = times.get(line.place, "")
+        yield ExcerptLine(
+            line.place,
+            _without_middle(masked(line.text)),
+            time if core_has_times else _BELOW_MILLISECONDS.sub("", time),
+            line.label,
+            is_in_core=line in focus.core,
+            similar=similar[line],
+            is_last=focus.to_the_end and last_lines.get(line.writer) is line,
+        )
+
+
+def _without_middle(text: str) -> str:
+    """Shorten a long text. Its end often has the reason for an error."""
+    half = MAX_LENGTH // 2
+    return text if len(text) <= MAX_LENGTH else f"{text[: half - 2]} … {text[1 - half :]}"
