@@ -128,8 +128,12 @@ def budget_of(configuration: Configuration, key: str) -> int | None:
     return budget
 
 
-def why_without_effect(checked: CheckedSpec, configuration: Configuration, key: str) -> str:
+def why_without_effect(
+    checked: CheckedSpec, configuration: Configuration, key: str, *, is_any_size: bool = False
+) -> str:
     """Say why no run can use up the budget with this full key, or return "" if one might.
+
+    With `is_any_size`, the configuration stands for a proof, whose process sets may be too large for a search.
 
     Raises:
         SpecError: The size of a process set is invalid.
@@ -139,6 +143,9 @@ def why_without_effect(checked: CheckedSpec, configuration: Configuration, key: 
         return ""
     _, name, *process = key.split(".")
     lowering = Lowering(checked, configuration)
+    if is_any_size:
+        sizes = {name: info.declaration.size for name, info in checked.processes.items()}
+        lowering.sizes = {name: 1 if size is None else max(0, lowering.constant(size)) for name, size in sizes.items()}
     limits = list(_process_limits(lowering, name, process[0]) if process else _network_limits(lowering, name))
     if name == "total":
         limits.append((_all_faults(lowering), "the other budgets allow no further fault"))

@@ -1,6 +1,6 @@
 """The results of `dscheck sweep`: one table for each spec, one row for each variation, one cell for each property."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import field
 
 from dscheck.base.diagnostics import Diagnostic, Severity
@@ -19,6 +19,9 @@ from dscheck.results.verdict import (
     Outcome,
     Probability,
 )
+
+AS_WRITTEN = "as written"  # The `fault` of a row that adds none.
+_LESS_TELLING = {"failure": 1, "assumption": 1, "deadlock": 2}  # Than the violation of a declared property.
 
 
 @record
@@ -39,6 +42,10 @@ class SweepCell:
         subject: for a run-time error, the variable or expression that fails.
         reads_crashed: the crashed processes whose variables the violation reads without testing `up`.
         counterexample: the run that violates the property, if runs were kept.
+        reset_by_restart: for a pass, the variables that the property reads, and that only a restart sets back. The
+            restart may have erased the evidence of a violation.
+        idle_after_restart: for a pass, the restarting processes that send or start timers in `on start`, but have no
+            `on recover` to do so again.
     """
 
     name: str
@@ -54,6 +61,8 @@ class SweepCell:
     subject: str = ""
     reads_crashed: tuple[str, ...] = ()
     counterexample: Counterexample | None = field(default=None, repr=False)
+    reset_by_restart: tuple[str, ...] = ()
+    idle_after_restart: tuple[str, ...] = ()
 
     @property
     def is_goal(self) -> bool:
@@ -77,6 +86,7 @@ class SweepRow:
         warnings: the warnings and remarks about the cells that hold.
         notes: what else qualifies the cells that hold.
         interrupted: whether the user stopped the sweep before this row was finished.
+        endless_timers: the timers that restart themselves, if no property is about the runs that never end.
     """
 
     settings: Mapping[str, str]
@@ -90,6 +100,7 @@ class SweepRow:
     warnings: tuple[Caution, ...] = ()
     notes: tuple[str, ...] = ()
     interrupted: bool = False
+    endless_timers: tuple[str, ...] = ()
 
     @property
     def title(self) -> str:
@@ -113,6 +124,21 @@ class SweepRow:
         raise KeyError(f"{name}: {self.no_effect or self.refused or self.not_applicable.get(name, 'not checked')}")
 
 
+def suggested_violation(rows: Sequence[SweepRow]) -> tuple[int, SweepCell] | None:
+    """Return the violation to look at first, with the index of its row.
+
+    One that an added fault causes is preferred to one of the spec as written, and a declared property to a deadlock.
+    """
+    ranked = []
+    as_written: set[str] = set()  # The rows with added faults follow the one that they start from.
+    for number, row in enumerate(rows):
+        violated = [cell for cell in row.properties if cell.outcome is Outcome.VIOLATED and not cell.is_goal]
+        if row.fault == AS_WRITTEN:
+            as_written = {cell.name for cell in violated}
+        ranked += [((cell.name in as_written, _LESS_TELLING.get(cell.kind, 0)), (number, cell)) for cell in violated]
+    return min(ranked, key=lambda item: item[0])[1] if ranked else None
+
+
 @record
 class SweepTable:
     """The results for one spec, starting from one check or from the spec's own settings.
@@ -127,8 +153,9 @@ class SweepTable:
         checks_progress: whether a liveness property or `final` would notice a fault that stops all progress.
         scope: what the check adds to the meaning of every cell, such as a limit on the depth.
         not_tried: the faults that no row adds, and the properties that no row checks.
-        regression_check: a `check` declaration that keeps the first violation as a test, if there is one.
+        regression_check: a `check` declaration that keeps one violation as a test, if there is any.
         diagnostics: errors and warnings. If any file has an error in its input, no table has rows.
+        accepts_any_end: whether the spec has `final: true`, so that no row can have a deadlock.
     """
 
     path: str
@@ -142,6 +169,7 @@ class SweepTable:
     not_tried: tuple[str, ...] = ()
     regression_check: str = ""
     diagnostics: tuple[Diagnostic, ...] = ()
+    accepts_any_end: bool = False
 
     @property
     def title(self) -> str:

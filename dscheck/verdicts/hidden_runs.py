@@ -2,16 +2,22 @@
 
 Both remove runs. A step that fails ends its run, and a violated assumption suppresses a timeout that the real system
 would have. A property that holds on the remaining runs may be violated on the missing ones.
+
+A check also calls an assumption violated if it never delays its timeout. That removes no run, so here it is a warning.
 """
 
-from collections.abc import Container, Sequence
+from collections.abc import Container, Iterator, Sequence
+from dataclasses import replace
 
 from dscheck.base.property_kinds import KINDS, Claim, Method
-from dscheck.results.verdict import Outcome, PropertyResult
+from dscheck.results.verdict import Caution, Outcome, PropertyResult
+
+NEVER_DELAYED = "it never delayed the timeout"  # The note of such an assumption.
 
 
 def without_hidden_runs(properties: Sequence[PropertyResult], refuted: Container[str]) -> tuple[PropertyResult, ...]:
     """If runs are missing, make each property unknown that no run decides. Those in `refuted` have a run."""
+    properties = [replace(prop, outcome=Outcome.HOLDS) if _is_idle(prop) else prop for prop in properties]
     reason = _why_runs_are_missing(properties)
     if not reason:
         return tuple(properties)
@@ -19,6 +25,16 @@ def without_hidden_runs(properties: Sequence[PropertyResult], refuted: Container
         prop if _stands(prop, refuted) else PropertyResult(prop.name, prop.kind, Outcome.UNKNOWN, reason)
         for prop in properties
     )
+
+
+def idle_assumption_warnings(properties: Sequence[PropertyResult]) -> Iterator[Caution]:
+    """Warn about each assumption that has no effect."""
+    for prop in filter(_is_idle, properties):
+        yield Caution("vacuity", f"the assumption on {prop.name} has no effect: {NEVER_DELAYED}")
+
+
+def _is_idle(prop: PropertyResult) -> bool:
+    return prop.kind == "assumption" and prop.note == NEVER_DELAYED
 
 
 def _why_runs_are_missing(properties: Sequence[PropertyResult]) -> str:

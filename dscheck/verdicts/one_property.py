@@ -3,14 +3,15 @@
 from dataclasses import replace
 
 from dscheck.results.verdict import CheckResult, Outcome
-from dscheck.verdicts.hidden_runs import without_hidden_runs
+from dscheck.verdicts.hidden_runs import idle_assumption_warnings, without_hidden_runs
 
 
 def decided_by(result: CheckResult, name: str) -> CheckResult:
     """Return the result that is met if this property holds, not met if it is violated, and otherwise unknown."""
     properties = without_hidden_runs(result.properties, {run.property for run in result.counterexamples})
     own = next((prop for prop in properties if prop.name == name), None)
-    result = replace(result, properties=properties)
+    warnings = (*result.warnings, *idle_assumption_warnings(properties))
+    result = replace(result, properties=properties, warnings=warnings)
     if own is None or own.outcome is Outcome.UNKNOWN:
         if own is not None and own.note:
             reason = f"{name} is unknown: {own.note}"

@@ -73,6 +73,42 @@ def test_a_pass_with_a_warning_is_marked(dscheck):
     assert "never true" in out
 
 
+def test_a_pass_that_a_restart_may_cause_is_marked(dscheck):
+    arguments = ("sweep", "add.dsc", "--set", "faults.crash.Server=1", "--vary", "faults.recover.Server=0,1")
+    code, out, _ = dscheck(*arguments, "--workers", "1")
+    assert (code, out.count("holds~"), out.count("resets Server.total")) == (0, 2, 1)
+    assert "a restart resets Server.total" in dscheck(*arguments, "--workers", "1", "--format", "csv")[1]
+
+
+def test_a_deadlock_that_cannot_occur_has_no_column_but_a_record(dscheck):
+    Path("add.dsc").write_text(ADD.replace("final: Server.total >= 1", "final: true"), "utf-8")
+    assert "deadlock" not in dscheck("sweep", "add.dsc", *GRID)[1]
+    for form in ("json", "csv"):
+        assert "deadlock" in dscheck("sweep", "add.dsc", *GRID, "--format", form)[1]
+
+
+@pytest.mark.parametrize(("duplicates", "suggested"), [(0, "once"), (1, "deadlock")])
+def test_next_prefers_a_new_violation_and_then_an_invariant(dscheck, duplicates, suggested):
+    _, out, _ = dscheck("sweep", "add.dsc", "--set", f"network.duplicate={duplicates}", "--workers", "1")
+    (command,) = (line for line in out.splitlines() if line.startswith("next"))
+    assert command.endswith(f"--property {suggested}")
+    assert f"to keep    check {suggested}_" in out
+
+
+def test_a_table_of_passes_has_no_bare_labels(dscheck):
+    _, out, _ = dscheck("sweep", "add.dsc", "--vary", "network.order=fifo,unordered", "--workers", "1")
+    (line,) = (line for line in out.splitlines() if "network.order=fifo" in line)
+    assert line.startswith("holds in every row")
+
+
+@pytest.mark.parametrize(("claim", "is_advised"), [("", True), ("eventually served: Server.total == 1\n", False)])
+def test_a_timer_that_restarts_itself_needs_a_liveness_property(dscheck, claim, is_advised):
+    beat = "    timer beat\n    on timeout beat:\n        start beat\n    on start:\n        start beat\n"
+    Path("add.dsc").write_text(ADD.replace("    on start:\n", beat) + claim, "utf-8")
+    _, out, _ = dscheck("sweep", "add.dsc", "--vary", "network.loss=0,1", "--workers", "1")
+    assert ("Client.beat restarts itself" in out) is is_advised
+
+
 def test_json_has_its_schema_and_each_violation_replays(dscheck):
     report = json.loads(dscheck("sweep", "add.dsc::own", "behind.dsc", *GRID[:2], *GRID[4:], "--format", "json")[1])
     validate(report, SCHEMA)
@@ -220,7 +256,7 @@ AFTER_A_SCENARIO = ADD + "scenario first:\n    Server on Add\ncheck later: from 
 def test_the_scope_is_not_repeated_as_an_assumption(dscheck):
     Path("later.dsc").write_text(AFTER_A_SCENARIO, "utf-8")
     _, out, _ = dscheck("sweep", "later.dsc::later", "--vary", "LIMIT=2,3", "--workers", "1")
-    assert out.count("scenario first") == 1
+    assert out.count("end of scenario first") == 1
 
 
 def test_a_reason_that_refuses_every_row_is_given_once(dscheck):

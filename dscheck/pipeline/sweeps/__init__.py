@@ -1,7 +1,9 @@
 """`dscheck sweep`: checks a spec under several settings, and reports what comes out instead of expecting it.
 
-rows      plans one row for each added fault or combination of values
-cells     decides every property of one row
-tables    assembles the rows, with what they leave out
-running   runs the rows of all tables. Start reading at `sweep_paths` there.
+rows              plans one row for each added fault or combination of values
+cells             decides every property of one row
+restarts          finds the passes that a restart may have caused
+empty_variations  warns about rows in which nothing new happens
+tables            assembles the rows, with what they leave out
+running           runs the rows of all tables. Start reading at `sweep_paths` there.
 """

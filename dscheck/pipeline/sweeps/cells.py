@@ -8,6 +8,7 @@ import re
 import time
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from dscheck.base.explanation_errors import noting_explanation_errors
 from dscheck.base.limits import end_of, guarded
@@ -18,8 +19,11 @@ from dscheck.base.record import record
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.plans import Plan
 from dscheck.model.selected_properties import built_in_names, narrowed, selected_kinds
+from dscheck.model.system import System
 from dscheck.pipeline.check import run_check
 from dscheck.pipeline.lowering import lower_plan
+from dscheck.pipeline.sweeps.empty_variations import standstill_warnings
+from dscheck.pipeline.sweeps.restarts import RestartEffects, restart_effects
 from dscheck.results.blame import blamed_variables
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.sweep import SweepCell, SweepRow
@@ -27,9 +31,10 @@ from dscheck.results.verdict import SEARCH_STOPPED, Caution, CheckResult, Outcom
 from dscheck.verdicts.block_results import ProofCache
 from dscheck.verdicts.check_results import replay_command, skipped_result
 from dscheck.verdicts.expectations import end_text
-from dscheck.verdicts.hidden_runs import is_goal, without_hidden_runs
+from dscheck.verdicts.hidden_runs import idle_assumption_warnings, is_goal, without_hidden_runs
 from dscheck.verdicts.vacuity.detection import ambiguous_settings
 from dscheck.verdicts.vacuity.initial_goals import InitialGoals
+from dscheck.verdicts.vacuity.triggers import unchecked_endless_timers
 from dscheck.verdicts.vacuity.unordered_values import unordered_iterations
 
 _PASSES = {Outcome.HOLDS, Outcome.HOLDS_WITHIN}
@@ -47,6 +52,13 @@ class RowCheck:
     observer: Observer
 
 
+class _Search(NamedTuple):
+    """One search of a row. `system` is None if a limit or Ctrl-C ended it outside the engine."""
+
+    result: CheckResult
+    system: System | None
+
+
 def decide_row(check: RowCheck, heading: SweepRow) -> SweepRow:
     """Return the row with a cell for each property. A limit or Ctrl-C leaves the remaining ones unknown.
 
@@ -61,7 +73,8 @@ def decide_row(check: RowCheck, heading: SweepRow) -> SweepRow:
             obstacles.append(progress.warning)
         check.observer(replace(progress, check=heading.title, warning=""))
 
-    results = _search_until_decided(replace(check, observer=observe), [*kinds, *built_in_names(check.checked)])
+    searches = _search_until_decided(replace(check, observer=observe), [*kinds, *built_in_names(check.checked)])
+    results = [search.result for search in searches]
     properties = {name: PropertyResult(name, kind, Outcome.UNKNOWN) for name, kind in kinds.items()}
     runs: dict[str, Counterexample] = {}
     for result in results:
@@ -74,6 +87,10 @@ def decide_row(check: RowCheck, heading: SweepRow) -> SweepRow:
     if last.outcome is Outcome.HOLDS_WITHIN:  # As in a check, a goal may lie beyond the depth.
         not_applicable |= {prop.name: "not reached within the depth" for prop in decided if _is_open_goal(prop)}
     cells = tuple(_cell(check, prop, runs.get(prop.name)) for prop in decided if prop.name not in not_applicable)
+    if system := searches[0].system:  # Only the first has every property.
+        restarts = restart_effects(check.checked, system)
+        cells = tuple(_with_restart_marks(cell, restarts) for cell in cells)
+        heading = replace(heading, endless_timers=tuple(unchecked_endless_timers(system)))
     row = replace(heading, properties=cells, not_applicable=not_applicable, interrupted=last.interrupted)
     held = {cell.name for cell in cells if cell.outcome in _PASSES and not cell.is_goal}
     passing = [one for one in results if any(prop.outcome in _PASSES and prop.name in held for prop in one.properties)]
@@ -92,30 +109,32 @@ def applicable_kinds(checked: CheckedSpec, plan: Plan) -> tuple[dict[str, str], 
     return {name: kind for name, kind in kinds.items() if name not in omitted}, omitted
 
 
-def _search_until_decided(check: RowCheck, names: Sequence[str]) -> list[CheckResult]:
+def _search_until_decided(check: RowCheck, names: Sequence[str]) -> list[_Search]:
     start_time = time.monotonic()
-    results = []
+    searches = []
     while names:
-        results.append(_search(check, names, start_time))
-        names = _worth_another_search(results[-1], names)
-    return results
+        searches.append(_search(check, names, start_time))
+        names = _worth_another_search(searches[-1].result, names)
+    return searches
 
 
-def _search(check: RowCheck, names: Sequence[str], start_time: float) -> CheckResult:
+def _search(check: RowCheck, names: Sequence[str], start_time: float) -> _Search:
     """Search until one of these properties is violated, within what remains of the row's time."""
     checked, options = check.checked, check.options
     plan = narrowed(checked, check.plan, names)
     try:
         with guarded(options.limits.after(time.monotonic() - start_time)):
             system = lower_plan(checked, plan)
+            standstill = tuple(standstill_warnings(system))
         spent = time.monotonic() - start_time
         with noting_explanation_errors() as notes:
             result = run_check(checked, plan, system, check.proofs, options, check.observer, spent)
         trivial_goals = InitialGoals(checked, options, lower_plan).warnings(plan, system, result)
     except KeyboardInterrupt as interrupt:
-        return skipped_result(checked, plan, options, end_text(end_of(interrupt), options.limits), interrupt)
-    warnings = (*unordered_iterations(checked, plan.configuration), *trivial_goals, *result.warnings)
-    return replace(result, notes=(*result.notes, *notes), warnings=warnings)
+        reason = end_text(end_of(interrupt), options.limits)
+        return _Search(skipped_result(checked, plan, options, reason, interrupt), None)
+    warnings = (*unordered_iterations(checked, plan.configuration), *trivial_goals, *standstill, *result.warnings)
+    return _Search(replace(result, notes=(*result.notes, *notes), warnings=warnings), system)
 
 
 def _worth_another_search(result: CheckResult, names: Sequence[str]) -> list[str]:
@@ -181,6 +200,12 @@ def _cell(check: RowCheck, prop: PropertyResult, run: Counterexample | None) -> 
     )
 
 
+def _with_restart_marks(cell: SweepCell, restarts: RestartEffects) -> SweepCell:
+    if cell.outcome not in _PASSES or cell.is_goal or cell.kind in {"failure", "assumption"}:
+        return cell
+    return replace(cell, reset_by_restart=restarts.resets.get(cell.name, ()), idle_after_restart=restarts.idle)
+
+
 def _crashed_processes_read(run: Counterexample) -> tuple[str, ...]:
     """Return the processes that are down at the end of a run, and whose variables decide its violation."""
     values = dict(run.initial) | {change.variable: change.after for step in run.steps for change in step.changes}
@@ -198,6 +223,7 @@ def _with_qualifiers(check: RowCheck, row: SweepRow, passing: Iterable[CheckResu
     for result in passing:
         assumptions += result.assumptions
         warnings += (*ambiguous_settings(check.checked, check.plan), *result.warnings)
+        warnings += idle_assumption_warnings(result.properties)
         notes += (note for note in result.notes if note not in result.routine_notes)
     return replace(
         row,

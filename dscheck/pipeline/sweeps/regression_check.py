@@ -6,8 +6,8 @@ from itertools import count
 
 from dscheck.language.formatting.nodes import format_node
 from dscheck.model.plans import covers
-from dscheck.pipeline.sweeps.rows import AS_WRITTEN, Origin, PlannedRow
-from dscheck.results.sweep import SweepCell
+from dscheck.pipeline.sweeps.rows import Origin, PlannedRow
+from dscheck.results.sweep import AS_WRITTEN, SweepCell
 
 
 def regression_check(origin: Origin, row: PlannedRow, cell: SweepCell) -> str:

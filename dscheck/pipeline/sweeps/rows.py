@@ -20,9 +20,9 @@ from dscheck.model.overrides import Override
 from dscheck.model.plans import MAX_SWEEP_CHECKS, Plan, covers, overlaps, overriding_key, plans_of, swept_settings
 from dscheck.model.settings import Configuration, configure, full_key
 from dscheck.model.varied_values import varied_values
-from dscheck.results.sweep import SweepRow
+from dscheck.results.sweep import AS_WRITTEN, SweepRow
+from dscheck.results.verdict import Caution
 
-AS_WRITTEN = "as written"
 _OUT_OF_RANGE = "DS0503"  # The range of a constant may depend on the other values of a row.
 _LARGE_SIZE = 100  # Stands for `every` in questions about budgets.
 
@@ -184,12 +184,31 @@ def _planned(origin: Origin, row: PlannedRow) -> PlannedRow:
     """Validate the settings of a row, and find out whether its faults can occur."""
     try:
         plan = origin.plan(row.varied)
-        configuration = _at_a_large_size(origin.checked, plan)
-        reasons = (why_without_effect(origin.checked, configuration, key) for key in row.tested)
+        reasons = (_why_without_effect(origin, plan, key) for key in row.tested)
         heading = replace(row.heading, no_effect=next(filter(None, reasons), ""))
     except SpecError as error:
         return refused(row, error)
     return replace(row, heading=heading, shown={} if heading.fault else _shown_settings(origin.checked, plan))
+
+
+def _why_without_effect(origin: Origin, plan: Plan, key: str) -> str:
+    configuration = _at_a_large_size(origin.checked, plan)
+    return why_without_effect(origin.checked, configuration, key, is_any_size=bool(plan.every))
+
+
+def derived_budget_warnings(origin: Origin, row: PlannedRow) -> Iterator[Caution]:
+    """Warn about each budget that follows from a varied value, and that no run of the row can use up.
+
+    Such a row still runs, since the varied value may change more than this budget.
+    """
+    budgets = [key for key in row.heading.derived if key not in origin.checked.constants]
+    if not budgets:
+        return
+    plan = origin.plan(row.varied)
+    for key in budgets:
+        is_overridden = row.heading.fault and key in row.heading.settings
+        if not is_overridden and (reason := _why_without_effect(origin, plan, key)):
+            yield Caution("vacuity", f"no run uses up {key}={row.heading.derived[key]}: {reason}")
 
 
 def refused(row: PlannedRow, error: SpecError) -> PlannedRow:

@@ -1,6 +1,7 @@
 """Runs the rows of a sweep on the free cores, and keeps the finished ones after Ctrl-C."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from threading import Event
@@ -8,6 +9,7 @@ from typing import NamedTuple
 
 from dscheck.base.diagnostics import Diagnostic, Severity, SpecError
 from dscheck.base.internal_errors import InternalErrorCollector
+from dscheck.base.limits import LimitReached, guarded
 from dscheck.base.options import CheckOptions
 from dscheck.base.progress import Observer, quiet
 from dscheck.engines.errors import PlaceError, usable_disk
@@ -15,9 +17,11 @@ from dscheck.engines.registry import UnknownEngine
 from dscheck.host.parallel import run_in_parallel
 from dscheck.language.inputs import sources
 from dscheck.pipeline.sweeps.cells import RowCheck, decide_row, unsearched_row
-from dscheck.pipeline.sweeps.rows import Origin, PlannedRow, refused
+from dscheck.pipeline.sweeps.empty_variations import idle_constant_warnings
+from dscheck.pipeline.sweeps.rows import Origin, PlannedRow, derived_budget_warnings, refused
 from dscheck.pipeline.sweeps.tables import PlannedTable, finished_table, plan_table
 from dscheck.results.sweep import SweepReport, SweepRow, SweepTable
+from dscheck.results.verdict import Caution
 from dscheck.verdicts.block_results import ProofCache
 from dscheck.verdicts.vacuity.unused_faults import why_never_used
 from dscheck.version import version
@@ -117,7 +121,31 @@ def _run_table(
 
     workers = 0 if stopped.is_set() else forked_workers
     results = run_in_parallel(len(table.rows), work, speculate, workers, stopped, announce)
-    return finished_table(table, [one.row for one in results], [error for one in results for error in one.errors])
+    rows = _with_variation_warnings(origin, table.rows, [one.row for one in results], options, stopped)
+    return finished_table(table, rows, [error for one in results for error in one.errors])
+
+
+def _with_variation_warnings(
+    origin: Origin, planned: Sequence[PlannedRow], rows: Sequence[SweepRow], options: CheckOptions, stopped: Event
+) -> Sequence[SweepRow]:
+    """Add the warnings that take several rows to see. Ctrl-C during that marks the rows as interrupted."""
+    if stopped.is_set():
+        return rows
+    ran = [number for number, row in enumerate(rows) if row.properties]
+    warnings: dict[int, list[Caution]] = {number: [] for number in ran}
+    try:
+        for number in ran:
+            warnings[number] += derived_budget_warnings(origin, planned[number])
+        with suppress(LimitReached), guarded(options.limits):
+            for warning in idle_constant_warnings(origin, [planned[number] for number in ran]):
+                for number in ran:
+                    warnings[number].append(warning)
+    except KeyboardInterrupt:
+        stopped.set()
+    return [
+        replace(row, warnings=(*row.warnings, *warnings.get(number, ())), interrupted=stopped.is_set())
+        for number, row in enumerate(rows)
+    ]
 
 
 def _run_row(

@@ -14,8 +14,8 @@ from dscheck.model.added_faults import untried_faults
 from dscheck.model.plans import Plan, is_addressed_to, overlaps
 from dscheck.model.varied_values import with_sweep_advice
 from dscheck.pipeline.sweeps.regression_check import regression_check
-from dscheck.pipeline.sweeps.rows import AS_WRITTEN, Origin, PlannedRow, origin_of, plan_rows
-from dscheck.results.sweep import SweepRow, SweepTable
+from dscheck.pipeline.sweeps.rows import Origin, PlannedRow, origin_of, plan_rows
+from dscheck.results.sweep import AS_WRITTEN, SweepRow, SweepTable, suggested_violation
 from dscheck.verdicts.expectations import depth_bound
 
 _MAX_WARNINGS = 20
@@ -53,7 +53,8 @@ def plan_table(
         return PlannedTable(replace(heading, source=shown, diagnostics=diagnostics))
     bases = [row for row in rows if row.heading.fault in {"", AS_WRITTEN}]
     keys = tuple(dict.fromkeys(key for row in bases for key in row.heading.settings))
-    heading = replace(heading, keys=keys, diagnostics=checked.warnings[:_MAX_WARNINGS])
+    accepts_any_end = checked.final is not None and checked.final.condition == syntax.Name("true")
+    heading = replace(heading, keys=keys, diagnostics=checked.warnings[:_MAX_WARNINGS], accepts_any_end=accepts_any_end)
     valid = [row for row in bases if not row.errors]
     if valid:
         heading = _described(heading, origin, valid, rows)
@@ -135,13 +136,13 @@ def finished_table(table: PlannedTable, rows: Sequence[SweepRow], errors: Sequen
     cells = [cell for row in rows for cell in row.properties]
     checked_names = {cell.name for cell in cells} | {name for row in rows for name in row.not_applicable}
     omitted = [name for name in (*origin.checked.properties, "deadlock") if cells and name not in checked_names]
-    has_final = origin.checked.final is not None and origin.checked.final.condition != syntax.Name("true")
+    has_final = origin.checked.final is not None and not table.heading.accepts_any_end
     return replace(
         table.heading,
         rows=tuple(rows),
         checks_progress=any(_notices_no_progress(cell.kind, has_final=has_final) for cell in cells),
         not_tried=(*omitted, *table.heading.not_tried),
-        regression_check=_first_regression_check(origin, table.rows, rows),
+        regression_check=_regression_check(origin, table.rows, rows),
         diagnostics=(*dict.fromkeys(reported), *table.heading.diagnostics),
     )
 
@@ -150,8 +151,9 @@ def _notices_no_progress(kind: str, *, has_final: bool) -> bool:
     return KINDS[kind].claim is Claim.LIVENESS or kind == "within" or (kind == "deadlock" and has_final)
 
 
-def _first_regression_check(origin: Origin, planned: Sequence[PlannedRow], rows: Sequence[SweepRow]) -> str:
-    for plan, row in zip(planned, rows, strict=True):
-        if cell := row.first_violation():
-            return regression_check(origin, plan, cell)
-    return ""
+def _regression_check(origin: Origin, planned: Sequence[PlannedRow], rows: Sequence[SweepRow]) -> str:
+    suggested = suggested_violation(rows)
+    if suggested is None:
+        return ""
+    number, cell = suggested
+    return regression_check(origin, planned[number], cell)

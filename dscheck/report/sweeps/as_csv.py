@@ -38,12 +38,18 @@ def sweep_as_csv(report: SweepReport) -> str:
 def _records(row: SweepRow) -> Iterator[dict[str, object]]:
     if row.no_effect or row.refused:
         yield {"outcome": "no_effect" if row.no_effect else "refused", "note": row.no_effect or row.refused}
-    qualifiers = "; ".join((*(warning.text for warning in row.warnings), *row.assumptions, *row.notes))
+    qualifiers = (*(warning.text for warning in row.warnings), *row.assumptions, *row.notes)
     for cell in row.properties:
         if cell.kind != "failure" or cell.outcome is Outcome.VIOLATED:
-            yield _record(cell) | {"qualifiers": qualifiers if cell.outcome.startswith("holds") else ""}
+            own = "; ".join((*_restart_qualifiers(cell), *qualifiers))
+            yield _record(cell) | {"qualifiers": own if cell.outcome.startswith("holds") else ""}
     for name, reason in row.not_applicable.items():
         yield {"property": name, "outcome": "not_applicable", "note": reason}
+
+
+def _restart_qualifiers(cell: SweepCell) -> Iterator[str]:
+    yield from (f"a restart resets {variable}" for variable in cell.reset_by_restart)
+    yield from (f"{process} has no `on recover`" for process in cell.idle_after_restart)
 
 
 def _record(cell: SweepCell) -> dict[str, object]:

@@ -121,6 +121,8 @@ def _keyed(key: str, text: str, style: Style, width: int) -> Iterator[str]:
 def row_as_text(table: SweepTable, row: SweepRow) -> str:
     """Summarize a finished row in one line, which needs no other row."""
     shown = [cell for cell in row.properties if cell.kind != "failure" or cell.outcome is Outcome.VIOLATED]
+    if table.accepts_any_end:
+        shown = [cell for cell in shown if cell.kind != "deadlock"] or shown
     results = ", ".join(f"{cell.name} {entry_of(row, cell.name, cell).text}" for cell in shown)
     return printable(f"{table.title}  {row_name(table, row)}: {why_not_run(row) or results}")
 

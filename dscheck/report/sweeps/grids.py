@@ -5,6 +5,7 @@ down and the other across. Otherwise there is one grid, with a column for each p
 """
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from decimal import Decimal
 
 from dscheck.base.record import record
@@ -15,8 +16,10 @@ from dscheck.results.verdict import Outcome, Probability
 
 CRASHED_MARK = "*"
 WARNING_MARK = "!"
+RESTART_MARK = "~"
 _DIGITS = 4  # Significant digits of a probability or a mean.
 _MAX_SUBJECTS = 2
+_MAX_ROW_NAMES = 12
 
 
 @record
@@ -68,7 +71,10 @@ class Column:
 
 
 def columns_of(table: SweepTable) -> list[Column]:
-    """Return the columns to show. A run-time error needs a violation, and a goal a row that misses it."""
+    """Return the columns to show. A run-time error needs a violation, and a goal a row that misses it.
+
+    Under `final: true` there can be no deadlock, so that column is shown only if there is no other.
+    """
     by_name = [{cell.name: cell for cell in row.properties} for row in table.rows]
     kinds = {cell.name: cell.kind for row in table.rows for cell in row.properties}
     columns = []
@@ -80,25 +86,42 @@ def columns_of(table: SweepTable) -> list[Column]:
         if all(cell.is_goal and cell.outcome is Outcome.HOLDS for cell in present):
             continue
         columns.append(column)
+    if table.accepts_any_end:
+        columns = [column for column in columns if column.kind != "deadlock"] or columns
     return sorted(columns, key=lambda column: (column.kind == "failure", column.kind == "deadlock"))
 
 
 def holds_everywhere(table: SweepTable, column: Column) -> bool:
-    """Return whether a property holds in every row that could run, so that one line can say so."""
-    cells = (cell for cell, row in zip(column.cells, table.rows, strict=True) if row.properties)
-    return not column.has_values and all(cell and cell.outcome is Outcome.HOLDS for cell in cells)
+    """Return whether a property holds in every row that could run, with the same marks, so that one line can say so."""
+    cells = [cell for cell, row in zip(column.cells, table.rows, strict=True) if row.properties]
+    if column.has_values or not all(cell and cell.outcome is Outcome.HOLDS for cell in cells):
+        return False
+    return len(set(map(has_restart_mark, filter(None, cells)))) == 1
 
 
 def everywhere_text(table: SweepTable, columns: Sequence[Column]) -> str:
     """Name the properties that hold in every row that could run."""
-    names = ", ".join("no deadlock" if column.kind == "deadlock" else column.name for column in columns)
+    names = ", ".join(map(_name_of_pass, columns))
     scope = "every row" if all(row.properties for row in table.rows) else "every row that ran"
     mark = WARNING_MARK if any(map(has_warning, table.rows)) else ""
+    if len(columns) == len(columns_of(table)):  # No grid shows the results of the rows.
+        ran = (row_name(table, row) for row in table.rows if row.properties)
+        scope += f" ({listed(ran, _MAX_ROW_NAMES)})"
     return f"holds{mark} in {scope}: {names}"
 
 
+def _name_of_pass(column: Column) -> str:
+    name = "no deadlock" if column.kind == "deadlock" else column.name
+    return name + (RESTART_MARK if any(map(has_restart_mark, filter(None, column.cells))) else "")
+
+
+def has_restart_mark(cell: SweepCell) -> bool:
+    """Return whether a restart may be the reason of a pass."""
+    return bool(cell.reset_by_restart or cell.idle_after_restart)
+
+
 def has_warning(row: SweepRow) -> bool:
-    """Return whether a check with the settings of the row would fail `--strict`."""
+    """Return whether the passes of a row may have examined too little."""
     return any(warning.kind != "remark" for warning in row.warnings)
 
 
@@ -114,10 +137,18 @@ def row_name(table: SweepTable, row: SweepRow) -> str:
 
 
 def grids_of(table: SweepTable, columns: Sequence[Column]) -> list[Grid]:
-    """Arrange these columns of a table that has rows."""
-    if len(coordinates(table, table.rows[0])) == 2:
+    """Arrange these columns of a table that has rows. Without any, only the rows that did not run are left."""
+    if is_crossed(table):
         return list(_crossed_grids(table, columns))
-    return [_flat_grid(table, columns)]
+    grid = _flat_grid(table, columns)
+    if not grid.columns:
+        grid = replace(grid, lines=tuple(line for line in grid.lines if line.reason))
+    return [grid] if grid.lines else []
+
+
+def is_crossed(table: SweepTable) -> bool:
+    """Return whether each property of a table has a grid of its own."""
+    return len(coordinates(table, table.rows[0])) == 2
 
 
 def _flat_grid(table: SweepTable, columns: Sequence[Column]) -> Grid:
@@ -186,9 +217,10 @@ def entry_of(row: SweepRow, name: str, cell: SweepCell | None) -> Entry:
         return Entry("reached" if cell.outcome is Outcome.HOLDS else "never", None, cell, row)
     if cell.outcome is Outcome.VIOLATED:
         return Entry(_violation_text(cell), "bad", cell, row)
+    text = _pass_text(cell) + (RESTART_MARK if has_restart_mark(cell) else "")
     if has_warning(row):
-        return Entry(_pass_text(cell) + WARNING_MARK, "unsure", cell, row)
-    return Entry(_pass_text(cell), None, cell, row)
+        return Entry(text + WARNING_MARK, "unsure", cell, row)
+    return Entry(text, None, cell, row)
 
 
 def _violation_text(cell: SweepCell) -> str:

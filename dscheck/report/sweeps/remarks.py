@@ -5,18 +5,20 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dscheck.base.wording import listed
 from dscheck.report.sweeps.grids import (
     CRASHED_MARK,
+    RESTART_MARK,
     WARNING_MARK,
     Column,
-    coordinates,
     has_warning,
+    is_crossed,
     row_name,
     why_not_run,
 )
 from dscheck.report.text.assumptions import Qualifier
-from dscheck.results.sweep import SweepRow, SweepTable
+from dscheck.results.sweep import SweepCell, SweepRow, SweepTable, suggested_violation
 from dscheck.results.verdict import Outcome
 
 _MAX_ROWS = 3  # That a remark names.
+_MAX_VARIABLES = 8
 _MAX_EQUAL_KEYS = 8  # Remarks with one key. The JSON report has all.
 _STOPPING_FAULTS = ("faults.", "network.loss", "network.cut")
 
@@ -24,7 +26,7 @@ _STOPPING_FAULTS = ("faults.", "network.loss", "network.cut")
 def remarks_of(table: SweepTable, columns: Sequence[Column]) -> Iterator[Qualifier]:
     """Yield the remarks on a table that has rows, given the columns that it shows."""
     yield from (Qualifier("scope", text) for text in table.scope)
-    if len(coordinates(table, table.rows[0])) == 2:  # A crossed grid has no room for the reasons.
+    if is_crossed(table):  # A crossed grid has no room for the reasons.
         yield from _by_text("not run", table, lambda row: filter(None, [why_not_run(row)]))
     yield from _by_text("error", table, _run_time_errors)
     yield from _by_text("violated", table, _violations_without_runs)
@@ -107,13 +109,36 @@ def _footnotes(table: SweepTable, columns: Sequence[Column]) -> Iterator[str]:
             "the property lacks `up(p)`."
         )
     if any(map(has_warning, table.rows)):
-        yield f"{WARNING_MARK} With these settings a check would fail --strict; see the warnings."
+        yield f"{WARNING_MARK} The row may have examined too little; see the warnings."
+    if causes := " ".join(_restart_causes(cells)):
+        yield f"{RESTART_MARK} A restart may hide a violation. {causes}"
     if any(cell.lower_bound is not None for cell in cells):
         yield "<= A shorter run may exist; `check --property NAME --search bfs` finds a shortest one."
-    if not table.checks_progress and _has_stopping_faults(table):
-        yield "No liveness property or `final:` is checked, so a fault that stops all progress counts as tolerated."
+    if _has_stopping_faults(table):
+        yield from _unnoticed_standstill(table)
     if table.rows[0].fault:
         yield "Each row adds one fault to these settings. A larger instance may tolerate less."
+
+
+def _restart_causes(cells: Sequence[SweepCell]) -> Iterator[str]:
+    if reset := dict.fromkeys(name for cell in cells for name in cell.reset_by_restart):
+        yield (
+            f"It resets {listed(reset, _MAX_VARIABLES)}: declare real state `durable`, "
+            "and a record of what happened `ghost`."
+        )
+    if idle := dict.fromkeys(name for cell in cells for name in cell.idle_after_restart):
+        yield f"Without `on recover`, it does not repeat the sends and timers in `on start` of {', '.join(idle)}."
+
+
+def _unnoticed_standstill(table: SweepTable) -> Iterator[str]:
+    if timers := dict.fromkeys(name for row in table.rows for name in row.endless_timers):
+        subject = f"{', '.join(timers)} restarts itself" if len(timers) == 1 else f"{', '.join(timers)} restart"
+        yield (
+            f"{subject}, so a fault that stops all progress may leave no deadlock. To notice it, add a liveness "
+            "property such as `eventually done: …`."
+        )
+    elif not table.checks_progress:
+        yield "No liveness property or `final:` is checked, so a fault that stops all progress counts as tolerated."
 
 
 def _has_stopping_faults(table: SweepTable) -> bool:
@@ -122,9 +147,9 @@ def _has_stopping_faults(table: SweepTable) -> bool:
 
 
 def next_steps(table: SweepTable) -> Iterator[Qualifier]:
-    """Yield the command for the first violated or else unknown cell, and the check that keeps that violation."""
+    """Yield the command for a violated or else unknown cell, and the check that keeps that violation."""
     cells = [cell for row in table.rows for cell in row.properties]
-    violation = next(filter(None, (row.first_violation() for row in table.rows)), None)
+    _, violation = suggested_violation(table.rows) or (None, None)
     unknown = next((cell for cell in cells if cell.outcome is Outcome.UNKNOWN), None)
     if cell := violation or unknown:
         yield Qualifier("next", cell.replay)

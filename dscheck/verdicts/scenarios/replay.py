@@ -14,6 +14,7 @@ that have that violation, if any do. Timing assumptions apply as in a check, and
 
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from difflib import SequenceMatcher
 from typing import NamedTuple
@@ -43,7 +44,8 @@ from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, initial_states, rule_transitions, transitions
 from dscheck.timing.runs.history import continuing
 from dscheck.verdicts.scenarios.possible_steps import can_denote_step, is_impossible
-from dscheck.verdicts.scenarios.printed_values import Unreadable, read_value
+from dscheck.verdicts.scenarios.printed_values import Unreadable, read_value, split
+from dscheck.verdicts.scenarios.process_names import with_numbered_processes
 from dscheck.verdicts.scenarios.step_patterns import Fit, StepMatcher, StepPattern, tokens_of
 from dscheck.verdicts.timed_runs import shows_in_real_time, with_real_times
 
@@ -229,14 +231,17 @@ class _Replay:
 
     def _given(self, line: syntax.ScenarioGiven) -> None:
         system = self._system
-        variable, _, text = line.text.partition("=")
         message = f"no matching run has `{line.text}`"
+        try:
+            variable, text = (with_numbered_processes(system, split(part)) for part in line.text.partition("=")[::2])
+        except Unreadable as error:
+            raise _Unmet(line.span, f"{message}: {error}", self.candidates[0].run) from None
         matching = []
         for slot, name, domain in self._describer.shown_slots():
-            if tokens_of(name) != tokens_of(variable):
+            if tokens_of(name) != variable:
                 continue
             try:
-                wanted = read_value(system, text, domain)
+                wanted = read_value(system, " ".join(text), domain)
             except Unreadable as error:
                 raise _Unmet(line.span, f"{message}: {error}", self.candidates[0].run) from None
             matching = [
@@ -305,9 +310,12 @@ class _Replay:
     def _disabled(self, line: syntax.ScenarioStep, labels: list[str], detail: str = "") -> _Unmet:
         run, state, *_ = self.candidates[0]
         why = []
+        written = tokens_of(line.text)
+        with suppress(Unreadable):  # `detail` has the reason.
+            written = with_numbered_processes(self._system, written)
         for disabled in () if state is None else disabled_steps(self._system, state):
             head = tokens_of(f"{disabled.who} {disabled.rule.name}")
-            if tokens_of(line.text)[: len(head)] == head:
+            if written[: len(head)] == head:
                 why.append(Reason(disabled.text, ""))
         closest = sorted(labels, key=lambda label: -SequenceMatcher(None, line.text, label).ratio())
         shown = tuple(Reason(label, "") for label in closest[:_MAX_SUGGESTIONS])

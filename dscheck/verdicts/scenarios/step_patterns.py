@@ -36,6 +36,7 @@ from dscheck.verdicts.scenarios.printed_values import (
     read_value,
     split,
 )
+from dscheck.verdicts.scenarios.process_names import with_numbered_processes
 
 _Process = tuple[str, int | None]  # An index of None stands for any member of the set.
 
@@ -118,7 +119,7 @@ class StepMatcher:
         Raises:
             Unreadable: No step of the spec could have this label.
         """
-        return _Parser(self, tokens_of(text)).parse()
+        return _Parser(self, with_numbered_processes(self.system, tokens_of(text))).parse()
 
     def rules_of(self, pattern: StepPattern) -> Iterator[Rule]:
         """Yield the rules that have the kind, subject and process set of a pattern."""

@@ -1,5 +1,6 @@
 """Every violated cell of a sweep replays, and every cell that holds also holds as a check of its own."""
 
+import re
 import shutil
 from collections import Counter
 from dataclasses import replace
@@ -60,3 +61,20 @@ def test_cells_of_shipped_specs_agree_with_checks(spec, tmp_path):
             dscheck.sweep(spec)
         return
     print(compare_cells(tmp_path / "specs" / spec.name, None, max_states=3_000, timeout=10))
+
+
+SHIPPED_CHECKS = [
+    f"{spec.name}::{name}"
+    for spec in sorted(SPECS.glob("*.dsc"))
+    for name in re.findall(r"(?m)^check (\w+)", spec.read_text("utf-8"))
+]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("target", SHIPPED_CHECKS)
+def test_every_shipped_check_has_a_fault_table(target):
+    report = dscheck.sweep(f"{SPECS}/{target}", max_states=1_000, timeout=2, workers=1)
+    assert report.exit_code() in {0, 3}, str(report)
+    assert all(row.properties for row in report.rows if row.fault == "as written")
+    # A fault may rule out a step of a scenario, or conflict with a setting. A size is never the reason.
+    assert not [row.refused for row in report.rows if " processes " in row.refused]

@@ -3,6 +3,9 @@
 import pytest
 
 import dscheck
+from dscheck.base.source import SourceFile
+from dscheck.language.analysis import read_spec
+from dscheck.pipeline.sweeps.rows import Origin, plan_rows
 from tests.support.fixtures.sweep_specs import (
     ADD,
     BEHIND_AN_ERROR,
@@ -184,6 +187,16 @@ check all: N = every expect holds
     assert outcomes(table.rows[0])["few"] == "violated"
     assert outcomes(table.rows[0])["known"] == "holds"
     assert set(table.rows[0].not_applicable) == {"lifted", "deadlock"}
+
+
+def test_every_size_has_room_for_any_fault_budget():
+    text = (
+        "protocol Any\nconst N = 2\nprocess Node[3 * N]:\n    var x: bool = false\ncheck all: N = every expect holds\n"
+    )
+    checked = read_spec(SourceFile("any.dsc", text))
+    rows = plan_rows(Origin(checked, checked.checks[0]), {})
+    assert "Node restarts" in [row.heading.fault for row in rows]
+    assert not any(row.heading.refused or row.heading.no_effect for row in rows)
 
 
 DRAIN = """protocol Drain

@@ -1,0 +1,211 @@
+"""Finds the passes that a restart may have caused, by erasing the evidence or by leaving a process idle.
+
+A sweep adds restarts to specs that were not written for them. Here the second charge goes unnoticed, since the
+restart also resets the counter that the invariant reads:
+
+    process Bank:
+        var charges: 0..2 = 0
+    invariant charged_once: Bank.charges <= 1
+
+A variable that the protocol itself sets back, such as a phase that returns to `idle`, is no record of the past, so its
+reset hides nothing. The analysis is syntactic, and its findings change no outcome.
+"""
+
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from dscheck.language.checked import CheckedSpec
+from dscheck.model.analysis.folding import constant_truth
+from dscheck.model.analysis.read_sets import read_by, writes_in
+from dscheck.model.analysis.traversal import Tree, effects_in, parts_of
+from dscheck.model.domains import Id
+from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, LetIn, Note, Write
+from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Let, Literal, Narrow, Read
+from dscheck.model.system import Property, Refinement, Rule, System, TimeLimit
+from dscheck.model.timer_entries import is_start
+
+_ENABLEDNESS = ("quiet", "silence")  # These read every guard, but only to tell whether the protocol has stopped.
+_REMOVING = frozenset({"difference", "remove_keys", "rest", "without", "take"})
+_Variables = frozenset[str]
+
+
+class RestartEffects(NamedTuple):
+    """What the restarts of one system do to its properties.
+
+    Attributes:
+        resets: By property, the variables that it reads, and that only a restart sets back.
+        idle: The process sets that send or start timers in `on start`, but have no `on recover`.
+    """
+
+    resets: Mapping[str, tuple[str, ...]]
+    idle: tuple[str, ...]
+
+
+def restart_effects(checked: CheckedSpec, system: System) -> RestartEffects:
+    """Analyse the recoveries of a system. Without any, the result is empty."""
+    restarting = dict.fromkeys(rule.process for rule in system.rules if rule.kind == "recover" and rule.process)
+    if not restarting:
+        return RestartEffects({}, ())
+    erased = [name for process in restarting for name in _erased_variables(checked, system, process)]
+    sources = _GhostSources(system)
+    read: dict[str, set[str]] = {}
+    for prop in system.properties:
+        if prop.kind not in {"assumption", "release"}:
+            name = "deadlock" if prop.kind == "final" else prop.name
+            read.setdefault(name, set()).update(sources.behind(_formulas(prop)))
+    resets = {name: tuple(variable for variable in erased if variable in variables) for name, variables in read.items()}
+    return RestartEffects(resets, tuple(process for process in restarting if _stays_idle(checked, system, process)))
+
+
+def _formulas(prop: Property) -> Tree:
+    """Return the formulas that the user wrote, also where the search reads an observer instead."""
+    instances = (*prop.instances, *prop.declared_instances)
+    formulas = [prop.condition, prop.limit, prop.declared]
+    if isinstance(prop.origin, TimeLimit):
+        instances += prop.origin.instances
+    elif isinstance(prop.origin, Refinement):
+        formulas.append(prop.origin.mapping)
+    return (*formulas, *(atom for instance in instances for atom in instance.atoms))
+
+
+def _live_effects(effects: Effects) -> Iterator[Effect]:
+    """Yield the effects and those in their blocks, without the branches that the constants disable."""
+    for effect in effects:
+        yield effect
+        match effect:
+            case If(test, then, otherwise):
+                truth = constant_truth(test)
+                if truth is not False:
+                    yield from _live_effects(then)
+                if truth is not True:
+                    yield from _live_effects(otherwise)
+            case ForEach(_, _, body) | Choose(_, _, body) | LetIn(_, _, body):
+                yield from _live_effects(body)
+
+
+def _protocol_steps(system: System) -> list[Rule]:
+    return [rule for rule in system.rules if not rule.is_fault and constant_truth(rule.guard) is not False]
+
+
+def _erased_variables(checked: CheckedSpec, system: System, process: str) -> Iterator[str]:
+    """Yield the volatile variables of a process that can leave their initial value, and return only by a restart."""
+    declared = checked.processes[process].variables
+    volatile = {f"{process}.{name}": variable for name, variable in declared.items() if not variable.kind}
+    effects = (effect for rule in _protocol_steps(system) for effect in _live_effects(rule.body))
+    writes = [effect for effect in effects if isinstance(effect, Write)]
+    recovery = next(rule for rule in system.rules if (rule.kind, rule.process) == ("recover", process))
+    recovery_writes = [effect for effect in _live_effects(recovery.body) if isinstance(effect, Write)]
+    for name, variable in volatile.items():
+        # A recovery first assigns the initial value, and then runs `on recover`.
+        initial, *in_hook = (write.value for write in recovery_writes if write.variable == name)
+        is_restored = any(read_by(system, value) - volatile.keys() for value in in_hook)
+        values = [outcome for write in writes if write.variable == name for outcome in _outcomes(write.value)]
+        can_differ = bool(values) or variable.several or name in _written_at_start(system)
+        if can_differ and not is_restored and not _sets_back(name, initial, values):
+            yield name
+
+
+def _written_at_start(system: System) -> set[str]:
+    """Return the variables that `on start` assigns. Unlike an initialisation, an assignment has a statement."""
+    effects = _live_effects(system.initial)
+    return {effect.variable for effect in effects if isinstance(effect, Write) and effect.statement}
+
+
+def _outcomes(value: Expression) -> Iterator[Expression]:
+    """Yield the alternatives of a conditional value, without their range checks."""
+    match value:
+        case Narrow(inner) | Let(_, _, inner):
+            yield from _outcomes(inner)
+        case Conditional(test, then, otherwise):
+            truth = constant_truth(test)
+            if truth is not False:
+                yield from _outcomes(then)
+            if truth is not True:
+                yield from _outcomes(otherwise)
+        case _:
+            yield value
+
+
+def _sets_back(name: str, initial: Expression, values: list[Expression]) -> bool:
+    """Return whether assigning these values can return a variable to its initial value."""
+    starts = [_plain(start) for start in _outcomes(initial)]
+    is_empty_at_start = any(start in ((), frozenset()) for start in starts)
+    operators = set()  # Those that compute the new value from the old one.
+    for value in values:
+        if _plain(value) in starts:
+            return True
+        match value:
+            case Apply(operator, (Read(variable), *_)) if variable == name:
+                operators.add(operator)
+            case Collected(_, _, Read(variable), condition) if variable == name and condition is not None:
+                operators.add("difference")
+    is_emptied = is_empty_at_start and not _REMOVING.isdisjoint(operators)
+    return is_emptied or "not" in operators or {"+", "-"} <= operators
+
+
+def _plain(value: Expression) -> object:
+    """Return what makes two expressions equal. The domain of a literal depends on its context."""
+    return value.value if isinstance(value, Literal) else value
+
+
+def _stays_idle(checked: CheckedSpec, system: System, process: str) -> bool:
+    info = checked.processes[process]
+    if "recover" in info.hooks:
+        return False
+    for effect in _live_effects(system.initial):
+        match effect:
+            case Note("sent", _, sender) if isinstance(sender.domain, Id) and sender.domain.process == process:
+                return True
+            case Write() if any(is_start(effect, f"{process}.{timer}") for timer in info.timers):
+                return True
+    return False
+
+
+class _GhostSources:
+    """The variables from which each ghost variable is computed. Locals are followed in the same way.
+
+    A condition counts only if it decides nothing but ghost assignments. Otherwise it is part of the protocol, and the
+    ghost records what the protocol did.
+    """
+
+    def __init__(self, system: System) -> None:
+        self._system = system
+        self._sources: dict[str, set[str]] = {
+            variable.name: set()
+            for variable in system.variables
+            if variable.role == "local" or (variable.ghost and not variable.hidden)
+        }
+        for rule in _protocol_steps(system):
+            is_observer = rule.kind == "action" and self._only_records(rule.body)
+            self._collect(rule.body, {}, self._read(rule.guard, {}) if is_observer else frozenset())
+
+    def behind(self, formulas: Tree) -> set[str]:
+        """Return the variables that the formulas read, directly or through ghosts."""
+        reached = list(self._read(formulas, {}))
+        for name in reached:  # The list grows during iteration.
+            reached += self._sources.get(name, set()).difference(reached)
+        return set(reached)
+
+    def _collect(self, effects: Effects, bound: Mapping[str, _Variables], deciding: _Variables) -> None:
+        for effect in effects:
+            match effect:
+                case Write(name, _, value) if name in self._sources:
+                    self._sources[name] |= self._read(value, bound) | deciding
+                case If(test, then, otherwise):
+                    tested = self._read((test, effect.original), bound)
+                    inner = deciding | tested if self._only_records((effect,)) else deciding
+                    truth = constant_truth(test)
+                    if truth is not False:
+                        self._collect(then, bound, inner)
+                    if truth is not True:
+                        self._collect(otherwise, bound, inner)
+                case LetIn(name, value, body) | ForEach(name, value, body) | Choose(name, value, body):
+                    self._collect(body, {**bound, name: self._read(value, bound)}, deciding)
+
+    def _read(self, tree: Tree, bound: Mapping[str, _Variables]) -> _Variables:
+        names = (part.name for part in parts_of(tree) if isinstance(part, Bound))
+        return read_by(self._system, tree, skipped=_ENABLEDNESS).union(*(bound.get(name, ()) for name in names))
+
+    def _only_records(self, effects: Effects) -> bool:
+        sends = any(isinstance(effect, Note) for effect in effects_in(effects))
+        return not sends and all(write.variable in self._sources for write in writes_in(effects))

@@ -1,0 +1,111 @@
+"""Which passes are marked because a restart may have caused them."""
+
+import pytest
+
+from dscheck.base.source import SourceFile
+from dscheck.language.analysis import read_spec
+from dscheck.pipeline.lowering import lower_plan
+from dscheck.pipeline.sweeps.restarts import restart_effects
+from dscheck.pipeline.sweeps.rows import Origin
+from tests.support.fixtures.sweep_specs import ADD, swept
+
+RESTART = {"faults.crash.Node": "1", "faults.recover.Node": "1"}
+SPEC = """protocol Restart
+const FIXED = false
+message Ping
+process Node:
+    {declaration}
+    ghost var record: 0..9 = 0
+    durable var saved: 0..3 = 0
+    timer tick
+    action first when saved < 3:
+        saved += 1
+        {first}
+    action second:
+        {second}
+    on timeout tick:
+        pass
+    {hooks}
+process Peer:
+    on Ping:
+        pass
+{claim}
+"""
+DEFAULTS = {
+    "declaration": "var x: 0..3 = 0",
+    "first": "x += 1",
+    "second": "pass",
+    "hooks": "",
+    "claim": "invariant p: Node.x <= 1",
+}
+GHOST = "invariant p: Node.record <= 1"
+SET = {"declaration": "var x: set[bool] = {}", "first": "x += {true}", "claim": "invariant p: len(Node.x) < 2"}
+LIST = {**SET, "declaration": "var x: list[bool, 3] = []", "first": "x += [true]"}
+FLAG = {"declaration": "var x: bool = false", "first": "x = true", "claim": "invariant p: not Node.x"}
+ERASED = {
+    "a counter": {},
+    "a flag": FLAG,
+    "a growing set": SET,
+    "a countdown": {"declaration": "var x: 0..3 = 3", "first": "x -= 1"},
+    "an input": {"declaration": "var x: 0..3 in {0, 1}", "first": "pass"},
+    "assigned at the start": {"first": "pass", "hooks": "on start:\n        x = 1"},
+    "set back in another variant": {"second": "if FIXED:\n            x = 0"},
+    "overwritten by the recovery": {"hooks": "on recover:\n        x = 1"},
+    "in a function": {"claim": "def small() = Node.x <= 1\ninvariant p: small()"},
+    "in a liveness property": {"claim": "eventually p: Node.x == 0"},
+    "assigned to a ghost": {"second": "record = x", "claim": GHOST},
+    "through a let": {"second": "let y = x\n        record = y", "claim": GHOST},
+    "deciding only a ghost": {"second": "if x == 2:\n            record = 2", "claim": GHOST},
+}
+KEPT = {
+    "durable": {"declaration": "durable var x: 0..3 = 0"},
+    "ghost": {"declaration": "ghost var x: 0..3 = 0"},
+    "never assigned": {"first": "pass"},
+    "not read": {"claim": "invariant p: Node.saved <= 3"},
+    "a phase": {"second": "x = 0"},
+    "a conditional phase": {"second": "x = 0 if x == 1 else x"},
+    "up and down": {"second": "x -= 1"},
+    "a toggle": {**FLAG, "first": "x = not x"},
+    "a set that shrinks": {**SET, "second": "x -= {true}"},
+    "a queue": {**LIST, "second": "x = tail(x)"},
+    "restored": {"hooks": "on recover:\n        x = saved"},
+    "a ghost counts the steps": {"first": "if x == 0:\n            x = 1, record += 1", "claim": GHOST},
+    "only quiet reads it": {"first": "if x == 0:\n            x = 1", "claim": "invariant p: quiet or Node.saved < 9"},
+}
+
+
+def effects(settings=RESTART, **parts):
+    checked = read_spec(SourceFile("restart.dsc", SPEC.format(**DEFAULTS | parts)))
+    return restart_effects(checked, lower_plan(checked, Origin(checked, None).plan(settings)))
+
+
+@pytest.mark.parametrize("name", [*ERASED, *KEPT])
+def test_a_variable_is_named_if_only_a_restart_sets_it_back(name):
+    assert effects(**(ERASED | KEPT)[name]).resets["p"] == (("Node.x",) if name in ERASED else ())
+
+
+@pytest.mark.parametrize(
+    ("hooks", "idle"),
+    [
+        ("on start:\n        start tick", ("Node",)),
+        ("on start:\n        send Ping to Peer", ("Node",)),
+        ("on start:\n        x = 1", ()),
+        ("on start:\n        if FIXED:\n            start tick", ()),
+        ("on start:\n        start tick\n    on recover:\n        start tick", ()),
+    ],
+)
+def test_a_process_is_named_if_a_restart_leaves_it_idle(hooks, idle):
+    assert effects(hooks=hooks).idle == idle
+
+
+def test_a_crash_without_recovery_hides_nothing():
+    assert effects({"faults.crash.Node": "1"}, hooks="on start:\n        start tick") == ({}, ())
+
+
+def test_only_the_passes_of_rows_with_restarts_are_marked(tmp_path):
+    constants = {"faults.crash.Server": 1, "network.duplicate": 1}
+    crash, restart = swept(tmp_path, ADD, vary={"faults.recover.Server": [0, 1]}, constants=constants).rows
+    assert not any(cell.reset_by_restart for cell in crash.properties)
+    marked = {cell.name: cell.reset_by_restart for cell in restart.properties if cell.reset_by_restart}
+    assert marked == {"bounded": ("Server.total",)}
+    assert restart.cell("bounded").outcome == "holds"
