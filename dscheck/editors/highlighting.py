@@ -53,7 +53,7 @@ TOKEN_CLASSES = (
     TokenClass(frozenset({"optional"}), "Keyword.Declaration", "storage.type.dscheck", r"(?=[ \t]+event\b)"),
     TokenClass(frozenset({"as"}), "Keyword", "keyword.control.dscheck", r'(?=[ \t]*")'),
     TokenClass(
-        frozenset({"as_node", "cut_short", "elapsed", "remaining"}),
+        frozenset({"as_node", "cut_short", "elapsed", "has_ended", "remaining"}),
         "Name.Builtin",
         "support.function.dscheck",
         _PARENTHESIS,

@@ -150,7 +150,7 @@ VALUES = frozenset({"true", "false", "none", "self", "others", "now", "quiet", "
 FUNCTIONS = frozenset(BUILTINS) | {"all", "any"}
 TYPES = frozenset({"bool", "int", "stamp", "set", "map", "list", "vector"})
 
-RULE_WORDS = frozenset({"rule", "optional", "as", "elapsed", "remaining", "cut_short", "as_node"})
+RULE_WORDS = frozenset({"rule", "optional", "as", "elapsed", "remaining", "cut_short", "has_ended", "as_node"})
 """The words that have a meaning only in rule files."""
 
 WORDS = KEYWORDS | VALUES | FUNCTIONS | TYPES | RULE_WORDS

@@ -31,6 +31,7 @@ from dscheck.language.rules.terms import (
     ALL_LINES,
     CUT_SHORT,
     FALSE,
+    FINISHED,
     NONE,
     TIMESTAMP,
     TRUE,
@@ -220,6 +221,12 @@ class FormulaLowering:
                 if is_on == FALSE:
                     self._as(Type.BOOLEAN, body, scope)  # Its errors must not wait until it is switched on.
                     return (Claim(FALSE, formula=formula, switch=name),)
+            case syntax.Binary("implies", syntax.Call(syntax.Identifier("has_ended")) as call, body):
+                if "has_ended" not in scope:  # A rule file may have its own function of that name.
+                    stop = self._stops_of_end(call, scope).variable.over
+                    claims = self.claims(body, scope)
+                    if all(claim.stop in ("", stop) for claim in claims):
+                        return tuple(replace(claim, stop=stop) for claim in claims)
             case syntax.Quantifier("forall", (first, *rest), body):
                 while isinstance(body, syntax.Quantifier) and body.kind == "forall":
                     rest = [*rest, *body.binders]
@@ -345,10 +352,21 @@ class FormulaLowering:
         if len(call.arguments) != 3:
             raise RuleError("DS0793", "wrong number of arguments", call.span, remedy)
         event, grace, stopped = call.arguments
+        stops = self._stops(stopped, scope, remedy)
+        return Operation(CUT_SHORT, (self._event(event, scope), self._as(Type.DURATION, grace, scope), stops))
+
+    def _stops_of_end(self, call: syntax.Call, scope: Scope) -> Quantified:
+        """Translate the argument of `has_ended`."""
+        remedy = "give the event of the stop, as in `has_ended(stopped)`"
+        if len(call.arguments) != 1:
+            raise RuleError("DS0793", "wrong number of arguments", call.span, remedy)
+        return self._stops(call.arguments[0], scope, remedy)
+
+    def _stops(self, stopped: syntax.Expression, scope: Scope, remedy: str) -> Quantified:
         stops = self.any_member(stopped, scope)
         if stops.condition != TRUE:
             raise RuleError("DS0793", "expected the name of an event", stopped.span, remedy)
-        return Operation(CUT_SHORT, (self._event(event, scope), self._as(Type.DURATION, grace, scope), stops))
+        return stops
 
     # --- Aggregates ---
 
@@ -503,6 +521,8 @@ class FormulaLowering:
                 return has_member if operator == "!=" else negation(has_member)
             case syntax.Call(syntax.Identifier("cut_short")):
                 return self._cut_short(node, scope)
+            case syntax.Call(syntax.Identifier("has_ended")):
+                return disjunction(Operation(FINISHED, ()), self._stops_of_end(node, scope))
             case syntax.Comparison(operands, operators):
                 links = zip(operators, operands, operands[1:], strict=False)
                 return conjunction(*(self._comparison(*link, scope) for link in links))

@@ -25,7 +25,7 @@ from dscheck.language.rules.terms import (
 
 AVAILABLE = (
     "rules have forall, exists, count, sum, len, max, min, abs, previous, next, elapsed, remaining, cut_short, "
-    "as_node, comparisons, `in`, + - * /, -> and ||"
+    "has_ended, as_node, comparisons, `in`, + - * /, -> and ||"
 )
 Spans = tuple[Span, Span]  # of the two operands
 

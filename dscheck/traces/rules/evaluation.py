@@ -212,6 +212,8 @@ class Evaluation:
                     return Truth(sure=False, possible=False)
                 allowed = self.bounds(grace, bindings, size)
                 return cut_short(self.log, bindings[event], allowed, self.log.members(stops.variable.over))
+            case Operation("finished"):
+                return Truth(sure=self.log.is_finished, possible=self.log.is_finished)
             case Operation("contains", (Field() as field, Value(str(text)))):
                 return _marked(bindings[field.variable].span(Containing(field, text)))
             case Operation("==") if test := level_test(term):

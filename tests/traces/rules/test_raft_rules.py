@@ -236,6 +236,7 @@ def test_event_can_be_deleted_with_the_rules_that_its_comment_names(tmp_path, ev
 @pytest.mark.parametrize(("log", "expected"), [(HEALTHY, {"cluster_size"}), (HEALTHY.split("=== RUN")[-1], set())])
 def test_stated_size_fails_only_for_larger_runs(tmp_path, log, expected):
     rules = re.sub(r"event started .*\n\n(?:.+\n)+", "", RULES).replace("#     def", "def")
+    rules = rules.partition("# --- The end of a run")[0]
     assert failures(tmp_path, log, rules) == expected
 
 
@@ -262,6 +263,8 @@ def test_guide_prints_the_shipped_templates(call):
     printed = re.findall(rf'^{re.escape(call)}"(.*)"', (ROOT / "docs" / "raft.md").read_text("utf-8"), re.MULTILINE)
     templates = re.findall(r'event \w+ = "(.*)"', RULES)
     value = re.compile(r"%\w|\{.*?\}")
+    if call != "log.Printf(":  # The lines of the test script are shown only once.
+        del templates[-2:]
     assert [value.sub("_", line) for line in printed] == [value.sub("_", template) for template in templates]
 
 
@@ -287,3 +290,80 @@ def test_unmatched_optional_event_is_noted_unless_it_only_excuses(tmp_path, even
     (tmp_path / "rules.dsc").write_text(with_only("no_skip"), "utf-8")
     report = dscheck.verify(tmp_path / "test.log", rules=tmp_path / "rules.dsc", order="total")
     assert (f'No line matches "server {{node}} {event}' in str(report)) == is_noted
+
+
+ELECTED = "0 stands in term 1; 1 votes for 0 in term 1; 0 counts the vote of 1 in term 1; 0 wins term 1"
+REPLACED = "kill 0; 1 stands in term 2; 2 votes for 1 in term 2; 1 counts the vote of 2 in term 2; 1 wins term 2"
+FIRST = f"{ELECTED}; 0 commits up to 1 in term 1; 0 @1; 1 @1"
+END_RULES = re.sub(
+    r"^rule (?!cluster_size|survivor|known_nodes|live_leader|caught_up).*\n(?: .*\n)*", "", RULES, flags=re.MULTILINE
+)
+END_RULES = END_RULES.replace("\nevent ", "\noptional event ")
+
+
+def failures_at_the_end(folder: Path, lines: str, **options) -> set[str]:
+    """Check a run in which `kill 0` and `stop` are lines of the script, and `wait` takes five seconds."""
+    log = only_test(lines.replace("@", "applies x at index "))
+    log = log.replace("server kill", "killed server").replace("server stop", "the test is over")
+    timed = []
+    for number, part in enumerate(log.split("server wait\n")):
+        timed += [f"10:00:{5 * number:02}.{at + 1:03} {line}\n" for at, line in enumerate(part.splitlines())]
+    (folder / "test.log").write_text("".join(timed), "utf-8")
+    (folder / "rules.dsc").write_text(END_RULES, "utf-8")
+    report = dscheck.verify(folder / "test.log", rules=folder / "rules.dsc", order="total", **options)
+    assert not report.errors, str(report)
+    failed = [one for one in report.traces[0].answered if one.outcome != "accepted"]
+    return {one.check + "?" * (one.outcome != "rejected") for one in failed}
+
+
+FINISHED_RUNS = {
+    "new leader": (f"{ELECTED}; {REPLACED}", ""),
+    "no new leader": (f"{ELECTED}; kill 0; 1 stands in term 2; 2 stands in term 2", "live_leader"),
+    "nobody stands": (f"{ELECTED}; kill 0", "live_leader"),
+    "restarted leader": (f"{ELECTED}; kill 0; 0 starts", "live_leader"),
+    "deposed leader": (f"{ELECTED}; 2 stands in term 2", "live_leader"),
+    "successor is dead": (f"{ELECTED}; {REPLACED.removeprefix('kill 0; ')}; kill 1; kill 2; 2 starts", "live_leader"),
+    "dead candidate": (f"{ELECTED}; 2 stands in term 2; kill 2", ""),
+    "unsaved candidacy": (f"{ELECTED}; 2 stands in term 2; 2 stores up to 0 in term 1", ""),
+    "minority": (f"{ELECTED}; kill 0; kill 1; 2 stands in term 2", ""),
+    "shutdown": (f"{ELECTED}; kill 0; kill 1; kill 2", "survivor"),
+    "unknown victim": (f"{ELECTED}; kill 7", "known_nodes"),
+    "all apply": (f"{FIRST}; 2 @1", ""),
+    "follower lags": (FIRST, "caught_up"),
+    "dead follower": (f"{FIRST}; kill 2", ""),
+    "lags behind a new leader": (f"{FIRST}; {REPLACED}", "caught_up"),
+    "new leader does not know of the commit": (f"{ELECTED}; 0 commits up to 1 in term 1; 0 @1; {REPLACED}", ""),
+    "no-op": (f"{FIRST}; 2 @1; {REPLACED}; 1 commits up to 2 in term 2", ""),
+    "all stop applying": (f"{FIRST}; 2 @1; 0 commits up to 3 in term 1", "caught_up"),
+    "nothing is applied": (f"{ELECTED}; 0 commits up to 9 in term 1", ""),
+    "snapshot": (f"{FIRST}; 2 installs a snapshot", ""),
+    "old snapshot": (f"{FIRST}; 2 installs a snapshot; 0 commits up to 2 in term 1; 0 @2; 1 @2", "caught_up"),
+}
+QUICK = ("no new leader", "follower lags", "all stop applying")
+
+
+@pytest.mark.parametrize(
+    "name", [pytest.param(name, marks=() if name in QUICK else pytest.mark.second_tier) for name in FINISHED_RUNS]
+)
+def test_finished_run_needs_a_leader_and_servers_that_have_caught_up(tmp_path, name):
+    lines, expected = FINISHED_RUNS[name]
+    assert failures_at_the_end(tmp_path, lines, finished=True) == set(expected.split())
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        (f"{FIRST}; kill 0; wait; 1 stands in term 2", ""),
+        (f"{ELECTED}; wait; kill 0; stop", ""),
+        (f"{ELECTED}; kill 0; wait; stop", "live_leader"),
+        (f"{ELECTED}; kill 0; wait; 1 stands in term 2; stop", "live_leader"),
+        (f"{ELECTED}; wait; 1 stands in term 2; stop", ""),
+        (f"{ELECTED}; 1 stands in term 2; wait; 1 stands in term 3; stop", "live_leader"),
+        (f"{ELECTED}; wait; 0 commits up to 1 in term 1; 0 @1; stop", ""),
+        (f"{FIRST}; wait; stop", "caught_up"),
+        (f"{FIRST}; wait; 2 starts; stop", ""),
+    ],
+)
+def test_end_is_checked_only_after_a_stop_which_excuses_recent_work(tmp_path, lines, expected):
+    assert failures_at_the_end(tmp_path, lines) == set(expected.split())

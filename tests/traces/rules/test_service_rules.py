@@ -25,6 +25,7 @@ WORDINGS = {
     r"(\w+) follows (\w+)": r"node \1 follows \2",
     r"(\w+) resigns": r"node \1 steps down",
     r"(\w+) w(\d)": r"node \1 applies w\2 at index \2",
+    r"(\w+) keeps (\d)": r"node \1 stores w\2",
     r"(\w+) loads (\d)": r"node \1 loads a snapshot up to index \2",
     r"\w+ ack (\d)": r"write w\1 is acknowledged",
     r"(\w+) ([a-z](\d))<(\w+)": r"node \1 adopts block \2 at height \3 with parent \4",
@@ -174,3 +175,17 @@ def test_lock_rules_without_their_fields_do_not_pass(tmp_path):
     rules = tmp_path / "rules.dsc"
     rules.write_text(re.sub(r' as "lock=.*', "", rules_of("lock").read_text("utf-8")), "utf-8")
     assert rejecting(dscheck.verify(LOGS / "lock_healthy.log", rules=rules, finished=True)) == "declared"
+
+
+@pytest.mark.parametrize(
+    ("run", "expected"),
+    [
+        ("1 w1; 1 w2; 2 keeps 2; 2 keeps 1; C ack 1; C ack 2; 2 w1; 2 w2", ""),
+        ("1 w1; C ack 1; 2 keeps 1; 2 w1", "copied_first"),
+        ("1 keeps 1; 1 w1; C ack 1; 2 w1", "copied_first"),
+        ("1 w1; 2 keeps 1; C ack 1", "everywhere"),
+    ],
+)
+def test_stored_write_counts_as_a_copy_but_not_as_applied(tmp_path, run, expected):
+    options = {"finished": True, "constants": {"COPIES": 2}}
+    assert rejecting(verified(tmp_path, "replication", f"{TWO}; {run}", "one untimed file", **options)) == expected

@@ -258,3 +258,36 @@ def test_log_without_timestamps_assumes_nothing_about_clocks(tmp_path):
 def test_escaped_quote_in_a_template_gets_a_remedy(tmp_path):
     report = verified(tmp_path, 'n1 got "x"', 'event got = "{node} got \\"{value}\\""\nrule r: len(got) > 0\n')
     assert "write `'`" in str(report)
+
+
+@pytest.mark.parametrize("formula", ["has_ended(stopped) implies %s", "not has_ended(stopped) or %s"])
+@pytest.mark.parametrize(
+    ("log", "is_finished", "outcome"),
+    [
+        ("a asks", False, "accepted"),
+        ("a asks", True, "rejected"),
+        ("a asks ; the test is over", False, "rejected"),
+        ("a asks ; a gets it", True, "accepted"),
+    ],
+)
+def test_has_ended_needs_a_finished_run_or_a_stop(tmp_path, formula, log, is_finished, outcome):
+    rules = f"{EVENTS}rule r: {formula % '(forall q in ask: next(q, reply, node) != {})'}\n"
+    assert verified(tmp_path, log, rules, finished=is_finished).outcome == outcome
+
+
+@pytest.mark.parametrize("call", ["has_ended()", "has_ended(3)", "has_ended({s for s in stopped if s.node == 1})"])
+def test_has_ended_needs_the_name_of_an_event(tmp_path, call):
+    assert verified(tmp_path, "a asks", f"{EVENTS}rule r: {call} implies len(ask) > 0\n").errors
+
+
+def test_own_function_may_be_called_has_ended(tmp_path):
+    rules = f"{EVENTS}def has_ended(n) = len(ask) == n\nrule r: has_ended(1) implies len(reply) > 0\n"
+    assert finding(tmp_path, "a asks", rules).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("is_finished", "warns"), [(False, False), (True, True)])
+def test_mistyped_template_gets_a_warning_only_if_its_rule_is_demanded(tmp_path, is_finished, warns):
+    rules = (
+        EVENTS + 'optional event down = "killed node {n}"\nrule r: has_ended(stopped) implies len(down) < len(ask)\n'
+    )
+    assert bool(finding(tmp_path, "a asks ; killing node 4", rules, finished=is_finished).warnings) == warns
