@@ -58,6 +58,7 @@ if TYPE_CHECKING:
     from dscheck.testing.model_based.driver import Deviation, PropertyBroken, drive
     from dscheck.testing.model_based.hypothesis_machine import machine_for
     from dscheck.testing.model_based.roles import WrongAdapter
+    from dscheck.testing.program_runs import assert_runs
     from dscheck.traces.checks.definition import WrongQuestion
     from dscheck.traces.errors import TraceError
     from dscheck.traces.events.event import Event, Trace
@@ -113,6 +114,7 @@ __all__ = [
     "assert_isolated",
     "assert_linearizable",
     "assert_rules",
+    "assert_runs",
     "assert_violates",
     "check",
     "check_text",
@@ -138,6 +140,7 @@ _EXPORT_MODULES = {
     "assert_causal": "dscheck.testing.assertions",
     "assert_conforms": "dscheck.testing.assertions",
     "assert_rules": "dscheck.testing.assertions",
+    "assert_runs": "dscheck.testing.program_runs",
     "assert_holds": "dscheck.testing.assertions",
     "assert_isolated": "dscheck.testing.assertions",
     "assert_linearizable": "dscheck.testing.assertions",

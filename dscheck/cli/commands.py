@@ -27,6 +27,7 @@ COMMANDS = {
     "explore": ("dscheck.cli.explore:explore", "Step through a protocol interactively."),
     "schedule": ("dscheck.cli.schedule:schedule", "Evaluate and draw schedules and timing blocks."),
     "verify": ("dscheck.cli.verify:verify", "Verify traces recorded from a running system."),
+    "run": ("dscheck.cli.run:run", "Inject faults into a real program, and verify its log."),
     "events": ("dscheck.cli.events:events", "List the kinds of lines in a log."),
     "simulate": ("dscheck.cli.simulate:simulate", "Simulate random runs of a spec."),
     "generate": ("dscheck.cli.generate:generate", "Generate pytest cases that cover a spec."),
@@ -55,6 +56,7 @@ Start with the first two commands:
   dscheck explore FILE               {explore}
   dscheck schedule FILE              {schedule}
   dscheck verify TRACE               {verify}
+  dscheck run FILE                   {run}
   dscheck events LOG                 {events}
   dscheck simulate FILE              {simulate}
   dscheck generate FILE              {generate}

@@ -31,6 +31,8 @@ def defaults_for(command: click.Command) -> dict[str, str]:
     Raises:
         UserError: the file cannot be parsed, or the table has an invalid key or value.
     """
+    if command.name == "run":  # Its --seed and --timeout are not those of a search.
+        return {}
     options = {key: parameter for parameter in command.params for key in KEYS if f"--{key}" in parameter.opts}
     if command.name == "verify":
         del options["strict"]  # The key is about specs, and must not fail the logs of a project that sets it.

@@ -4,6 +4,7 @@ import os
 import re
 from contextlib import ExitStack
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 import click
@@ -32,6 +33,13 @@ _TIMED_LOGS = {
     "failover": _TimedLogs("failover", "late", (), "An election with heartbeats: a healthy, late and missing failover"),
     "lease": _TimedLogs("leases", "late_renewal", ("--check", "calm"), "A lock in Redis, and a renewal that is late"),
 }
+_PROGRAMS = {  # Each has a run file and a program in traces/run, which are named after its problem.
+    "lock_run": "A lock server, and nodes that take commands from their input",
+    "election_run": "An election by heartbeats over UDP",
+    "replication_run": "Three replicas with a log on disk, and a client",
+    "ledger_run": "A ledger in which the longest chain wins",
+}
+_RULES_FROM_PROGRAMS = b"../../specs/rules/"
 
 
 def _complete_name(_context: click.Context, _parameter: click.Parameter, prefix: str) -> list[str]:
@@ -68,6 +76,10 @@ def examples(name: str | None, copies_all: bool) -> int:
         options = ("--rules", f"{name}/steps.dsc", "--spec", f"{name}/{name}.dsc", *logs.options, "--durations")
         write_stdout(f"wrote {name}/\nnext:  {dscheck_command('verify', [f'{name}/{logs.run}'], *options)}\n")
         return EXIT_MET
+    if name in _PROGRAMS:
+        run_file = _copy_program(name)
+        write_stdout(f"wrote {name}/\nnext:  {dscheck_command('run', [run_file])}\n")
+        return EXIT_MET
     files = _files_of(name)
     _copy_here({file.name: file for file in files})
     command = dscheck_command("check", [files[0].name])
@@ -75,6 +87,19 @@ def examples(name: str | None, copies_all: bool) -> int:
         command = f"edit its templates, and run {dscheck_command('verify', ['LOG'], '--rules', files[0].name)}"
     write_stdout(f"wrote {' and '.join(file.name for file in files)}\nnext:  {command}\n")
     return EXIT_MET
+
+
+def _copy_program(name: str) -> str:
+    """Copy a program, its run file and its rule file into a new folder, and return the path of the run file."""
+    problem = name.removesuffix("_run")
+    programs = _traces_folder() / "run"
+    run_file = f"{problem}.run.toml"
+    with TemporaryDirectory() as folder:
+        for source in (programs / f"{problem}.py", examples_folder() / _RULES / f"{problem}_rules.dsc"):
+            Path(folder, source.name).write_bytes(source.read_bytes())
+        Path(folder, run_file).write_bytes((programs / run_file).read_bytes().replace(_RULES_FROM_PROGRAMS, b""))
+        _copy_here({name: Path(folder)})
+    return f"{name}/{run_file}"
 
 
 def _traces_folder() -> Path:
@@ -89,7 +114,7 @@ def _paths() -> dict[str, Path]:
 
 
 def _names() -> list[str]:
-    return sorted([*_paths(), *_TIMED_LOGS])
+    return sorted([*_paths(), *_TIMED_LOGS, *_PROGRAMS])
 
 
 def _listing() -> str:
@@ -103,6 +128,8 @@ def _listing() -> str:
             lines.append(f"  {row[1]:<{width}}  {row[2]}")
     lines += ["", "Specs with logs, for verify --durations"]
     lines += [f"  {name:<{width}}  {logs.description}" for name, logs in _TIMED_LOGS.items()]
+    lines += ["", "Programs with run files, for dscheck run"]
+    lines += [f"  {name:<{width}}  {description}" for name, description in _PROGRAMS.items()]
     lines += ["", "Copy one into this folder with `dscheck examples NAME`, or all specs and logs with --all."]
     return "\n".join(lines).lstrip() + "\n"
 

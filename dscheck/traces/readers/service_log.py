@@ -223,7 +223,7 @@ class _GuardedRecords:
         self._events = events
         self._mapping = mapping = events.mapping
         self._skipped = skipped = events.skipped
-        self._is_plain = not (entries.is_export or entries.is_array)
+        self._is_plain = not (entries.is_export or entries.is_array or entries.is_run_log)
         self._mapped = mapped = _MappedMembers(mapping)
         self._custom = custom = CustomFields(mapping, skipped)
         skipped.translated = lambda text: f"{text} {mapped.fields_in(text)}"

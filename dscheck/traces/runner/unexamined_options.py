@@ -10,7 +10,8 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.delimited_runs import IDLE
 from dscheck.traces.verdict import TraceResult
 
-_EXAMINE_THE_END = (CONFORMANCE, replicated_log.CHECK)
+END_NOT_CHECKED = "end not checked"  # a kind of unknown finding
+EXAMINE_THE_END = (CONFORMANCE, replicated_log.CHECK)
 
 
 def unless_warned(result: TraceResult, options: VerifyOptions) -> TraceResult:
@@ -24,7 +25,7 @@ def unless_end_is_unexamined(result: TraceResult, options: VerifyOptions) -> Tra
     """With --finished, make an accepted trace unknown if none of its checks looks at how the run ends."""
     if not options.finished:
         return result
-    if result.outcome is not TraceOutcome.ACCEPTED or any(one.check in _EXAMINE_THE_END for one in result.answered):
+    if result.outcome is not TraceOutcome.ACCEPTED or any(one.check in EXAMINE_THE_END for one in result.answered):
         return result
     if any(one.data.get(EXAMINES_END) for one in result.answered):
         return result
@@ -32,7 +33,7 @@ def unless_end_is_unexamined(result: TraceResult, options: VerifyOptions) -> Tra
         return result  # No replica applies an entry, as in a test of elections, so all end at the same one.
     problem = "--finished asks how the run ends, but none of these checks examines that."
     remedy = "Pass --spec with a spec that has `final`, use `cut_short` in a rule, or replace --finished by --complete."
-    finding = unknown(INPUT, "end not checked", Doubt(Cause.VACUOUS, problem, remedy))
+    finding = unknown(INPUT, END_NOT_CHECKED, Doubt(Cause.VACUOUS, problem, remedy))
     return replace(result, findings=(*result.findings, finding))
 
 

@@ -1,0 +1,112 @@
+"""`dscheck run`: starts a program, injects faults, and verifies its log."""
+
+import sys
+from collections.abc import Sequence
+from typing import Any
+
+import click
+from click.core import ParameterSource
+
+from dscheck.base.diagnostics import UserError
+from dscheck.base.progress import Progress
+from dscheck.cli.check_runner import timeout_option
+from dscheck.cli.console import style_for, write_stdout
+from dscheck.cli.interrupts import interrupts
+from dscheck.cli.progress import progress_display
+from dscheck.cli.verify import check_options, parse_options, verify
+from dscheck.fault_injection.series import FinishedRun, Series, SeriesOptions
+from dscheck.fault_injection.text import ending_as_text, run_as_text
+from dscheck.fault_injection.verifier import Verifier
+from dscheck.results.verdict import EXIT_INTERRUPTED
+from dscheck.traces.options import VerifyOptions
+
+_POSITIVE = click.IntRange(min=1)
+
+
+@click.command()
+@click.argument("file", type=click.Path())
+@click.argument("verify_options", nargs=-1, metavar="[-- VERIFY OPTIONS]")
+@click.option("--runs", type=_POSITIVE, default=10, show_default=True, metavar="N", help="Stop after N runs.")
+@click.option(
+    "--seed",
+    type=click.IntRange(min=0),
+    default=1,
+    show_default=True,
+    metavar="N",
+    help="Seed of the first run's faults. Each further run adds 1.",
+)
+@timeout_option("Abandon the unfinished runs after S seconds. The result is then unknown.")
+@click.option(
+    "--jobs",
+    type=_POSITIVE,
+    default=1,
+    show_default=True,
+    metavar="N",
+    help="Perform N runs at a time, each in a private network.",
+)
+@click.option(
+    "--keep",
+    type=click.Path(),
+    metavar="DIR",
+    help="Keep every run in this new folder.  [default: only those that are not accepted, in a temporary one]",
+)
+def run(file: str, verify_options: tuple[str, ...], **flags: Any) -> int:
+    """Start a real program, kill, pause or partition its nodes, and verify its log, until a run fails.
+
+    \b
+    Examples:
+      dscheck examples replication_run
+      dscheck run replication_run/replication.run.toml
+      dscheck run replication_run/replication.run.toml --runs 20 --jobs 4 -- --set COPIES=3
+
+    FILE is a TOML file with the commands that start the nodes, and the options of `dscheck verify`. Options after --
+    are added to those. `dscheck docs run` describes the file. This command needs Linux.
+
+    \b
+    Exit codes: 0 all runs accepted, 1 a run failed, 2 invalid file or option, or the program does not start,
+    3 unknown, 4 internal error, 130 interrupted.
+    """
+    style = style_for(sys.stdout)
+    options = SeriesOptions(file, verify=verify_options, **flags)
+    is_interrupted = False
+    with interrupts(), Series(options, Verifier(parse_verify_options, style)) as series:
+        try:
+            while finished := _next_run(series):
+                write_stdout(run_as_text(finished, style))
+        except KeyboardInterrupt:
+            is_interrupted = True
+    write_stdout(ending_as_text(series, style, is_interrupted=is_interrupted))
+    return EXIT_INTERRUPTED if is_interrupted else int(series.outcome)
+
+
+def _next_run(series: Series) -> FinishedRun | None:
+    """Show the status until a run ends. The live line is erased before that run is printed."""
+    with progress_display(silent=False) as observe:
+
+        def show(status: str) -> None:
+            observe(Progress(states=0, transitions=0, queue=0, depth=0, seconds=0, memory_bytes=0, check=status))
+
+        return series.next_run(show)
+
+
+def parse_verify_options(arguments: Sequence[str]) -> VerifyOptions:
+    """Parse options of `verify`, but refuse traces and output options, which a run would ignore.
+
+    Raises:
+        UserError: an option is invalid.
+    """
+    try:
+        options = parse_options(arguments)
+    except UserError as error:
+        raise UserError(str(error).rstrip("."), error.help) from None
+    except click.exceptions.Exit:
+        raise UserError("--help checks nothing", "remove it") from None
+    context = verify.make_context("verify", list(arguments), resilient_parsing=True)
+    if traces := context.params["traces"]:
+        raise UserError(f"`{traces[0]}` is not an option", "write only options, such as --rules FILE, and no log")
+    for option in verify.params:
+        is_given = context.get_parameter_source(str(option.name)) is ParameterSource.COMMANDLINE
+        if is_given and isinstance(option, click.Option) and option.opts[0] not in check_options():
+            remedy = "remove it, and add it to the `dscheck verify` command that a failed run prints"
+            raise UserError(f"{option.opts[0]} concerns only the output of `dscheck verify`", remedy)
+    return options

@@ -1,0 +1,86 @@
+"""The contents of a run file, after validation. All durations are in seconds."""
+
+from collections.abc import Mapping
+from pathlib import Path
+
+from dscheck.base.record import record
+from dscheck.language.rules.templates import Template
+
+KILL = "kill"
+RESTART = "restart"
+PAUSE = "pause"
+PARTITION = "partition"
+BUILT_IN_KINDS = (RESTART, PAUSE, KILL, PARTITION)
+
+
+@record
+class LinePattern:
+    """An event of the rule file, or a template, that the run file names.
+
+    Attributes:
+        text: as the run file has it.
+    """
+
+    text: str
+    templates: tuple[Template, ...]
+
+
+@record
+class Service:
+    """A process that is started first and never hit. Without its own `ready`, it need not print anything."""
+
+    command: str
+    ready: LinePattern | None
+
+
+@record
+class FaultSettings:
+    """The table `[faults]`.
+
+    Attributes:
+        after: the lines that may trigger a fault.
+        commands: for each kind that the user defines, the commands that begin and end it.
+    """
+
+    kinds: tuple[str, ...]
+    count: int
+    max_down: int
+    gap: float
+    length: float
+    victims: tuple[str, ...]
+    after: tuple[LinePattern, ...]
+    commands: Mapping[str, tuple[str, str]]
+
+
+@record
+class RunConfig:
+    """A run file. The manual describes its keys.
+
+    Attributes:
+        folder: the absolute path of the folder that holds it.
+        verify: the options of `dscheck verify`, with paths that are valid in the current folder.
+        events: the templates of the rule file, by event.
+        nodes: the command of each node; likewise `clients`.
+    """
+
+    folder: Path
+    verify: tuple[str, ...]
+    events: Mapping[str, LinePattern]
+    ready: LinePattern
+    progress: LinePattern | None
+    fail_on: LinePattern | None
+    rest: float
+    patience: float
+    may_exit: tuple[str, ...]
+    private_network: bool
+    trace: str | None
+    services: Mapping[str, Service]
+    nodes: Mapping[str, str]
+    clients: Mapping[str, str]
+    ports: Mapping[str, tuple[int, ...]]
+    faults: FaultSettings
+
+    @property
+    def has_partitions(self) -> bool:
+        """Whether each node needs a network of its own."""
+        return PARTITION in self.faults.kinds

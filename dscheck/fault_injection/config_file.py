@@ -1,0 +1,285 @@
+"""Reads a run file, and refuses it before anything starts if a key is wrong or no fault is possible."""
+
+import os
+import re
+import shlex
+import tomllib
+from collections.abc import Collection, Mapping, Sequence
+from pathlib import Path
+
+from dscheck.base.diagnostics import UserError
+from dscheck.base.wording import closest, hint
+from dscheck.fault_injection.config import (
+    BUILT_IN_KINDS,
+    KILL,
+    PARTITION,
+    PAUSE,
+    RESTART,
+    FaultSettings,
+    LinePattern,
+    RunConfig,
+    Service,
+)
+from dscheck.fault_injection.own_lines import DOWN, OWN_EVENTS, own_line_problem
+from dscheck.fault_injection.toml_table import Table
+from dscheck.fault_injection.verifier import Verifier
+from dscheck.language.rules.templates import problem_of, template_of
+from dscheck.traces.formats.service_logs.run_logs import RUNNER
+
+_VALUE_KEYS = ("verify", "ready", "progress", "fail_on", "rest", "patience", "may_exit", "private_network", "trace")
+_PROCESS_TABLES = ("services", "nodes", "clients")
+_TABLES = (*_PROCESS_TABLES, "ports", "faults")
+_FAULT_KEYS = ("kinds", "count", "max_down", "gap", "length", "victims", "after", "commands")
+_PATH_OPTIONS = ("--rules", "--spec", "--mapping", "--model")
+_NAME = re.compile(r"\w[\w.:@-]{0,99}", re.ASCII)  # It names a folder, and is one word of a line.
+_RESERVED_NAMES = (RUNNER, "run.log")
+_MAX_FAULTS = 100_000
+_MAX_NODES = 250  # With partitions, each has an address in one /24 network.
+_MAX_PORT = 65_535
+_TYPO_SIMILARITY = 0.8
+
+Events = Mapping[str, LinePattern]
+
+
+def read_config(file: str, extra_options: Sequence[str], verifier: Verifier) -> RunConfig:
+    """Read and validate a run file.
+
+    Args:
+        extra_options: further options of `dscheck verify`, whose paths are relative to the current folder.
+
+    Raises:
+        UserError: the file or an option is invalid.
+        SpecError: its rule file is invalid.
+    """
+    top = _top_level(file)
+    trace = _trace(top)
+    verify = (*_verify_options(top, Path(file).parent), *extra_options)
+    try:
+        templates = verifier.templates(verify, has_trace=trace is not None)
+    except UserError as error:
+        problem = "or an option after -- is invalid" if extra_options else "is invalid"
+        raise top.error("verify", f"{problem}: {error}", error.help or "see `dscheck verify --help`") from None
+    names = dict.fromkeys(template.event for template in templates)
+    events = {name: LinePattern(name, tuple(one for one in templates if one.event == name)) for name in names}
+
+    _check_process_names(top)
+    nodes = _commands(top.table("nodes"))
+    if not 0 < len(nodes) <= _MAX_NODES:
+        remedy = 'write [nodes], and below it a line such as 1 = "python3 $HERE/node.py 1" for each'
+        raise top.error("nodes", f"must have from 1 to {_MAX_NODES} entries", remedy)
+    clients = _commands(top.table("clients"))
+    if clients and "progress" not in top.values:
+        remedy = 'name the line which shows that their work succeeds, as in progress = "acked"'
+        raise top.error("progress", "is required with [clients]", remedy)
+    services = _services(top.table("services"), events)
+    faults = _faults(top.table("faults"), nodes, events)
+    _check_own_lines(top, events, nodes, faults)
+    return RunConfig(
+        folder=Path(file).absolute().parent,
+        verify=verify,
+        events=events,
+        ready=_pattern(top, "ready", top.string("ready", "listening on"), events),
+        progress=_optional_pattern(top, "progress", "acked", events),
+        fail_on=_optional_pattern(top, "fail_on", "Traceback", events),
+        rest=top.seconds("rest", "2s"),
+        patience=top.seconds("patience", "10s"),
+        may_exit=_node_names(top, "may_exit", (), nodes),
+        private_network=top.flag("private_network") or PARTITION in faults.kinds,
+        trace=trace,
+        services=services,
+        nodes=nodes,
+        clients=clients,
+        ports=_ports(top, [*services, *nodes, *clients], nodes, faults),
+        faults=faults,
+    )
+
+
+def _top_level(file: str) -> Table:
+    remedy = "a run file is TOML; `dscheck examples replication_run` copies one to start from"
+    try:
+        top = Table(file, "", tomllib.loads(Path(file).read_text("utf-8-sig")))
+    except OSError as error:
+        raise UserError(f"cannot read {file}: {(error.strerror or str(error)).lower()}", remedy) from None
+    except (UnicodeDecodeError, tomllib.TOMLDecodeError) as error:
+        raise UserError(f"{file}: {error}", remedy) from None
+    for key in top.values:
+        if key in _FAULT_KEYS:
+            raise top.error(key, "belongs to the table [faults]", "move it below a line [faults]")
+    top.allow_only((*_VALUE_KEYS, *_TABLES))
+    # A key that is appended to the file lands in its last table, where it would be taken for a process.
+    for table in map(top.table, _TABLES):
+        for key in table.values:
+            if key in _VALUE_KEYS:
+                raise table.error(key, "is a key of the whole file", "move it above the first table")
+    return top
+
+
+def _trace(top: Table) -> str | None:
+    if "trace" not in top.values:
+        return None
+    trace = top.string("trace", "history.jsonl")
+    if Path(trace).is_absolute() or ".." in Path(trace).parts:  # The file of an earlier run would be verified.
+        raise top.error("trace", "is outside the folder of the run", 'write a path such as "client/history.jsonl"')
+    return trace
+
+
+def _verify_options(top: Table, folder: Path) -> list[str]:
+    """Split `verify` into words, and make its paths valid in the current folder."""
+    try:
+        given = shlex.split(top.string("verify", "--rules lock_rules.dsc"))
+    except ValueError as error:
+        raise top.error("verify", f"cannot be split into words: {str(error).lower()}", "quote as in a shell") from None
+    words: list[str] = []
+    for word in given:
+        option, equals, value = word.partition("=")
+        if equals and option in _PATH_OPTIONS:
+            words += [option, _located(option, value, folder)]
+        elif words and words[-1] in _PATH_OPTIONS:
+            words.append(_located(words[-1], word, folder))
+        else:
+            words.append(word)
+    return words
+
+
+def _located(option: str, value: str, folder: Path) -> str:
+    may_be_built_in = option in ("--mapping", "--model") and "." not in value  # as in `--model register`
+    if may_be_built_in and not (folder / value).is_file():
+        return value
+    return os.fspath(folder / value)
+
+
+def _check_process_names(top: Table) -> None:
+    seen: set[str] = set()
+    for table in map(top.table, _PROCESS_TABLES):
+        for name in table.values:
+            if not _NAME.fullmatch(name) or name in _RESERVED_NAMES:
+                raise table.error(name, "cannot name a process", "use another word of letters, digits, `_` and `-`")
+            if name in seen:
+                raise table.error(name, "is already the name of another process", "rename one of them")
+            seen.add(name)
+
+
+def _commands(table: Table) -> dict[str, str]:
+    return {name: table.string(name, "python3 $HERE/program.py") for name in table.values}
+
+
+def _services(table: Table, events: Events) -> dict[str, Service]:
+    services = {}
+    for name, value in table.values.items():
+        if isinstance(value, dict):
+            own = table.table(name)
+            own.allow_only(("run", "ready"))
+            ready = _optional_pattern(own, "ready", "Ready to accept connections", events)
+            services[name] = Service(own.string("run", "redis-server"), ready)
+        else:
+            services[name] = Service(table.string(name, "redis-server"), None)
+    return services
+
+
+def _optional_pattern(table: Table, key: str, example: str, events: Events) -> LinePattern | None:
+    return _pattern(table, key, table.string(key, example), events) if key in table.values else None
+
+
+def _pattern(table: Table, key: str, text: str, events: Events) -> LinePattern:
+    """Return the event of that name, or else compile the text as a template."""
+    if text in events:
+        return events[text]
+    if problem := problem_of(text):
+        raise table.error(key, f"is neither an event nor a template: {problem[0]}", problem[1])
+    if key in ("progress", "after") and text.isidentifier():
+        words = {word for event in events.values() for template in event.templates for word in template.words}
+        meant = closest(text, events, _TYPO_SIMILARITY)
+        if meant and text not in words:
+            remedy = f'did you mean `{meant}`? To match the word itself, write "... {text}"'
+            raise table.error(key, f"has `{text}`, which is no event of the rule file", remedy)
+    return LinePattern(text, (template_of(key, text, 0),))
+
+
+def _node_names(table: Table, key: str, default: Collection[str], nodes: Collection[str]) -> tuple[str, ...]:
+    names = table.strings(key, default, next(iter(nodes)))
+    for name in names:
+        if name not in nodes:
+            raise table.error(key, f"has `{name}`, which is not in [nodes]", f"the nodes are {', '.join(nodes)}")
+    return tuple(dict.fromkeys(names))
+
+
+def _faults(table: Table, nodes: Collection[str], events: Events) -> FaultSettings:
+    table.allow_only(_FAULT_KEYS)
+    after = table.strings("after", [name for name in events if name not in OWN_EVENTS], "acked")
+    faults = FaultSettings(
+        kinds=table.strings("kinds", (RESTART, PAUSE), RESTART),
+        count=table.count("count", 12, _MAX_FAULTS),
+        max_down=table.count("max_down", 1, _MAX_NODES),
+        gap=table.seconds("gap", "1s"),
+        length=table.seconds("length", "1s"),
+        victims=_node_names(table, "victims", nodes, nodes),
+        after=tuple(_pattern(table, "after", text, events) for text in after),
+        commands=_fault_commands(table.table("commands")),
+    )
+    known = (*BUILT_IN_KINDS, *faults.commands)
+    for kind in faults.kinds:
+        if kind not in known:
+            remedy = f'the kinds are {", ".join(known)}; commands.{kind} = ["BEGIN", "END"] defines another'
+            raise table.error("kinds", f"has the unknown kind `{kind}`", hint(kind, known, remedy))
+    if "kinds" not in table.values and faults.commands:
+        raise table.error("kinds", "is required with `commands`", f"list the kinds to inject, of {', '.join(known)}")
+    if faults.count:
+        _require_possible_faults(table, faults)
+    return faults
+
+
+def _fault_commands(table: Table) -> dict[str, tuple[str, str]]:
+    commands = {}
+    for kind, value in table.values.items():
+        if kind in BUILT_IN_KINDS or not _NAME.fullmatch(kind):
+            raise table.error(kind, "cannot name a new kind of fault", "use another word, such as `cut`")
+        match value:
+            case [str(begin), str(end)] if begin.strip() and "\0" not in begin + end:
+                commands[kind] = (begin, end)
+            case _:
+                remedy = f'write commands.{kind} = ["BEGIN", "END"]; $NAME is the victim'
+                raise table.error(kind, "must be two commands, which begin and end the fault", remedy)
+    return commands
+
+
+def _require_possible_faults(table: Table, faults: FaultSettings) -> None:
+    for key, value in (("kinds", faults.kinds), ("victims", faults.victims), ("max_down", faults.max_down)):
+        if not value:
+            raise table.error(key, "allows no fault", "remove it, or write count = 0 to test without faults")
+    max_kills = min(faults.max_down, len(faults.victims))
+    if set(faults.kinds) == {KILL} and faults.count > max_kills:
+        remedy = f'write count = {max_kills}, or add "restart" to `kinds`'
+        raise table.error("count", f"is {faults.count}, but a killed node stays down, and only {max_kills} may", remedy)
+
+
+def _check_own_lines(top: Table, events: Events, nodes: Collection[str], faults: FaultSettings) -> None:
+    kills = faults.count > 0 and not {KILL, RESTART}.isdisjoint(faults.kinds)
+    for event in OWN_EVENTS:
+        if event == DOWN and not kills:
+            continue
+        if problem := own_line_problem(events, event, nodes):
+            raise top.error("verify", f"names a rule file in which {problem[0]}", problem[1])
+
+
+def _ports(
+    top: Table, processes: Collection[str], nodes: Collection[str], faults: FaultSettings
+) -> dict[str, tuple[int, ...]]:
+    table = top.table("ports")
+    owners: dict[int, str] = {}
+    for name, ports in table.values.items():
+        if name not in processes:
+            raise table.error(name, "is not a process", f"the processes are {', '.join(processes)}")
+        if not isinstance(ports, list) or not all(type(port) is int and 0 < port <= _MAX_PORT for port in ports):
+            raise table.error(name, "must be a list of fixed ports", f"write, for example, {name} = [5001]")
+        for port in ports:
+            if owners.setdefault(port, name) != name:
+                remedy = "give each process its own ports on 127.0.0.1, since the port decides where a packet goes"
+                raise table.error(name, f"has the port {port}, as `{owners[port]}` does", remedy)
+    if PARTITION in faults.kinds:
+        if len(nodes) < 2:
+            remedy = "add a node, or remove that kind; clients and services are never separated from a node"
+            raise top.table("faults").error("kinds", "has `partition`, which needs two nodes", remedy)
+        if not any(owner in nodes for owner in owners.values()):
+            remedy = f"write [ports], and below it the ports of each process, as in {next(iter(nodes))} = [5001]"
+            raise top.error("ports", "must say where the nodes listen, since `kinds` has `partition`", remedy)
+    return {name: tuple(dict.fromkeys(ports)) for name, ports in table.values.items()}

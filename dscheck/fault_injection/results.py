@@ -1,0 +1,101 @@
+"""What a run comes to, and the messages between the command and the worker that performs it."""
+
+from enum import IntEnum
+from pathlib import Path
+
+from dscheck.base.record import record
+from dscheck.fault_injection.config import RunConfig
+from dscheck.results.verdict import EXIT_INTERNAL_ERROR, EXIT_INVALID_INPUT, EXIT_MET, EXIT_NOT_MET, EXIT_UNKNOWN
+
+LOG_NAME = "run.log"
+
+
+class RunOutcome(IntEnum):
+    """The outcome of a run. Its value is the exit code."""
+
+    ACCEPTED = EXIT_MET
+    FAILED = EXIT_NOT_MET
+    INVALID = EXIT_INVALID_INPUT
+    UNKNOWN = EXIT_UNKNOWN
+    INTERNAL_ERROR = EXIT_INTERNAL_ERROR
+
+
+@record
+class Verdict:
+    """An outcome with its explanation.
+
+    Attributes:
+        report: the lines that explain any outcome but an acceptance.
+        verify: the arguments of `dscheck verify`, if the report is from there.
+        is_about_end: each violated rule demands something of the end of the run, so more time may satisfy it.
+        is_conclusive: a built-in check has found a violation that no later line can undo, such as two lock holders.
+        warnings: what weakens an acceptance.
+        assumptions: what an acceptance rests on.
+        notes: advice on any other outcome.
+    """
+
+    outcome: RunOutcome
+    report: str = ""
+    verify: tuple[str, ...] = ()
+    is_about_end: bool = False
+    is_conclusive: bool = False
+    warnings: tuple[str, ...] = ()
+    assumptions: tuple[str, ...] = ()
+    notes: tuple[str, ...] = ()
+
+
+class RunEnded(Exception):
+    """Ends a run before its log is verified. `lines` quote the output of its processes."""
+
+    def __init__(self, outcome: RunOutcome, problem: str, remedy: str = "", lines: str = "") -> None:
+        super().__init__(problem)
+        report = "\n".join(filter(None, (problem, lines)))
+        self.verdict = Verdict(outcome, report, notes=(remedy,) if remedy else ())
+
+
+@record
+class InjectedFault:
+    """A fault of a run.
+
+    Attributes:
+        seconds: how long it was planned to last; None if it is permanent.
+        trigger: the entry of `after` that has triggered it, if any.
+        line: where the log reports it.
+    """
+
+    kind: str
+    victim: str
+    seconds: float | None
+    trigger: str | None
+    line: int
+
+
+@record
+class Job:
+    """The first message to a worker. `folder` is absolute, and exists."""
+
+    config: RunConfig
+    seed: int
+    folder: Path
+
+
+@record
+class Status:
+    """A worker says what it is doing."""
+
+    text: str
+
+
+@record
+class VerifyRequest:
+    """A worker has written its log, and awaits a `Verdict`."""
+
+    is_at_rest: bool
+
+
+@record
+class RunResult:
+    """The last message of a worker, which has ended all its processes."""
+
+    verdict: Verdict
+    faults: tuple[InjectedFault, ...] = ()

@@ -1,0 +1,44 @@
+"""The assertion that a real program survives injected faults."""
+
+from os import PathLike, fspath
+
+from dscheck.base.diagnostics import SpecError, UserError
+from dscheck.cli.run import parse_verify_options
+from dscheck.fault_injection.results import RunOutcome
+from dscheck.fault_injection.series import Series, SeriesOptions
+from dscheck.fault_injection.text import assumptions_of, ending_as_text, run_as_text
+from dscheck.fault_injection.verifier import Verifier
+from dscheck.testing.assumption_log import log_assumptions
+
+
+def assert_runs(
+    file: str | PathLike[str], runs: int = 10, seed: int = 1, timeout: float | None = None, jobs: int = 1
+) -> None:
+    """Start a program, inject faults and verify its log, as `dscheck run` does. Assert that all runs are accepted.
+
+    >>> assert_runs("tests/replicas.run.toml", runs=3)  # doctest: +SKIP
+
+    Args:
+        file: the run file.
+        runs: the number of runs, unless one fails.
+        seed: the seed of the first run's faults. Each further run adds 1.
+        timeout: time limit in seconds for all runs. Reaching it fails the assertion.
+        jobs: the number of simultaneous runs. Above 1, each has a private network.
+
+    Raises:
+        AssertionError: a run has failed or is unknown, or the file is invalid. The message is the command's report.
+    """
+    __tracebackhide__ = True
+    try:
+        series = Series(SeriesOptions(fspath(file), runs, seed, timeout, jobs), Verifier(parse_verify_options))
+    except UserError as error:
+        raise AssertionError(f"error: {error}\nhelp: {error.help}") from None
+    except SpecError as error:
+        raise AssertionError(str(error)) from None
+    with series:
+        while series.next_run(lambda _status: None):
+            pass
+    if series.outcome is not RunOutcome.ACCEPTED:
+        raise AssertionError("".join(map(run_as_text, series.finished)) + ending_as_text(series).rstrip())
+    warnings = dict.fromkeys(text for run in series.finished for text in run.verdict.warnings)
+    log_assumptions([*warnings, *assumptions_of(series)])

@@ -1,0 +1,92 @@
+"""Nothing outlives the command, however it ends."""
+
+import os
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.support.fixtures.run_files import NODE, eventually, needs_linux, one_run, perform, write_run_file
+
+pytestmark = [pytest.mark.second_tier, needs_linux]
+
+PARENT = f"sleep 600 & echo $! > $HERE/child; echo $PPID > $HERE/worker; {NODE}"
+# Quotes and a line break must survive on their way to the guard.
+COMMANDS = {"cut": ["touch $HERE/cut", "echo 'it'\\''s over'\nrm \"$HERE/cut\""]}
+
+
+def pid_in(file: Path) -> int:
+    return int(file.read_text("utf-8"))
+
+
+def is_gone(pid: int) -> bool:
+    try:
+        return Path(f"/proc/{pid}/stat").read_text("utf-8").rpartition(")")[2].split()[0] == "Z"
+    except OSError:
+        return True
+
+
+def start_command(folder: Path, **faults) -> subprocess.Popen:
+    file = write_run_file(folder, nodes={"1": PARENT}, faults=faults)
+    return subprocess.Popen(
+        [sys.executable, "-m", "dscheck", "run", file, "--runs", "2", "--keep", folder / "runs"],
+        stdout=subprocess.PIPE,
+        start_new_session=True,
+    )
+
+
+@pytest.mark.parametrize(
+    ("kind", "target", "number", "code"),
+    [
+        ("pause", "command", "SIGINT", 130),
+        ("pause", "command", "SIGKILL", -9),
+        ("cut", "command", "SIGTERM", 130),
+        ("cut", "command", "SIGHUP", -1),
+        ("cut", "command", "SIGKILL", -9),
+        ("pause", "both", "SIGKILL", -9),
+        ("cut", "both", "SIGKILL", -9),
+    ],
+)
+def test_signal_leaves_the_log_and_no_process_or_fault(tmp_path, kind, target, number, code):
+    if number == "SIGHUP" and signal.getsignal(signal.SIGHUP) is signal.SIG_IGN:
+        pytest.skip("SIGHUP is ignored, as under nohup")
+    log = tmp_path / "runs/run-1/run.log"
+    with start_command(tmp_path, kinds=[kind], commands=COMMANDS, length="1h") as command:
+        try:
+            assert eventually(lambda: log.exists() and "begins" in log.read_text("utf-8"))
+            if target == "both":
+                os.kill(command.pid, signal.SIGSTOP)
+                os.kill(pid_in(tmp_path / "worker"), signal.SIGKILL)
+            os.killpg(command.pid, signal.Signals[number])
+            assert command.wait(120) == code
+        finally:
+            command.kill()
+
+    def is_clean() -> bool:
+        return all(is_gone(pid_in(tmp_path / name)) for name in ("child", "worker")) and not (tmp_path / "cut").exists()
+
+    assert is_clean() if code == 130 else eventually(is_clean)
+    assert "begins" in log.read_text("utf-8")
+
+
+def test_closed_pipe_leaves_no_process(tmp_path):
+    with start_command(tmp_path) as command:
+        command.stdout.close()
+        assert command.wait(120) == 0
+    assert is_gone(pid_in(tmp_path / "child"))
+
+
+def test_exception_leaves_the_log_and_no_process(tmp_path, monkeypatch):
+    monkeypatch.setattr("dscheck.fault_injection.verifier.Verifier.verdict", lambda *_, **__: 1 / 0)
+    with pytest.raises(ZeroDivisionError):
+        perform(write_run_file(tmp_path, nodes={"1": PARENT}), tmp_path / "runs")
+    assert is_gone(pid_in(tmp_path / "child"))
+    assert "works" in (tmp_path / "runs/run-1/run.log").read_text("utf-8")
+
+
+def test_daemon_is_killed_at_the_end(tmp_path):
+    daemon = "setsid sh -c 'sleep 600 & echo $! > $HERE/daemon'"
+    one_run(tmp_path, nodes={"1": f"{daemon}; {NODE}"}, faults={"count": 0})
+    assert is_gone(pid_in(tmp_path / "daemon"))

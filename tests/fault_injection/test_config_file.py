@@ -1,0 +1,115 @@
+"""A bad run file is refused before anything starts, with its key and a remedy."""
+
+import pytest
+
+from dscheck.base.diagnostics import UserError
+from dscheck.cli.run import parse_verify_options
+from dscheck.fault_injection.config_file import read_config
+from dscheck.fault_injection.own_lines import own_line
+from dscheck.fault_injection.schedule import plan_faults
+from dscheck.fault_injection.verifier import Verifier
+from tests.support.fixtures.run_files import NODE, RULES, write_run_file
+
+TWO_NODES = {"1": NODE, "2": NODE}
+PARTITIONS = {"nodes": TWO_NODES, "faults": {"kinds": ["partition"]}}
+
+
+def config_of(folder, rules=RULES, **keys):
+    return read_config(write_run_file(folder, rules, **keys), (), Verifier(parse_verify_options))
+
+
+@pytest.mark.parametrize(
+    ("keys", "named"),
+    [
+        ({"verify": None}, "`verify`"),
+        ({"verify": "--rules absent.dsc"}, "absent.dsc"),
+        pytest.param({"verify": "--rules rules.dsc --spec absent.dsc"}, "absent.dsc", marks=pytest.mark.second_tier),
+        ({"verify": "--rules rules.dsc --set GRAZE=1s"}, "GRAZE"),
+        ({"verify": "--rules rules.dsc --checks nothing"}, "nothing"),
+        ({"verify": "--rules rules.dsc --finished"}, "--finished"),
+        ({"verify": "--rules rules.dsc --format json"}, "--format"),
+        ({"verify": "--rules rules.dsc app.log"}, "app.log"),
+        ({"verify": "--rules 'rules.dsc"}, "`verify`"),
+        ({"ready": None}, "`ready`"),
+        ({"ready": "{port}"}, "`ready`"),
+        ({"redy": "x"}, "`redy`"),
+        ({"count": 3}, "[faults]"),
+        ({"rest": 2}, "`rest`"),
+        ({"rest": "0s"}, "`rest`"),
+        ({"patience": "soon"}, "`patience`"),
+        ({"private_network": "yes"}, "`private_network`"),
+        ({"trace": "/var/history.jsonl"}, "`trace`"),
+        ({"may_exit": ["9"]}, "`may_exit`"),
+        ({"progress": "workss"}, "`progress`"),
+        ({"nodes": {}}, "`nodes`"),
+        ({"nodes": ["sleep 1"]}, "`nodes`"),
+        ({"nodes": {"1": ["sleep", "1"]}}, "`1` in [nodes]"),
+        ({"nodes": {"../up": NODE}}, "`../up`"),
+        ({"nodes": {"1": NODE, "fail_on": "Traceback"}}, "`fail_on` in [nodes]"),
+        ({"services": {"1": NODE}}, "`1` in [nodes]"),
+        ({"services": {"db": {"command": NODE}}}, "`command` in [services.db]"),
+        ({"clients": {"c": NODE}}, "`progress`"),
+        ({"faults": {"cuont": 2}}, "`cuont` in [faults]"),
+        ({"faults": {"count": -1}}, "`count`"),
+        ({"faults": {"kinds": []}}, "`kinds`"),
+        ({"faults": {"kinds": "pause"}}, "`kinds`"),
+        ({"faults": {"kinds": ["crash"]}}, "`crash`"),
+        ({"faults": {"victims": []}}, "`victims`"),
+        ({"faults": {"victims": [7]}}, "`7`"),
+        ({"faults": {"max_down": 0}}, "`max_down`"),
+        ({"faults": {"kinds": ["kill"], "count": 2}}, "`count`"),
+        ({"faults": {"after": ["askss"]}}, "`askss`"),
+        ({"faults": {"commands": {"cut": ["true", "true"]}}}, "`kinds`"),
+        ({"faults": {"kinds": ["cut"], "commands": {"cut": "true"}}}, "`cut` in [faults.commands]"),
+        (PARTITIONS, "`ports`"),
+        (PARTITIONS | {"ports": {"1": [0]}}, "`1` in [ports]"),
+        (PARTITIONS | {"ports": {"1": [5001], "2": [5001]}}, "5001"),
+        (PARTITIONS | {"ports": {"3": [5003]}}, "`3` in [ports]"),
+        ({"faults": {"kinds": ["partition"]}, "ports": {"1": [5001]}}, "two nodes"),
+        ({"rules": RULES.replace("killed node {victim}", "a node has crashed")}, "{victim}"),
+    ],
+    ids=lambda value: value if isinstance(value, str) else "",
+)
+def test_bad_file_is_refused_with_its_key_and_a_remedy(tmp_path, keys, named):
+    with pytest.raises(UserError) as error:
+        config_of(tmp_path, **keys)
+    assert "test.run.toml" in str(error.value)
+    assert named in str(error.value)
+    assert error.value.help
+
+
+def test_syntax_error_has_its_line(tmp_path):
+    (tmp_path / "bad.toml").write_text('ready = "x"\nrest = 2s\n', "utf-8")
+    with pytest.raises(UserError, match="line 2"):
+        read_config(str(tmp_path / "bad.toml"), (), Verifier(parse_verify_options))
+
+
+def test_defaults(tmp_path):
+    config = config_of(tmp_path, rest=None, patience=None, faults=dict.fromkeys(("count", "gap", "length")))
+    faults = config.faults
+    assert (config.rest, config.patience, faults.gap, faults.length) == (2, 10, 1, 1)
+    assert (faults.kinds, faults.count, faults.max_down) == (("restart", "pause"), 12, 1)
+    assert [pattern.text for pattern in faults.after] == ["works", "asks", "gets", "wrong"]
+
+
+def test_paths_are_relative_to_the_file_but_a_built_in_model_is_no_path(tmp_path):
+    config = config_of(tmp_path, verify="--rules=rules.dsc --model register")
+    assert config.verify == ("--rules", str(tmp_path / "rules.dsc"), "--model", "register")
+
+
+@pytest.mark.parametrize(
+    ("template", "line"),
+    [("crash of n{victim} ... at {time}ms", "crash of n2   at 0ms"), ("{node} kills {victim}", "dscheck kills 2")],
+)
+def test_own_lines_use_the_words_of_the_rule_file(tmp_path, template, line):
+    config = config_of(tmp_path, RULES.replace("killed node {victim}", template))
+    assert own_line(config.events, "down", "2") == line
+
+
+def test_plan_depends_only_on_the_seed_and_kills_last(tmp_path):
+    faults = config_of(tmp_path, nodes=TWO_NODES, faults={"kinds": ["kill", "restart", "pause"], "count": 12}).faults
+    plans = [plan_faults(faults, seed) for seed in range(30)]
+    assert plans[7] == plan_faults(faults, 7) != plans[8]
+    assert {fault.kind for plan in plans for fault in plan[:-1]} == {"restart", "pause"}
+    assert "kill" in {plan[-1].kind for plan in plans}
+    assert all(0.005 <= fault.seconds <= 0.01 for plan in plans for fault in plan if fault.kind == "pause")

@@ -1,0 +1,46 @@
+"""The programs that `dscheck examples` copies are accepted, and their bugs are found."""
+
+from pathlib import Path
+
+import pytest
+
+import dscheck
+from dscheck.cli import commands
+from dscheck.cli.run import parse_verify_options
+from dscheck.fault_injection.config_file import read_config
+from dscheck.fault_injection.verifier import Verifier
+from tests.support.fixtures.run_files import needs_linux, require_namespaces
+
+PROBLEMS = ("lock", "election", "replication", "ledger")
+
+
+@pytest.fixture(params=PROBLEMS)
+def run_file(request, tmp_path, monkeypatch) -> Path:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    monkeypatch.delenv("BUG", raising=False)
+    assert commands.run(["examples", f"{request.param}_run"]) == 0
+    return Path(f"{request.param}_run", f"{request.param}.run.toml")
+
+
+@pytest.mark.second_tier
+def test_copy_is_self_contained(run_file):
+    config = read_config(str(run_file), (), Verifier(parse_verify_options))
+    assert Path(config.verify[1]).parent == run_file.parent
+    assert len(list(run_file.parent.glob("*.py"))) == 1
+
+
+@needs_linux
+@pytest.mark.slow
+def test_program_is_accepted(run_file):
+    require_namespaces()
+    dscheck.assert_runs(run_file, runs=2, jobs=2)
+
+
+@needs_linux
+@pytest.mark.slow
+def test_bug_is_found(run_file, monkeypatch):
+    require_namespaces()
+    monkeypatch.setenv("BUG", "1")
+    with pytest.raises(AssertionError, match="REJECTED"):
+        dscheck.assert_runs(run_file, jobs=2)

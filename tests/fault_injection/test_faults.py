@@ -1,0 +1,97 @@
+"""The faults of real runs, as their logs show them."""
+
+import re
+import shutil
+import sys
+
+import pytest
+
+from dscheck.fault_injection.results import RunOutcome
+from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.run_files import IDLE, NODE, WORKLOAD, log_of, needs_linux, one_run
+
+pytestmark = [pytest.mark.second_tier, needs_linux]
+
+KERNEL_LOCK = """\
+import fcntl, time
+file = open("../lock", "w")
+print("ready")
+while True:
+    print("requests the lock")
+    fcntl.flock(file, fcntl.LOCK_EX)
+    print("takes the lock")
+    time.sleep(0.02)
+    print("releases the lock")
+    fcntl.flock(file, fcntl.LOCK_UN)
+    time.sleep(0.005)
+"""
+
+
+def test_only_victims_are_hit_and_one_at_a_time(tmp_path):
+    nodes = dict.fromkeys("123", f"sleep 0.05; {NODE}")
+    run = one_run(tmp_path, nodes=nodes, faults={"kinds": ["restart"], "count": 8, "victims": [2, 3]})
+    lines = log_of(run)
+    assert {fault.victim for fault in run.faults} == {"2", "3"}
+    assert [lines[fault.line - 1] for fault in run.faults] == [f"[dscheck] killed node {f.victim}" for f in run.faults]
+    steps = [line.split()[1] for line in lines if "killed" in line or "ready" in line]
+    assert steps == ["ready"] * 3 + ["killed", "ready"] * 8
+
+
+def test_trigger_hits_its_printer_and_is_drawn_among_the_events_seen(tmp_path):
+    nodes = {"1": f"echo ready; {IDLE}", "2": "echo ready; while read -r line; do echo gets $line; done"}
+    client = "while true; do echo 1 > ../2/stdin; sleep 0.02; done"
+    faults = {"kinds": ["pause"], "count": 8, "gap": "500ms"}
+    run = one_run(tmp_path, nodes=nodes, clients={"c": client}, progress="gets", faults=faults)
+    assert run.verdict.outcome is RunOutcome.ACCEPTED
+    assert {(fault.trigger, fault.victim) for fault in run.faults if fault.trigger} == {("gets", "2")}
+
+
+def test_pause_stops_children_in_other_groups(tmp_path):
+    command = f"echo ready; timeout 600 sh -c '{WORKLOAD}'; true"
+    faults = {"kinds": ["pause"], "length": "1s"}
+    lines = log_of(one_run(tmp_path, nodes={"1": command}, progress="works", faults=faults))
+    assert lines.index("[dscheck] pause of 1 ends") - lines.index("[dscheck] pause of 1 begins") <= 2
+
+
+def test_node_that_prints_started_gets_no_second_line(tmp_path):
+    run = one_run(tmp_path, nodes={"1": f"echo node 1 starts up, v2; {NODE}"}, faults={"kinds": ["restart"]})
+    assert [line for line in log_of(run) if "starts up" in line] == ["[1] node 1 starts up, v2"] * 2
+
+
+def test_down_precedes_the_next_holder_and_lines_belong_to_their_process(tmp_path):
+    (tmp_path / "lock.py").write_text(KERNEL_LOCK, "utf-8")
+    rules = (ROOT / "specs/rules/lock_rules.dsc").read_text("utf-8")
+    run = one_run(
+        tmp_path,
+        re.sub(r'"node \{node\} ', '"', rules),
+        verify="--rules rules.dsc",
+        nodes=dict.fromkeys("abc", f"{sys.executable} $HERE/lock.py"),
+        rest="1s",
+        patience="10s",
+        faults={"kinds": ["restart"], "count": 8, "after": ["enters"], "gap": "200ms"},
+    )
+    assert run.verdict.outcome is RunOutcome.ACCEPTED, run.verdict.report
+    assert any(fault.trigger for fault in run.faults)
+
+
+def test_unfinished_line_of_a_victim_precedes_down(tmp_path):
+    command = f"echo ready; printf works; touch printed; {IDLE}"
+    client = f"until [ -e ../1/printed ]; do sleep 0.01; done; {WORKLOAD}"
+    keys = {"nodes": {"1": command}, "clients": {"c": client}, "progress": "works"}
+    lines = log_of(one_run(tmp_path, **keys, faults={"kinds": ["kill"]}))
+    assert lines.index("[1] works") < lines.index("[dscheck] killed node 1")
+
+
+def test_own_commands_begin_and_end_each_fault(tmp_path):
+    commands = {"cut": ["echo cut $NAME >> $HERE/calls", "echo heal $NAME >> $HERE/calls"]}
+    one_run(tmp_path, faults={"kinds": ["cut"], "commands": commands, "count": 2})
+    assert (tmp_path / "calls").read_text("utf-8").splitlines() == ["cut 1", "heal 1"] * 2
+
+
+@pytest.mark.skipif(not shutil.which("node"), reason="needs Node.js")
+def test_burst_of_node_js_is_complete(tmp_path):
+    script = "console.log('works'); setTimeout(() => { for (let i = 0; i < 20000; i++) console.log('line', i); "
+    script += "console.log('ready') }, 3000); setInterval(() => {}, 1000)"
+    run = one_run(tmp_path, nodes={"1": f'node -e "{script}"'}, faults={"count": 0})
+    assert run.verdict.outcome is RunOutcome.ACCEPTED
+    assert sum(line.startswith("[1] line") for line in log_of(run)) == 20000

@@ -1,0 +1,159 @@
+"""The outcome of real runs. Only one in which the program was tested, and was right, is accepted."""
+
+import pytest
+
+import dscheck
+from dscheck.cli import commands
+from dscheck.fault_injection.results import RunOutcome
+from tests.support.fixtures.run_files import (
+    IDLE,
+    NODE,
+    RULES,
+    WORKLOAD,
+    log_of,
+    needs_linux,
+    one_run,
+    perform,
+    write_run_file,
+)
+from tests.support.fixtures.tiered_cases import default, tiered
+
+pytestmark = needs_linux
+
+ACCEPTED, FAILED, INVALID, UNKNOWN = RunOutcome.ACCEPTED, RunOutcome.FAILED, RunOutcome.INVALID, RunOutcome.UNKNOWN
+RESTARTS = {"kinds": ["restart"]}
+NO_FAULTS = {"count": 0}
+SHORT = {"patience": "2s"}  # It expires in the test, but a shell starts well within it.
+# A stdio buffer, whose last line is cut.
+BLOCK = "yes 'it works' | head -c 4096 > block; cat block"
+
+
+def node(command: str) -> dict:
+    return {"nodes": {"1": command}}
+
+
+def after_restart(command: str) -> dict:
+    return {**node(f"if [ -e old ]; then {command}; fi; touch old; {NODE}"), "faults": RESTARTS}
+
+
+def client(command: str) -> dict:
+    return {"clients": {"c": command}, "progress": "works", **node(f"echo ready; {IDLE}")}
+
+
+@pytest.mark.parametrize(
+    ("keys", "outcome", "shown"),
+    tiered(
+        [
+            default(client(WORKLOAD), ACCEPTED, ""),
+            default(after_restart("echo goes wrong"), FAILED, "REJECTED"),
+            default(node(f"echo asks for 1; {NODE}"), FAILED, "`rest`"),
+            default(after_restart("echo no disk; exit 3"), FAILED, "no disk"),
+            default(after_restart("echo panic") | {"fail_on": "panic"}, FAILED, "fail_on"),
+            default(after_restart(IDLE) | SHORT, FAILED, "restart"),
+            default(client(f"echo works; {IDLE}") | SHORT, FAILED, "progress has stopped"),
+            default(client(IDLE) | SHORT, UNKNOWN, "nothing was tested"),
+            default(client("echo works"), UNKNOWN, "clients ended"),
+            default(node(f"echo ready; {IDLE}"), UNKNOWN, "nothing was tested"),
+            default(node(f"{BLOCK}; echo ' '; {NODE}"), UNKNOWN, "buffers"),
+            default(node(f"echo node 7 starts up; {NODE}"), INVALID, "`7`"),
+            default(
+                node("echo works; echo ready") | {"may_exit": [1], "faults": {"kinds": ["pause"], "count": 50}},
+                UNKNOWN,
+                "of 50 faults",
+            ),
+            default({"faults": {"kinds": ["cut"], "commands": {"cut": ["false", "true"]}}}, INVALID, "`cut`"),
+            (node("echo works; echo ready") | {"rest": "30s", "faults": NO_FAULTS}, FAILED, "may_exit"),
+            (node("echo works; echo ready") | {"may_exit": [1], "faults": NO_FAULTS}, ACCEPTED, ""),
+            (node("./absent"), INVALID, "absent"),
+            (node(f"echo starting; {IDLE}") | SHORT, INVALID, "starting"),
+            (client("echo refused; exit 1"), INVALID, "refused"),
+            ({"services": {"db": IDLE}}, ACCEPTED, ""),
+            ({"services": {"db": {"run": f"echo ready; {IDLE}", "ready": "accepts"}}} | SHORT, INVALID, "accepts"),
+            ({"services": {"db": "echo ready"}, "rest": "30s"}, FAILED, "service db"),
+            ({"trace": "history.jsonl"}, INVALID, "history.jsonl"),
+            ({"rules": RULES.partition("rule served")[0]}, ACCEPTED, ""),
+            (node(f"echo goes wrong; {NODE}") | {"faults": RESTARTS}, FAILED, "kinds"),
+        ]
+    ),
+    ids=lambda value: value if isinstance(value, str) else "",
+)
+def test_outcome(tmp_path, keys, outcome, shown):
+    run = one_run(tmp_path, **keys)
+    explanation = " ".join((run.verdict.report, *run.verdict.notes))
+    assert run.verdict.outcome is outcome, explanation
+    assert shown in explanation
+    assert run.log.exists()
+
+
+def test_timeout_is_unknown(tmp_path):
+    series = perform(write_run_file(tmp_path, rest="1h"), tmp_path / "runs", timeout=0.2)
+    assert (series.outcome, series.finished) == (UNKNOWN, [])
+
+
+def test_no_runs_is_no_pass(tmp_path):
+    with pytest.raises(AssertionError, match="nothing would be tested"):
+        dscheck.assert_runs(write_run_file(tmp_path), runs=0)
+
+
+@pytest.mark.second_tier
+def test_unknown_run_does_not_stop_the_repetition_but_a_failure_does(tmp_path):
+    keys = node(f"case $SEED in 6) echo works;; 7) echo goes wrong;; esac; echo ready; {IDLE}")
+    file = write_run_file(tmp_path, **keys)
+    assert perform(file, tmp_path / "two", runs=2, seed=5).outcome is UNKNOWN
+    series = perform(file, tmp_path / "all", runs=9, seed=5)
+    assert [run.verdict.outcome for run in series.finished] == [UNKNOWN, ACCEPTED, FAILED]
+    assert series.outcome is FAILED
+
+
+@pytest.mark.second_tier
+def test_slow_program_is_accepted_with_advice(tmp_path):
+    answer = "until grep -q 'test is over' ../run.log; do sleep 0.05; done; echo gets 1"
+    run = one_run(tmp_path, **node(f"echo asks for 1; echo ready; {answer}; {IDLE}"), rest="1s", faults=NO_FAULTS)
+    assert run.verdict.outcome is ACCEPTED
+    assert "`rest`" in run.verdict.warnings[0]
+    assert log_of(run)[-2:] == ["[1] gets 1", "[dscheck] the test is over"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("line", "outcome"), [("asks for 1", UNKNOWN), ("goes wrong", FAILED)])
+def test_run_without_rest_is_unknown_if_only_its_end_is_violated(tmp_path, line, outcome):
+    run = one_run(tmp_path, **node(f"echo {line}; echo ready; {WORKLOAD}"), rest="2s", faults=NO_FAULTS, **SHORT)
+    assert run.verdict.outcome is outcome
+
+
+@pytest.mark.second_tier
+def test_stall_shows_the_last_traceback(tmp_path):
+    traceback = "echo 'Traceback (most recent call last):'; echo '  File x.py'; echo 'KeyError: 7'"
+    keys = node(f"{traceback}; seq 50; {NODE}") | SHORT
+    run = one_run(tmp_path, **keys, progress="works", faults=NO_FAULTS)
+    assert run.verdict.outcome is FAILED
+    assert "KeyError: 7" in run.verdict.report
+
+
+@pytest.mark.second_tier
+def test_assertion_passes_or_raises_the_report(tmp_path, monkeypatch):
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    dscheck.assert_runs(write_run_file(tmp_path), runs=2)
+    assert not list(tmp_path.glob("dscheck-run-*"))
+    with pytest.raises(AssertionError, match=r"(?s)REJECTED +sound.*1 run: 1 failed"):
+        dscheck.assert_runs(write_run_file(tmp_path, **node(f"echo goes wrong; {NODE}")))
+    assert list(tmp_path.glob("dscheck-run-*/run-1/run.log"))
+
+
+@pytest.mark.second_tier
+def test_printed_command_rejects_the_kept_log_and_project_defaults_do_not_apply(tmp_path, monkeypatch, capsys):
+    (tmp_path / "pyproject.toml").write_text("[tool.dscheck]\nseed = 9\n", "utf-8")
+    (tmp_path / "sub").mkdir()
+    write_run_file(tmp_path / "sub", **node(f"echo goes wrong; {NODE}"))
+    monkeypatch.chdir(tmp_path)
+    assert commands.run(["run", "sub/test.run.toml", "--keep", "runs", "--", "--strict"]) == 1
+    fields = {line[:10].strip(): line[10:].split() for line in capsys.readouterr().out.splitlines()}
+    assert fields["repeat"] == ["dscheck", "run", "sub/test.run.toml", "--seed", "1", "--", "--strict"]
+    assert commands.run(fields["verify"][1:]) == 1
+    assert commands.run(["run", "sub/test.run.toml", "--keep", "runs"]) == 2
+
+
+def test_other_platform_is_refused(tmp_path, monkeypatch):
+    monkeypatch.setattr("sys.platform", "darwin")
+    with pytest.raises(AssertionError, match="WSL"):
+        dscheck.assert_runs(tmp_path / "test.run.toml")

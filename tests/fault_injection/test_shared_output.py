@@ -1,0 +1,51 @@
+"""The socket that all processes write to."""
+
+import os
+from contextlib import suppress
+from itertools import count
+
+import pytest
+
+from tests.support.fixtures.run_files import needs_linux
+
+pytestmark = needs_linux
+
+
+@pytest.fixture
+def output():
+    from dscheck.fault_injection.shared_output import SharedOutput
+
+    output = SharedOutput(count().__next__)
+    output.sessions[os.getsid(0)] = "1"
+    with output.reader, output.writer:
+        yield output
+
+
+def texts_after(output, data: bytes) -> list[str]:
+    output.writer.sendall(data)
+    return [line.text for line in output.lines()]
+
+
+def test_parts_of_a_line_are_joined_and_cleaned(output):
+    assert texts_after(output, b"\x1b[31mone\x1b[0m\r\ntw") == ["one"]
+    assert texts_after(output, b"o\xff\nthree") == ["two\\xff"]
+    assert [(line.name, line.text) for line in output.unfinished_lines("1")] == [("1", "three")]
+
+
+@pytest.mark.parametrize("is_blocking", [False, True])
+def test_full_socket_is_an_overflow_unless_writers_wait(output, is_blocking):
+    os.set_blocking(output.writer.fileno(), False)
+    with suppress(BlockingIOError):
+        while True:
+            os.write(output.writer.fileno(), b"line\n")
+    os.set_blocking(output.writer.fileno(), is_blocking)
+    assert list(output.lines())
+    assert output.has_overflowed is not is_blocking
+    assert os.get_blocking(output.writer.fileno())
+
+
+@pytest.mark.parametrize(("following", "buffering"), [(b"ine\n", ["1"]), (b"\n", [])])
+def test_block_that_ends_within_a_line_reveals_buffering(output, following, buffering):
+    texts_after(output, (b"line\n" * 1000)[:4096])
+    texts_after(output, following)
+    assert output.buffering_processes() == buffering

@@ -1,0 +1,70 @@
+"""A lock server, and nodes that take its lock once for each line of their input.
+
+    lock.py server | node | client
+
+The server frees the lock when its holder's connection closes. With BUG=1 it also does so after 300 ms, although the
+holder may only be slow.
+"""
+
+import contextlib
+import itertools
+import os
+import socket
+import sys
+import threading
+import time
+from pathlib import Path
+
+NAME = os.environ["NAME"]
+ADDRESS = "../server/socket"  # Each process works in a folder of its name.
+
+
+def say(text):
+    print(text + "\n", end="", flush=True)
+
+
+def serve(connection, lock):
+    with connection, contextlib.suppress(ConnectionError):
+        while request := connection.recv(1):
+            if request != b"+":  # a release that has come too late
+                continue
+            with lock:
+                connection.sendall(b"!")
+                connection.settimeout(0.3 if os.environ.get("BUG") else None)
+                with contextlib.suppress(TimeoutError):
+                    connection.recv(1)
+                connection.settimeout(None)
+
+
+def server():
+    lock = threading.Lock()
+    listener = socket.socket(socket.AF_UNIX)
+    listener.bind(ADDRESS)
+    listener.listen()
+    say("the server is ready")
+    while True:
+        connection, _ = listener.accept()
+        threading.Thread(target=serve, args=(connection, lock)).start()
+
+
+def node():
+    connection = socket.socket(socket.AF_UNIX)
+    connection.connect(ADDRESS)
+    say(f"node {NAME} is ready")
+    for _ in sys.stdin:
+        say(f"node {NAME} requests the lock")
+        connection.sendall(b"+")
+        connection.recv(1)
+        say(f"node {NAME} takes the lock")
+        time.sleep(0.03)
+        say(f"node {NAME} releases the lock")
+        connection.sendall(b"-")
+
+
+def client():
+    for stdin in itertools.cycle(sorted(Path("..").glob("*/stdin"))):
+        stdin.write_text("work\n")
+        time.sleep(0.1)
+
+
+{"server": server, "node": node, "client": client}[sys.argv[1]]()
