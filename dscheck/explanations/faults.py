@@ -1,7 +1,7 @@
 """The faults of a run, each with the values and messages that it erased."""
 
-from collections.abc import Iterator, Mapping
-from dataclasses import field
+from collections.abc import Iterator
+from dataclasses import field, replace
 from itertools import takewhile
 
 from dscheck.base.explanation_errors import explanatory
@@ -12,8 +12,8 @@ from dscheck.model.analysis.read_sets import read_by, reads_in, writes_in
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Rule, System, up_name
 from dscheck.results.counterexample import Counterexample, MessageEvent, Reason, Step, expires_in
-from dscheck.semantics.data_flow import flow_of
-from dscheck.semantics.evaluate import evaluate, scope_of
+from dscheck.semantics.data_flow import flow_of, slots_read
+from dscheck.semantics.evaluate import EvaluationScope, evaluate, scope_of
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition
 
@@ -43,7 +43,7 @@ class _Fault:
 @explanatory
 def faults_of(system: System, run: Run, described: Counterexample) -> Iterator[Reason]:
     """Describe the faults of a run in order. Advice on modelling a fault is nested below it."""
-    collector = _Collector(system, described.initial)
+    collector = _Collector(system, run, described)
     collector.add_start()
     states = run.states
     for number, (transition, step) in enumerate(zip(run.steps, described.steps, strict=True), start=1):
@@ -56,10 +56,11 @@ def faults_of(system: System, run: Run, described: Counterexample) -> Iterator[R
 class _Collector:
     """Follows a run, and attributes each lost message to the crash or link failure that has caused the loss."""
 
-    def __init__(self, system: System, initial: Mapping[str, str]) -> None:
+    def __init__(self, system: System, run: Run, described: Counterexample) -> None:
         self.faults: list[_Fault] = []
         self._system = system
-        self._initial = initial
+        self._run = run
+        self._described = described
         self._crashes: dict[str, _Fault] = {}
         self._cuts: dict[frozenset[str], _Fault] = {}
 
@@ -68,7 +69,7 @@ class _Collector:
         return self.faults[-1]
 
     def add_start(self) -> None:
-        false = [name for name, value in self._initial.items() if value == "false"]
+        false = [name for name, value in self._described.initial.items() if value == "false"]
         if byzantine := [name.removesuffix(" honest") for name in false if name.endswith(" honest")]:
             self._add(0, f"{', '.join(byzantine)} {'is' if len(byzantine) == 1 else 'are'} Byzantine")
         for process in (name.removesuffix(" up") for name in false if name.endswith(" up")):
@@ -114,11 +115,49 @@ class _Collector:
         fault = self._add(number, f"{step.process} recovers")
         changed = (_own_name(change.variable) for change in step.changes if change.variable not in step.timers)
         if lost := [name for name in changed if f"{rule.process}.{name}" in reinitialised]:
-            fault.effects.append(f"resets {listed(lost, _MAX_VARIABLES)}")
+            fault.effects.append(f"resets {self._reset_text(number, lost)}")
         has_hook = rule.span is not None
         if not has_hook and (durable := _durable_reads_on_start(self._system, rule)):
             names = listed(durable, _MAX_VARIABLES)
             self._advise(fault, f"`on start` reads {names}, but does not run again: add `on recover`")
+
+    def _reset_text(self, number: int, lost: list[str]) -> str:
+        """List the variables that a recovery resets. A long list omits only those that do not matter later."""
+        if len(lost) <= _MAX_VARIABLES:
+            return listed(lost, _MAX_VARIABLES)
+        relevant = {_own_name(name) for name in self._read_after(number)}
+        ordered = sorted(lost, key=lambda name: name not in relevant)
+        return listed(ordered, max(_MAX_VARIABLES, len(relevant.intersection(lost))))
+
+    def _read_after(self, number: int) -> set[str]:
+        """Return the variables whose value after a recovery is read by a later step or the property.
+
+        If something never happens, so are those that keep this value to the end and that a guard reads.
+        """
+        system, run = self._system, self._run
+        states = run.states
+        recovery = run.steps[number - 1]
+        process, owner = system.rules[recovery.rule].process, (recovery.bindings[0].value,)
+        intact = {
+            slot: variable.name
+            for slot, (variable, indices) in enumerate(layout_of(system).slots)
+            if indices == owner and variable.name.startswith(f"{process}.")
+        }
+        violated = self._described.property
+        checked = set(read_by(system, tuple(prop for prop in system.properties if prop.name == violated)))
+        found = {name for name in intact.values() if name in checked}
+        for before, step in zip(states[number:], run.steps[number:], strict=False):
+            rule = system.rules[step.rule]
+            flow = flow_of(system, before, step)
+            is_own = rule.process == process and (step.bindings[0].value,) == owner
+            ranges = read_by(system, tuple(parameter.over for parameter in rule.parameters if is_own))
+            read = flow.reads | slots_read(rule.guard, _scope_of_step(system, before, step))
+            found |= {name for slot, name in intact.items() if slot in read or name in ranges}
+            intact = {slot: name for slot, name in intact.items() if slot not in flow.writes}
+        if violated == "deadlock" or self._described.loop_from is not None:
+            guards = read_by(system, tuple((rule.guard, rule.parameters) for rule in system.rules))
+            found |= {name for name in intact.values() if name in guards}
+        return found
 
     def _cut_of(self, message: MessageEvent) -> _Fault | None:
         return self._cuts.get(frozenset({message.sender, message.receiver}))
@@ -167,6 +206,10 @@ class _Collector:
     def _advise(self, fault: _Fault, text: str) -> None:
         if all(text not in other.advice for other in self.faults):
             fault.advice.append(text)
+
+
+def _scope_of_step(system: System, before: State, step: Transition) -> EvaluationScope:
+    return replace(scope_of(system, before), bindings={binding.name: binding.value for binding in step.bindings})
 
 
 def _all_up(system: System, process: str) -> str:

@@ -210,13 +210,15 @@ class _Search:
         return f"no step can {need.suitably}"
 
     def _explain_assignment(self, need: ChangeNeed, parent: _Node) -> None:
-        """Quote the latest computed assignment to a needed variable, and queue a need for each of its inputs."""
+        """Quote the last assignment to a needed variable if it is computed, and queue a need for each input."""
         source = self._system.source
         is_goal = parent.changes == 0
-        for number in self._traced_steps(need):
+        for number in self._traced_steps(need, with_faults=True):
             output = self._flow(number).writes.get(need.slot)
-            if output is None or is_constant(output.value) or (span := source_of(output.value)) is None:
+            if output is None:
                 continue
+            if is_constant(output.value) or (span := source_of(output.value)) is None:
+                return  # The earlier assignments were overwritten.
             statement = source.line(source.line_of(span)).partition("#")[0].strip()
             parent = self._add(f"{self._place(span)} step {number + 1} {need.text}: {statement}", parent, need)
             scope = scope_of(self._system, self._states[-1])
@@ -234,12 +236,16 @@ class _Search:
                     return sent.reads
         return frozenset()
 
-    def _traced_steps(self, need: Need) -> Iterator[int]:
+    def _traced_steps(self, need: Need, *, with_faults: bool = False) -> Iterator[int]:
         """Yield the indices of the final steps of the processes that can meet a need, latest first."""
         steps = self._run.steps
         for number in reversed(range(len(steps))[-_MAX_TRACED_STEPS:]):
             rule = self._system.rules[steps[number].rule]
-            if rule.span and rule.process and steps[number].bindings[0].value in self._indices(rule, need):
+            if (
+                (rule.span or with_faults)
+                and rule.process
+                and steps[number].bindings[0].value in self._indices(rule, need)
+            ):
                 yield number
 
     def _unfair_steps(self, providers: Iterable[Rule], need: Need) -> Iterator[str]:
