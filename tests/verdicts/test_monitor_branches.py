@@ -1,4 +1,4 @@
-"""A branch that only sets what an invariant forbids gets no warning for never running."""
+"""A branch that sets what an invariant forbids gets no warning for never running."""
 
 import pytest
 
@@ -48,6 +48,13 @@ def dead_branches(body, claim, settings=""):
         (FLAG, "{p for p in Node if p.bad} == {}"),
         (f"{FLAG}, n = 1", NONE_BAD),
         ("if n == 0:;    pass;else:;    bad = true", NONE_BAD),
+        (f"{FLAG};    alarm = n == 0", NONE_BAD),
+        (f"{FLAG};    assert n == 0", NONE_BAD),
+        (f"{FLAG};    if alarm:;        n = 0", NONE_BAD),
+        ("if n == 1:;    let m = 1 - n;    bad = true;    n = m", NONE_BAD),
+        ("if n == 1:;    if alarm:;        bad = true;    else:;        fail()", f"{NONE_BAD} and p.state == fine"),
+        ("if n == 1:;    assert false", "true"),
+        ("if n == 1:;    health.bad = true;    health.level = n", "forall p in Node: not p.health.bad"),
         ("if n == 1:;    alarm = true", "not alarm"),
         ("if n == 1:;    seen = true", "forall p in Node: not p.seen"),
         ("if n == 1:;    fail()", "forall p in Node: p.state != broken"),
@@ -71,8 +78,13 @@ def test_a_monitor_gets_no_warning(body, claim):
         (f"{FLAG};bad = false", NONE_BAD, ""),
         ("for q in Node:;    bad = false;    if n == 1:;        bad = true", NONE_BAD, ""),
         (FLAG, "exists p in {q for q in Node if q.n < 2 or q.bad}: not p.bad", ""),
-        (f"{FLAG};    alarm = n == 0", NONE_BAD, ""),
-        (f"{FLAG};    assert n == 0", NONE_BAD, ""),
+        (f"{FLAG};    bad = n == 0", NONE_BAD, ""),
+        (f"{FLAG};    if alarm:;        bad = false", NONE_BAD, ""),
+        ("if n == 1:;    if alarm:;        bad = true", NONE_BAD, ""),
+        ("if n == 1:;    for q in {p for p in Node if blames[p]}:;        bad = true", NONE_BAD, ""),
+        ("if n == 1:;    assert alarm", NONE_BAD, ""),
+        ("if n == 1:;    health.bad = true;    health.bad = alarm", "forall p in Node: not p.health.bad", ""),
+        ("if n == 1:;    health.bad = true;    health = Health(alarm, 0)", "forall p in Node: not p.health.bad", ""),
         ("if n == 1:;    bad = false", NONE_BAD, ""),
         ("if n == 1:;    pass", NONE_BAD, ""),
         ("if n == 1:;    health.level = 1", "forall p in Node: not p.health.bad", ""),

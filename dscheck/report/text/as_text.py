@@ -121,11 +121,17 @@ def _check_headline(file: FileResult, check: CheckResult, name_width: int, style
     run = deciding_run(check)
     left = LEFT + max(name_width, display_width(check.name)) + 2
     first, *others = sentence_lines(check.reason, WIDTH - left) or [""]
-    line = 0 if run is None else run.line
+    line = _line_of_failed_warning(check) if run is None else run.line
     if not others and left + display_width(f"{first}  {file.path}:{line or check.line}") <= WIDTH:
         return [headline(file, check, first, line=line, name_width=name_width, style=style)]
     below = (" " * LEFT + text for text in sentence_lines(check.reason, WIDTH - LEFT))
     return [headline(file, check, "", line=line, name_width=name_width, style=style).rstrip(), *below]
+
+
+def _line_of_failed_warning(check: CheckResult) -> int:
+    """Return the line of the warning that has failed a check under `--strict`, or 0."""
+    warnings = (warning for warning in check.warnings if warning.kind == "vacuity")
+    return next((warning.line for warning in warnings if check.reason.startswith(warning.text)), 0)
 
 
 def _next_command(result: BlockResult | CheckResult, options: TextOptions) -> Iterator[Line]:
