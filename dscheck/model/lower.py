@@ -3,6 +3,8 @@
 Channels, clocks, timers and faults become plain variables and rules, so engines need no knowledge of them.
 """
 
+from dataclasses import replace
+
 from dscheck.base.diagnostics import SpecError
 from dscheck.language import syntax
 from dscheck.language.certificates import builtins_called
@@ -77,6 +79,7 @@ def lower(
     link_format_1: bool = False,
     for_traces: bool = False,
     expired: dict[str, Variable] | None = None,
+    final: Expression | None = None,
 ) -> System:
     """Build the transition system of a spec under one configuration.
 
@@ -87,6 +90,7 @@ def lower(
         link_format_1: Number the steps as format 1 of explorer links does. The result is unfit for verdicts.
         for_traces: Keep the steps that a recorded trace may need although others have the same effect.
         expired: See `Lowering`. The caller adds the steps that set these flags.
+        final: A condition that replaces that of `final:`, in order to test which ends are reachable.
 
     Raises:
         SpecError: The spec is invalid under this configuration, for example because a range is empty.
@@ -140,6 +144,8 @@ def lower(
         rules, hooks, timing = real_time.rules(), real_time.hooks(), real_time.timing()
         has_come = real_time.has_come
     properties = properties_of(lowering)
+    if final is not None:
+        properties = tuple(replace(prop, condition=final) if prop.kind == "final" else prop for prop in properties)
     constraints = [
         lower_expression(lowering, formula, LoweringScope(checked.tables)) for formula in configuration.constraints
     ]

@@ -1,22 +1,25 @@
 """Lowers a check to its transition system, as it is written or at drift 0."""
 
 from dscheck.base.diagnostics import SpecError
+from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.lower import lower
 from dscheck.model.plans import Plan
 from dscheck.model.system import System
 from dscheck.semantics.constant_tables import with_evaluated_tables
 from dscheck.verdicts.running_check import RunningCheck
+from dscheck.verdicts.vacuity.implicit_premises import with_implicit_premises
 
 
 def lower_plan(checked: CheckedSpec, plan: Plan) -> System:
     """Lower a check to its transition system, which starts after the steps of its `from` scenario if it has one."""
     system = with_evaluated_tables(lower(checked, plan.configuration))
-    if plan.scenario is None and not plan.prefix:
-        return system
-    from dscheck.verdicts.scenarios.replay import prepare
+    if plan.scenario is not None or plan.prefix:
+        from dscheck.verdicts.scenarios.replay import prepare
 
-    return prepare(checked, plan, system)
+        system = prepare(checked, plan, system)
+    may_warn = isinstance(plan.expectation, syntax.ExpectHolds) and plan.scenario is None and not plan.every
+    return with_implicit_premises(system) if may_warn else system
 
 
 def lower_without_drift(check: RunningCheck) -> System | None:

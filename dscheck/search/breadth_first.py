@@ -78,7 +78,8 @@ class _Search:
         self.fired = [0] * len(queries.faults)
         self.results = PartialResults()
         self.pending = dict(queries.reachable)  # not yet reached
-        self.unexercised = dict(queries.antecedents)  # not yet true
+        self.unexercised = queries.premises(at_ends=False)  # not yet true
+        self.unexercised_at_ends = queries.premises(at_ends=True)
         self.rounds = None if self.graph is None else PendingBounds(self.results)
         self.fair = None if queries.fairness is None else FairGraphBuilder(queries.fairness)
         self.branches: bytes | None = None  # A snapshot of the coverage, taken before looking beyond the depth limit.
@@ -281,13 +282,16 @@ class _Search:
                 if reached and name not in self.results.witnesses:
                     self.results.witnesses[name] = schedule(position)
         if self.unexercised:
-            for left, number in tuple(self.unexercised.items()):
-                try:
-                    true = stepper.query_value(number, state)
-                except StepFailed:
-                    continue  # The enclosing property reports the failure.
-                if true:
-                    del self.unexercised[left]
+            self._remove_true(self.unexercised, state)
+
+    def _remove_true(self, premises: dict[tuple[str, str], int], state: State) -> None:
+        for left, number in tuple(premises.items()):
+            try:
+                true = self.stepper.query_value(number, state)
+            except StepFailed:
+                continue  # The enclosing property reports the failure.
+            if true:
+                del premises[left]
 
     def _settle_reached(self) -> None:
         """Stop evaluating the `reachable` properties that the previous level satisfied.
@@ -323,6 +327,7 @@ class _Search:
     def _check_final(self, position: int, state: State, edges: list[Edge]) -> None:
         if not all(self.queries.faults[edge[0]] for edge in edges):
             return
+        self._remove_true(self.unexercised_at_ends, state)
         known = self.results.violations.get(DEADLOCK)
         if known is not None and known.length < self.depth:
             return
@@ -363,7 +368,7 @@ class _Search:
             peak_memory_bytes=peak_resident_bytes(),
             complete=self.end is SearchEnd.EXHAUSTED,
         )
-        self.results.unexercised = tuple(self.unexercised)
+        self.results.unexercised = (*self.unexercised, *self.unexercised_at_ends)
         self.results.record_depths(self.queries.kinds, self.end, self.depth)
         branches = self.stepper.branches_taken() if self.branches is None else self.branches
         return self.results.exploration(

@@ -91,6 +91,7 @@ class Queries:
         fairness: None unless there are liveness properties.
         channels: The state slots that hold channels.
         max_channel_length: See the function of this name.
+        at_ends: The keys of `antecedents` that belong to `final`, and so count only in final states.
     """
 
     formulas: Formulas
@@ -106,6 +107,11 @@ class Queries:
     fairness: Fairness | None = None
     channels: tuple[int, ...] = ()
     max_channel_length: int = MAX_CHANNEL_LENGTH
+    at_ends: frozenset[tuple[str, str]] = frozenset()
+
+    def premises(self, *, at_ends: bool) -> dict[tuple[str, str], int]:
+        """Return the `antecedents` that are evaluated in final states, or those that are evaluated in all."""
+        return {key: number for key, number in self.antecedents.items() if (key in self.at_ends) == at_ends}
 
 
 def max_channel_length(system: System) -> int:
@@ -179,6 +185,7 @@ def queries_of(system: System) -> Queries:
         fairness=Fairness(system.obligations, layout, clocks_of(layout)) if progress else None,
         channels=tuple(slot for slot, (variable, _) in enumerate(layout.slots) if variable.role == "channel"),
         max_channel_length=max_channel_length(system),
+        at_ends=frozenset((prop.name, text) for prop in grouped[Method.FINAL_STATES] for text, _ in prop.antecedents),
     )
 
 

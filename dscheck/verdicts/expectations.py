@@ -176,6 +176,8 @@ def _property(name: str, exploration: Exploration, stop_reason: str, within: int
             note = "a run that ends in the run-time error might violate it"
         elif name in exploration.unconfirmed:
             note = "no run that was found could be confirmed in real time"
+        elif exploration.pruned_start:
+            note = "no step was checked"
         elif exploration.statistics.pruned and KINDS[kind].claim is not Claim.SAFETY:
             note = "the constraint pruned states"
         elif exploration.end in {SearchEnd.FOUND, SearchEnd.CUTOFF}:
@@ -264,6 +266,8 @@ def _violation_text(name: str, exploration: Exploration) -> str:
 
 def stop_text(exploration: Exploration, limits: Limits) -> str:
     """Explain why the search ended without a verdict."""
+    if exploration.pruned_start:
+        return exploration.pruned_start
     if exploration.unconfirmed:
         reasons = "; ".join(dict.fromkeys(exploration.unconfirmed.values()))
         return f"no run found for {', '.join(exploration.unconfirmed)} could be confirmed in real time: {reasons}"

@@ -129,6 +129,8 @@ class QueriesStruct(ctypes.Structure):
         ("stops", ctypes.POINTER(ctypes.c_uint8)),
         ("progress_count", ctypes.c_uint32),
         ("progress", ctypes.POINTER(ctypes.c_uint32)),
+        ("end_premise_count", ctypes.c_uint32),
+        ("end_premises", ctypes.POINTER(ctypes.c_uint32)),
     )
 
 
@@ -359,6 +361,7 @@ class NativeQueries:
         checks_final: Whether final states are checked.
         stops: For each finding before the last group, whether it ends the search after the current level.
         progress: Formulas whose value is recorded in every expanded state, for liveness checking.
+        end_premises: Formulas for which to find the first satisfying final state.
     """
 
     _: KW_ONLY
@@ -368,6 +371,7 @@ class NativeQueries:
     checks_final: bool = False
     stops: tuple[bool, ...]
     progress: tuple[int, ...] = ()
+    end_premises: tuple[int, ...] = ()
 
 
 @record
@@ -411,6 +415,8 @@ def queries_struct(queries: NativeQueries) -> QueriesStruct:
         _array(ctypes.c_uint8, queries.stops),
         len(queries.progress),
         _array(ctypes.c_uint32, queries.progress),
+        len(queries.end_premises),
+        _array(ctypes.c_uint32, queries.end_premises),
     )
 
 

@@ -32,7 +32,10 @@ def separate_formulas(queries: Queries) -> Queries:
 
     reachable = {name: number("reachable", known) for name, known in queries.reachable.items()}
     final = tuple(number("final", known) for known in queries.final)
-    antecedents = {key: number("antecedent", known) for key, known in queries.antecedents.items()}
+    antecedents = {
+        key: number("end premise" if key in queries.at_ends else "antecedent", known)
+        for key, known in queries.antecedents.items()
+    }
     runs = tuple(
         replace(run, condition=number("run", run.condition), limit=number("run", run.limit)) for run in queries.runs
     )
@@ -65,7 +68,7 @@ def native_queries(queries: Queries, stop_at: Callable[[str], bool]) -> NativeQu
         stop_at: returns whether a violation of a property stops the search at the end of the level.
     """
     queried = len(queries.formulas.queried)
-    antecedents = dict.fromkeys(queries.antecedents.values())
+    antecedents = dict.fromkeys(queries.premises(at_ends=False).values())
     stops = [stop_at(name) for name in FAILURES]
     # For an evaluation failure, the runtime uses the entry of that kind of failure.
     stops += [stop_at(name) for name in queries.invariants] + [False] * len(queries.invariants)
@@ -88,6 +91,7 @@ def native_queries(queries: Queries, stop_at: Callable[[str], bool]) -> NativeQu
         checks_final=bool(queries.final),
         stops=tuple(stops),
         progress=progress_formulas(queries),
+        end_premises=tuple(queries.premises(at_ends=True).values()),
     )
 
 

@@ -68,13 +68,14 @@ def coverage_of_walks(system: System, wanted: Coverage, depth: int, memory: int)
                 break
     for prop in system.properties:
         for text, premise in prop.antecedents:
-            if (prop.name, text) in wanted.premises and _is_reached(system, premise, depth, memory):
+            if (prop.name, text) in wanted.premises and _is_reached(system, prop, premise, depth, memory):
                 yield Coverage(premises=frozenset({(prop.name, text)}))
 
 
-def _is_reached(system: System, formula: Expression, depth: int, memory: int) -> bool:
-    """Return whether a walk reaches a state in which the formula is true."""
-    denial = replace(system, properties=(Property("denial", "invariant", negation(formula)),))
+def _is_reached(system: System, owner: Property, formula: Expression, depth: int, memory: int) -> bool:
+    """Return whether a walk reaches a state in which a premise is true. That of `final` needs a final state."""
+    never = Property("denial", "final" if owner.kind == "final" else "invariant", negation(formula))
+    denial = replace(system, properties=(never,))
     initial, _ = InterpreterStepper(denial, Formulas()).initial()
     with suppress(Refused):
         for _, run in islice(walks(denial, initial, depth, 0, (), memory), _COVERAGE_BATCHES):

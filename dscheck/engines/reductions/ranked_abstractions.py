@@ -42,8 +42,10 @@ class RankedAbstractions:
         return system
 
     def eager(self, guesses: Collection[Failure] = GUESSES) -> EagerDeliveries:
-        """Return the ranked system with eager deliveries. It has no premises, as it may skip their states."""
-        properties = tuple(replace(prop, antecedents=()) for prop in self._ranked.properties)
+        """Return the ranked system with eager deliveries. Only `final` keeps its premises: it skips no end."""
+        properties = tuple(
+            prop if prop.kind == "final" else replace(prop, antecedents=()) for prop in self._ranked.properties
+        )
         return eager_deliveries(replace(self._ranked, properties=properties), guesses)
 
     def symmetric_and_eager(self, eager: EagerDeliveries) -> System:
@@ -58,7 +60,7 @@ class RankedAbstractions:
             fired = (1,) * len(system.rules)
             hidden = hidden_outcomes(system)  # No exact run would confirm them. They get searches of their own.
             branches = bytes(is_taken or at not in hidden for at, is_taken in enumerate(proof.branches))
-            proof = replace(proof, fired=fired, branches=branches, unexercised=())
+            proof = replace(proof, fired=fired, branches=branches)
         unexercised = tuple(map(declared_premise, proof.unexercised))
         goals = frozenset(prop.name for prop in system.properties if prop.claim is Claim.WITNESS)
         return replace(

@@ -47,7 +47,7 @@ struct bound_query {
  *   always         invariant k is undefined (finding.failure gives the reason)
  *   steps          step property k is false
  *   steps          step property k is undefined
- *   queried        pending formula k is true
+ *   queried        pending formula or end premise k is true
  *   queried        queried formula k is undefined
  *   1              a final state in which some `final` formula is false
  *   1              (unused, 0)
@@ -66,6 +66,9 @@ struct queries {
     uint32_t progress_count;
     const uint32_t *progress;         /* for fair models: queried formulas whose value is recorded in every expanded
                                        * state; an undefined one is reported, but does not end the search */
+    uint32_t end_premise_count;
+    const uint32_t *end_premises;     /* queried formulas for which to find the first satisfying final state; they are not
+                                       * reported where they are undefined */
 };
 
 struct search_options {

@@ -1,9 +1,9 @@
 """Vacuity detection: steps and branches that never run, antecedents that are never true, and ignored settings.
 
-The implications tested are those that a property asserts, also under `forall`, `and` or a function call, but not those
-of `final`. If a limit stops the search for a true antecedent or a branch, the result has a note. If it stops the
-search for a fault, that is a warning. An unused fault is not reported if a fault that it needs has the budget 0, and
-neither is a channel that never fills.
+The implications tested are those that a property asserts, also under `forall`, `and` or a function call. For `final`,
+see `endless_runs`. If a limit stops the search for a true antecedent or a branch, the result has a note. If it stops
+the search for a fault, that is a warning. An unused fault is not reported if a fault that it needs has the budget 0,
+and neither is a channel that never fills.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -28,12 +28,15 @@ from dscheck.model.temporal import Compound, range_test, subformulas
 from dscheck.results.verdict import Caution, Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
+from dscheck.verdicts.vacuity.endless_runs import final_cautions
 from dscheck.verdicts.vacuity.follow_up_searches import MAPPING_CHANGES
+from dscheck.verdicts.vacuity.implicit_premises import HAS_ELEMENT
 from dscheck.verdicts.vacuity.triggers import switched_on, triggers_in
 
 if TYPE_CHECKING:
     from dscheck.verdicts.vacuity.near_misses import NearMisses
 
+_MUST_NOT_RUN = "if it must never run, let it set a flag that an invariant forbids"
 _Details = Callable[[], "NearMisses"] | None
 
 
@@ -46,7 +49,7 @@ def cautions(
     the whole spec. `near_misses` is called only if a step or branch never runs, because it starts another search.
     Without it, the warnings have no details.
     """
-    if not isinstance(expectation, syntax.ExpectHolds):
+    if not isinstance(expectation, syntax.ExpectHolds) or exploration.pruned_start:
         return ()
     if exploration.end is not SearchEnd.EXHAUSTED:
         return tuple(_not_reached(exploration))
@@ -56,7 +59,10 @@ def cautions(
         *_unused_branches(system, exploration, near_misses),
     ]
     properties = {item.name: item for item in system.properties}
+    at_ends = {(item.name, text) for item in system.properties if item.kind == "final" for text, _ in item.antecedents}
     for name, text in exploration.unexercised:
+        if (name, text) in at_ends:
+            continue
         if exploration.kinds[name] == "assumption":
             continue  # An unused assumption is reported as a violation instead.
         item = properties.get(name)
@@ -66,10 +72,16 @@ def cautions(
             continue
         if item is not None and _switched_off(system, item, dict(item.antecedents).get(text, TRUE)):
             continue
+        if text.startswith(HAS_ELEMENT):
+            if sum(other == name for other, _ in exploration.unexercised) == 1:  # Otherwise a left side is the cause.
+                empty = f"`{text.removeprefix(HAS_ELEMENT)}` is always empty, so its `forall` checks nothing"
+                warnings.append(Caution("vacuity", f"{name}: {empty}", line))
+            continue
         what = f"`{text}`" if text == "quiet" else f"its left side `{on_one_line(text)}`"
         warnings.append(Caution("vacuity", f"{name}: {what} is never true", line))
     if system.starts_midway:  # The scenario has usually completed some phases of the protocol.
         warnings = [replace(warning, kind="remark", text=f"after the scenario, {warning.text}") for warning in warnings]
+    warnings += final_cautions(system, exploration)
     return tuple(sorted(warnings, key=lambda caution: (caution.line, caution.text)))
 
 
@@ -206,6 +218,7 @@ def _unused_branches(system: System, exploration: Exploration, near_misses: _Det
         if not is_monitor(system, number, is_else=is_else):
             text = "this else branch never runs" if is_else else "this branch never runs"
             detail = near_misses().of_branch(number) if near_misses else ""
+            detail = "\n".join(filter(None, (detail, _MUST_NOT_RUN)))
             warnings.append(Caution("vacuity", text, system.source.line_of(place), detail))
     return warnings
 

@@ -23,6 +23,7 @@ from dscheck.semantics.constant_tables import with_evaluated_tables
 from dscheck.semantics.evaluate import evaluate, initial_count, scope_of
 from dscheck.semantics.replay import replay
 from dscheck.verdicts.running_check import RunningCheck
+from dscheck.verdicts.vacuity.implicit_premises import HAS_ELEMENT, range_premises
 
 _MAX_GAP = 2**20  # between a count and its limit
 MAPPING_CHANGES = "a step changes the mapped state"
@@ -102,17 +103,24 @@ def with_vacuous_step_properties(check: RunningCheck, exploration: Exploration) 
             if result.outcomes[prop.name] is Outcome.HOLDS:
                 exploration = replace(exploration, unexercised=(*exploration.unexercised, (prop.name, text)))
             elif result.outcomes[prop.name] is Outcome.UNKNOWN:
-                goal = "changes the mapped state" if text == MAPPING_CHANGES else f"satisfies the left side `{text}`"
-                note = f"not checked: vacuity, as a limit stopped the search for a step that {goal} of {prop.name}"
+                goal = f"{_sought_step(text)} of {prop.name}"
+                note = f"not checked: vacuity, as a limit stopped the search for a step that {goal}"
                 exploration = replace(exploration, notes=(*exploration.notes, note))
     return exploration
+
+
+def _sought_step(premise: str) -> str:
+    if premise == MAPPING_CHANGES:
+        return "changes the mapped state"
+    return "evaluates the body" if premise.startswith(HAS_ELEMENT) else f"satisfies the left side `{premise}`"
 
 
 def _vacuous_cases(system: System, step: Property) -> list[tuple[str, Expression]]:
     """Return the formulas that make a step property vacuous if they are true of every step."""
     if isinstance(step.origin, Refinement):
         return [(MAPPING_CHANGES, step.origin.stutters)]
-    antecedents = antecedents_of(system.source, [step.declared or step.condition])
+    formula = step.declared or step.condition
+    antecedents = (*antecedents_of(system.source, [formula]), *range_premises(system, formula))
     # One that the constants falsify belongs to another variant of the spec.
     return [(text, negation(left)) for text, left in antecedents if constant_truth(left) is None]
 

@@ -136,11 +136,23 @@ void check_transitions(struct worker *worker, uint64_t position, const struct la
             record_undefined(search, search->numbers.step_failed + lowest(bits), position, depth, failure, 1);
 }
 
+static void check_end_premises(struct worker *worker, uint64_t position, const word *state, uint64_t depth)
+{
+    struct search *search = worker->search;
+    for (uint32_t i = 0; i < search->queries.end_premise_count; i++) {
+        uint32_t k = search->queries.end_premises[i], number = search->numbers.queried_true + k;
+        bool is_known = atomic_load_explicit(&search->finding_lengths[number], memory_order_relaxed) != UINT32_MAX;
+        if (!is_known && evaluate_condition(worker, k, state) == ANSWER_TRUE)
+            record_finding(search, number, position, depth, 0);
+    }
+}
+
 /* Check a state in which only faults are enabled. */
 void check_final(struct worker *worker, uint64_t position, const word *state)
 {
     struct search *search = worker->search;
     uint64_t depth = atomic_load_explicit(&search->depth, memory_order_relaxed);
+    check_end_premises(worker, position, state, depth);
     if (depth > atomic_load_explicit(&search->finding_lengths[search->numbers.final], memory_order_relaxed))
         return;
     for (uint32_t i = 0; i < search->queries.final_count; i++) {

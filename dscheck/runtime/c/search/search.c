@@ -39,6 +39,7 @@ static bool copy_queries(struct search *search, const struct queries *queries)
     number_findings(search);
     own->pending = copy(queries->pending, queries->pending_count, sizeof *own->pending);
     own->final = copy(queries->final, queries->final_count, sizeof *own->final);
+    own->end_premises = copy(queries->end_premises, queries->end_premise_count, sizeof *own->end_premises);
     own->bounds = NULL; /* `bounds_new` makes its own copy */
     own->progress = copy(queries->progress, queries->progress_count, sizeof *own->progress);
     own->stops = copy(queries->stops, search->numbers.by_failure, sizeof *own->stops);
@@ -47,7 +48,7 @@ static bool copy_queries(struct search *search, const struct queries *queries)
     search->fired = calloc(search->model->rules + 1, sizeof *search->fired);
     search->branches = calloc(2 * (size_t)search->model->branches + 1, 1);
     search->reached = calloc(queries->pending_count + 1, sizeof *search->reached);
-    if (!own->pending || !own->final || !own->progress || !own->stops || !search->findings ||
+    if (!own->pending || !own->final || !own->end_premises || !own->progress || !own->stops || !search->findings ||
         !search->finding_lengths || !search->reached || !search->fired || !search->branches)
         return false;
     for (uint32_t number = 0; number < search->numbers.count; number++)
@@ -221,6 +222,7 @@ void search_free(struct search *search)
     array_free(&search->history_ends);
     free(search->dropped);
     free((void *)search->queries.pending), free((void *)search->queries.final);
+    free((void *)search->queries.end_premises);
     free((void *)search->queries.stops), free((void *)search->queries.progress);
     free(search->findings), free((void *)search->finding_lengths), free((void *)search->reached);
     free(search->fired), free(search->branches);

@@ -1,0 +1,106 @@
+"""What a pass says about runs that never end. `final:` is evaluated only where a run ends, so it says nothing."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from dscheck.base.limits import SearchEnd
+from dscheck.base.source import on_one_line
+from dscheck.base.wording import listed
+from dscheck.model.analysis.folding import constant_truth
+from dscheck.model.lower import lower
+from dscheck.model.lowering.context import TRUE, negation
+from dscheck.model.system import Property, System
+from dscheck.results.verdict import Caution, Outcome
+from dscheck.search.exploration import Exploration
+from dscheck.search.queries import DEADLOCK
+from dscheck.semantics.constant_tables import with_evaluated_tables
+from dscheck.verdicts.running_check import RunningCheck
+from dscheck.verdicts.vacuity.implicit_premises import RUN_ENDS, speaks_of_crashes, with_all_up
+from dscheck.verdicts.vacuity.triggers import unchecked_endless_timers
+
+_NO_END = (DEADLOCK, RUN_ENDS)
+_MAX_TIMERS = 2
+
+
+def with_timed_ends(check: RunningCheck, exploration: Exploration) -> Exploration:
+    """Look for the ends that the main search cannot see, where a guard compares times.
+
+    A run ends if it has waited too long for `when now < limit`, although its state has that step for an earlier time.
+    """
+    system = check.system
+    final = _final_of(system)
+    has_timed_guards = any(rule.declared_guard is not None for rule in system.rules)
+    if final is None or not has_timed_guards or _NO_END not in exploration.unexercised or _is_about_no_end(system):
+        return exploration
+    outcome = Outcome.UNKNOWN
+    if not system.starts_midway:  # The probe would start from the initial states.
+        probe = lower(check.checked, check.plan.configuration, final=negation(dict(final.antecedents)[RUN_ENDS]))
+        ends_only = tuple(prop for prop in probe.properties if prop.kind == "final")
+        probe = with_evaluated_tables(replace(probe, properties=ends_only))
+        outcome = check.inquire(probe, DEADLOCK).outcomes[DEADLOCK]
+    if outcome is Outcome.HOLDS:
+        return exploration
+    notes = exploration.notes
+    if outcome is Outcome.UNKNOWN:
+        notes += ("not checked: whether any run ends, and so whether `final:` is ever evaluated",)
+    return replace(
+        exploration, unexercised=tuple(key for key in exploration.unexercised if key != _NO_END), notes=notes
+    )
+
+
+def final_cautions(system: System, exploration: Exploration) -> Iterator[Caution]:
+    """Warn if a complete search has never evaluated `final:`, or the right side of the implication that it is."""
+    final = _final_of(system)
+    if final is None or exploration.outcomes.get(DEADLOCK) is not Outcome.HOLDS:
+        return
+    premises = dict(final.antecedents)
+    never_true = [text for name, text in exploration.unexercised if name == DEADLOCK and text in premises]
+    if not never_true or _is_about_no_end(system):
+        return
+    if RUN_ENDS in never_true:
+        is_any_end = premises[RUN_ENDS] == TRUE
+        text = "no run ends, so `final:` is never evaluated"
+        if not is_any_end:
+            text = "no run ends with all processes up, so `final:` is never evaluated without a crash"
+        detail = (
+            "to say that every run gets there, replace it by a liveness property:\n"
+            f"`eventually always finishes: {on_one_line(final.text)}`\n"
+            "if runs are not meant to end, write `final: false`, or set `deadlock = false` in this check"
+        )
+    elif constant_truth(premises[never_true[0]]) is None:
+        text = f"`final:` says nothing, as its left side `{on_one_line(never_true[0])}` is never true where a run ends"
+        detail = ""
+    else:  # It belongs to another variant of the spec.
+        return
+    line = system.source.line_of(final.span)
+    if exploration.statistics.pruned:  # The ends may lie beyond the constraint.
+        yield Caution("remark", f"under the constraint, {text}", line)
+    else:
+        yield Caution("vacuity", text, line, detail)
+
+
+def endless_run_remarks(system: System, exploration: Exploration) -> Iterator[Caution]:
+    """Say that a pass without a liveness property allows a protocol to hang while a timer goes on."""
+    final = _final_of(system)
+    if final is None or constant_truth(final.declared or final.condition) is True:  # No progress is claimed.
+        return
+    has_warning = exploration.end is SearchEnd.EXHAUSTED and any(final_cautions(system, exploration))
+    timers = [] if has_warning else unchecked_endless_timers(system)
+    if timers:
+        verb = "restarts itself" if len(timers) == 1 else "restart themselves"
+        yield Caution(
+            "remark", f"{listed(timers, _MAX_TIMERS)} {verb}, and only a liveness property checks endless runs"
+        )
+
+
+def _final_of(system: System) -> Property | None:
+    return next((prop for prop in system.properties if prop.kind == "final"), None)
+
+
+def _is_about_no_end(system: System) -> bool:
+    """Return whether `final:` needs no end: it forbids all ends without a crash, or allows all that can occur."""
+    final = _final_of(system)
+    assert final is not None
+    condition = final.declared or final.condition
+    truth = with_all_up(system).truth(condition)
+    return truth is False or (truth is True and not speaks_of_crashes(system, condition))

@@ -1,0 +1,120 @@
+"""The premises that a property has without an `implies`: that some run ends, and that a set has an element.
+
+    final: Replica.has_row                              is never evaluated beside a heartbeat
+    invariant kept: forall r in Client.acked: r.stored  is never evaluated if nothing is acknowledged
+
+They are added to the `antecedents` of the property. The engines and reductions then track them like the left side of an
+implication, at the cost of one evaluation for each state, or each end, until they are first true.
+"""
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from dscheck.model.analysis.folding import constant_truth
+from dscheck.model.analysis.read_sets import read_by
+from dscheck.model.domains import Set
+from dscheck.model.expressions import Bound, Connective, Expression, Let, Literal, Quantified, Read
+from dscheck.model.layout import layout_of
+from dscheck.model.lowering.antecedents import antecedents_of
+from dscheck.model.lowering.context import BOOL, TRUE, conjunction
+from dscheck.model.system import Property, System, Variable
+from dscheck.semantics.step import initial_states
+
+if TYPE_CHECKING:
+    from dscheck.semantics.partial_states import PartialState
+
+# No left side of an implication begins with `#`, so these names are unique.
+RUN_ENDS = "# a run ends"
+HAS_ELEMENT = "# has an element: "  # Followed by the range of a `forall`, as written.
+
+
+def with_implicit_premises(system: System) -> System:
+    """Add the implicit premises of the invariants and of `final:`."""
+    properties = []
+    for prop in system.properties:
+        premises: tuple[tuple[str, Expression], ...] = ()
+        if prop.kind == "final" and prop.text:
+            premises = _premises_of_final(system, prop)
+        elif prop.kind == "invariant" and prop.origin is None and prop.declared is None:
+            premises = range_premises(system, prop.condition)
+        properties.append(replace(prop, antecedents=(*prop.antecedents, *premises)) if premises else prop)
+    return replace(system, properties=tuple(properties))
+
+
+def range_premises(system: System, formula: Expression) -> tuple[tuple[str, Expression], ...]:
+    """Return the premise that the body of a formula is evaluated, if that is a `forall` over a set in the state."""
+    found = _innermost_range(system, formula)
+    return () if found is None else (found,)
+
+
+def _innermost_range(system: System, formula: Expression) -> tuple[str, Expression] | None:
+    match formula:
+        case Quantified("forall", name, over, body) if constant_truth(body) is None:
+            if inner := _innermost_range(system, body):
+                return inner[0], Quantified("exists", name, over, inner[1], BOOL)
+            is_computed = any(system.variable(read).role in {"variable", "shared"} for read in read_by(system, over))
+            # A left side in the body is true only for an element, so it covers this premise.
+            if is_computed and over.span is not None and not antecedents_of(system.source, [body]):
+                return HAS_ELEMENT + system.source.words(over.span), Quantified("exists", name, over, TRUE, BOOL)
+        case Let(name, value, body) if inner := _innermost_range(system, body):
+            return inner[0], Let(name, value, inner[1], BOOL)
+        case Connective("implies", left, right) if inner := _innermost_range(system, right):
+            return inner[0], conjunction(left, inner[1])
+    return None
+
+
+def _premises_of_final(system: System, final: Property) -> tuple[tuple[str, Expression], ...]:
+    condition = final.declared or final.condition
+    if constant_truth(condition) is not None:
+        return ()
+    ends = ((RUN_ENDS, _counted_end(system, condition)),)
+    if final.declared is not None:  # Its formulas compare times, which only a step can do.
+        return ends
+    if _is_implication(condition):
+        return (*ends, *antecedents_of(system.source, [condition])[:1])
+    return ends
+
+
+def _is_implication(formula: Expression) -> bool:
+    """Return whether a formula is one implication, and so says nothing where its left side is false."""
+    match formula:
+        case Quantified("forall", _, _, body) | Let(_, _, body):
+            return _is_implication(body)
+        case _:
+            return isinstance(formula, Connective) and formula.kind == "implies" and formula.span is not None
+
+
+def _counted_end(system: System, condition: Expression) -> Expression:
+    """Return the formula that an end shows that the protocol can end, and not just that a crash stops its timers."""
+    if speaks_of_crashes(system, condition) and with_all_up(system).truth(condition) is True:
+        return TRUE  # It says something only about the ends after a crash.
+    if not system.starts_midway:
+        variables = (variable for variable in system.variables if variable.role == "up")
+        return conjunction(*map(_everyone_is_up, variables))
+    starts, _ = initial_states(system)  # The scenario may have crashed some.
+    slots = layout_of(system).slots
+    up = (slot for slot, (variable, _) in enumerate(slots) if variable.role == "up")
+    running = (slots[slot] for slot in up if all(state[slot] for state in starts))
+    return conjunction(*(Read(one.name, tuple(map(Literal, at, one.indices)), BOOL) for one, at in running))
+
+
+def _everyone_is_up(up: Variable) -> Expression:
+    (ids,) = up.indices
+    everyone = Literal(frozenset(range(ids.size)), Set(ids))
+    return Quantified("forall", "p", everyone, Read(up.name, (Bound("p", ids),), BOOL), BOOL)
+
+
+def speaks_of_crashes(system: System, formula: Expression) -> bool:
+    """Return whether a formula reads if a process is up, in a check in which it can crash."""
+    return any(system.variable(name).role == "up" for name in read_by(system, formula))
+
+
+def with_all_up(system: System) -> "PartialState":
+    """Return the state of which only this is known: no process is down."""
+    from dscheck.semantics.partial_states import PartialState
+
+    state = PartialState(system)
+    for variable, indices in layout_of(system).slots:
+        if variable.role == "up":
+            state.assume(variable.name, indices, True)
+    return state

@@ -1,0 +1,248 @@
+"""A condition that no search has evaluated gets a warning, whatever the engine and the reductions are."""
+
+import pytest
+
+import dscheck
+
+COPY = """protocol Copy
+message Row, Ping, Ack
+process Primary:
+    var written = false
+    timer beat
+    on start:
+        start beat
+    on timeout beat:
+        send Ping to Replica
+        start beat
+    fair action write when not written:
+        written = true
+        send Row to Replica
+    on Ack:
+        {on_ack}
+process Replica[3]:
+    var has_row = false
+    on Row:
+        has_row = true
+        send Ack to Primary
+    on Ping:
+        pass
+network:
+    capacity 1 drop
+{declarations}
+scenario crashed:
+    Replica[0] crashes
+check one: {settings} expect holds
+"""
+COPIED = "final: exists r in Replica: r.has_row"
+GOES_ON, STOPS = "pass", "stop beat"
+CRASH = "faults.crash.Primary = 1"
+
+
+def check_of(text, **options):
+    report = dscheck.check_text(text, **options)
+    assert report.checks, report
+    return next(check for check in report.checks if check.name == "one")
+
+
+def copy(on_ack, declarations, settings="", **options):
+    text = COPY.format(on_ack=on_ack, declarations=declarations, settings=settings)
+    if "from crashed" not in settings:
+        text = text.replace("scenario crashed:\n    Replica[0] crashes\n", "")
+    check = check_of(text.replace("Replica[3]", "Replica[2]"), **options)
+    assert check.met
+    return check
+
+
+def final_cautions(check):
+    return [warning.kind for warning in check.warnings if "`final:`" in warning.text]
+
+
+def remarks_on_endless_runs(check):
+    return any("endless runs" in warning.text for warning in check.warnings)
+
+
+FINALS = [
+    (GOES_ON, COPIED, "", ["vacuity"]),
+    (STOPS, COPIED, "", []),
+    # Only the crash ends a run.
+    (GOES_ON, "final: up(Primary) implies Primary.written", CRASH, ["vacuity"]),
+    (STOPS, "final: up(Primary) implies Primary.written", CRASH, []),
+    (GOES_ON, "final: true", "", []),
+    (GOES_ON, "final: false", "", []),
+    (GOES_ON, COPIED, "deadlock = false", []),
+    (GOES_ON, "final: not up(Primary)", CRASH, []),
+    (GOES_ON, "final: count(r in Replica if not up(r)) > 0", "faults.crash.Replica = 1", []),
+    (GOES_ON, "final: len({r for r in Replica if up(r)}) < 2", "", []),
+    (GOES_ON, "final: forall r in Replica: up(r) or r.has_row", "", []),
+    # These speak only of the ends after a crash.
+    (GOES_ON, "final: up(Primary) or Primary.written or not Primary.written", CRASH, []),
+    (GOES_ON, "final: forall r in Replica: up(r) or r.has_row", "faults.crash.Replica = 1", ["vacuity"]),
+    (GOES_ON, COPIED, "constraint not Primary.written", ["remark"]),
+    (STOPS, COPIED, "from crashed, faults.crash.Replica = 1", []),
+    (GOES_ON, COPIED, "from crashed, faults.crash.Replica = 1", ["vacuity"]),
+    # The left side is true in some states, but at no end.
+    (STOPS, "final: not Primary.written implies Replica.missing", "", ["vacuity"]),
+    (STOPS, "final: Primary.written and (not Primary.written implies Replica.missing)", "", []),
+    (STOPS, "const BUG = false\nfinal: Primary.written and BUG implies Replica.missing", "", []),
+]
+FINALS = [
+    (ack, final.replace("Replica.missing", "all(r.has_row for r in Replica)"), *rest) for ack, final, *rest in FINALS
+]
+
+
+@pytest.mark.parametrize(("on_ack", "final", "settings", "expected"), FINALS)
+def test_final_that_is_never_evaluated(on_ack, final, settings, expected):
+    assert final_cautions(copy(on_ack, final, settings)) == expected
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"engine": "reference"},
+        *(
+            pytest.param(options, marks=pytest.mark.second_tier)
+            for options in [{"engine": "definition"}, {"store": "compact"}, {"reduce": "all"}, {"reduce": "none"}]
+        ),
+    ],
+)
+@pytest.mark.parametrize(("on_ack", "final", "settings", "expected"), FINALS[:4])
+def test_engines_agree_on_final(on_ack, final, settings, expected, options):
+    assert final_cautions(copy(on_ack, final, settings, **options)) == expected
+
+
+def test_suggested_liveness_property_finds_the_hang():
+    [warning] = copy(GOES_ON, COPIED, "network.loss = 2").warnings
+    suggested = warning.detail.splitlines()[1].strip("`")
+    text = COPY.format(on_ack=GOES_ON, declarations=suggested, settings="network.loss = 3").replace("crashes", "on Row")
+    assert check_of(text).met is False
+
+
+TIMED = """protocol Timed
+process P:
+    clock physical offset 0
+    var limit: time? = none
+    var begun = false
+    var n: 0..1 = 0
+    on start:
+        limit = now + 5
+    action begin when not begun:
+        begun = true
+    action flip when begun and limit != none and {guard}:
+        n = 1 - n
+final: P.n <= 1 and (P.n == 0 or P.n == 1)
+check one: expect holds
+"""
+
+
+@pytest.mark.parametrize(("guard", "expected"), [("now < limit", []), ("now > limit", ["vacuity"])])
+def test_run_that_ends_by_waiting_too_long(guard, expected):
+    check = check_of(TIMED.format(guard=guard))
+    assert check.met
+    assert final_cautions(check) == expected
+
+
+@pytest.mark.parametrize(
+    ("on_ack", "declarations", "expected"),
+    [
+        (STOPS, COPIED, True),
+        (STOPS, "", True),
+        (STOPS, "final: true", False),
+        (STOPS, f"{COPIED}\neventually writes: Primary.written", False),
+        (GOES_ON, COPIED, False),  # It has the warning instead.
+    ],
+)
+def test_remark_on_a_timer_that_restarts_itself(on_ack, declarations, expected):
+    assert remarks_on_endless_runs(copy(on_ack, declarations)) == expected
+
+
+@pytest.mark.parametrize(
+    ("on_pong", "expected"), [("start beat", True), ("pass", False), ("if AGAIN: start beat", False)]
+)
+def test_timer_that_restarts_itself_through_a_message(on_pong, expected):
+    text = f"""protocol Poll
+const AGAIN = false
+message Pong
+process P:
+    timer beat
+    on start:
+        start beat
+    on timeout beat:
+        send Pong to P
+    on Pong:
+        {on_pong.replace(": ", ":" + chr(10) + " " * 12)}
+check one: expect holds
+"""
+    assert remarks_on_endless_runs(check_of(text)) == expected
+
+
+SETS = """protocol Sets
+process P:
+    var seen: set[1..2] = {{}}
+    var n: 0..2 = 0
+    action go when n < 2:
+        n += 1
+        seen += {added}
+{claim}
+final: true
+check one: expect holds
+"""
+
+
+@pytest.mark.parametrize(
+    ("claim", "added", "warnings"),
+    [
+        ("invariant old_ones: forall x in P.seen: x <= P.n", "{}", 1),
+        ("invariant old_ones: forall x in P.seen: x <= P.n", "{n}", 0),
+        ("invariant old_ones: P.n == 0 implies forall x in P.seen: x <= P.n", "{n}", 1),
+        ("invariant old_ones: P.n > 2 implies forall x in P.seen: x <= P.n", "{n}", 1),
+        ("invariant old_ones: forall x in P.seen: x > 0 implies x <= P.n", "{}", 1),
+        ("invariant old_ones: P.n < 3 and forall x in P.seen: x <= P.n", "{}", 0),
+        ("invariant is_empty: forall x in P.seen: false", "{}", 0),
+        ("step stay: forall x in old(P.seen): x in P.seen", "{}", 1),
+        ("step stay: forall x in old(P.seen): x in P.seen", "{n}", 0),
+    ],
+)
+def test_forall_over_a_set_that_stays_empty(claim, added, warnings):
+    check = check_of(SETS.format(claim=claim, added=added))
+    assert check.met
+    assert sum(warning.kind == "vacuity" for warning in check.warnings) == warnings
+
+
+COUNTER = """protocol Counter
+process P:
+    var n: 0..5 = 0
+    on start:
+        {start}
+    action tick when n < 5 and {enabled}:
+        n += 1
+invariant small: P.n <= 5
+invariant not_three: P.n != 3
+final: true
+scenario first:
+    P tick
+check one: {settings}
+"""
+
+
+@pytest.mark.parametrize(
+    ("start", "enabled", "settings", "met"),
+    [
+        ("n = 0", "true", "constraint P.n >= 1 expect holds", None),
+        ("n = 0", "true", "constraint false expect holds within 2 steps", None),
+        ("n = 0", "true", "constraint P.n >= 1 expect violates not_three", None),
+        ("n = 0", "true", "from first, constraint P.n == 0 expect holds", None),
+        ("n = 0", "true", "constraint P.n < 2 expect holds", True),
+        ("n = 3", "true", "constraint P.n == 0 expect holds", False),
+        ("n = 3", "true", "constraint P.n == 0 expect violates not_three", True),
+        (
+            "choose k in 0..1:\n            n = k",
+            "false",
+            "constraint P.n == 0 expect holds",
+            True,
+        ),  # One start remains, and has no step.
+    ],
+)
+def test_constraint_that_prunes_every_start(start, enabled, settings, met):
+    check = check_of(COUNTER.format(start=start, enabled=enabled, settings=settings))
+    assert check.met is met
+    assert ("no step was checked" in check.reason) == (met is None)
