@@ -17,6 +17,7 @@ from typing import IO, Any, NamedTuple, TypeVar
 
 _WORKER_CPU_SECONDS = 3.0  # CPU seconds that a worker spends on one task.
 _WAIT_SECONDS = 4.0  # Wall-clock seconds that the idle parent waits for a worker before it runs the task itself.
+_STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 _NUMBER_BYTES = 4
 _LENGTH_BYTES = 8  # Each result in the file of a worker begins with its length.
 
@@ -109,6 +110,14 @@ class _TaskQueue:
 
     def start_worker(self, speculate: Callable[[int], object]) -> None:
         """Fork a worker that claims tasks from this queue."""
+        # Until the worker ignores Ctrl-C, that would make it run on as a second parent.
+        mask = signal.pthread_sigmask(signal.SIG_BLOCK, _STOP_SIGNALS)
+        try:
+            self._fork(speculate)
+        finally:
+            signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+
+    def _fork(self, speculate: Callable[[int], object]) -> None:
         from tempfile import TemporaryFile
 
         with ExitStack() as on_failure, warnings.catch_warnings():
@@ -133,6 +142,7 @@ class _TaskQueue:
         # Ctrl-C reaches the whole process group, and the parent handles it.
         signal.signal(signal.SIGINT, signal.SIG_IGN)
         signal.signal(signal.SIGTERM, signal.SIG_DFL)
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, _STOP_SIGNALS)
         expired = False
 
         def expire(*_: object) -> None:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, TypeGuard
 from dscheck.base.diagnostics import Diagnostic, Severity, SpecError
 from dscheck.base.explanation_errors import noting_explanation_errors
 from dscheck.base.internal_errors import InternalErrorCollector
+from dscheck.base.interruption import is_interrupted
 from dscheck.base.limits import SearchEnd, end_of, guarded, with_headroom
 from dscheck.base.options import CheckOptions
 from dscheck.base.progress import Observer, quiet
@@ -405,6 +406,7 @@ def _check_all(
                 result = skipped_result(checked, plan, options, reason, interrupt)
             if options.only_property is not None:
                 result = decided_by(result, options.only_property)
+            result = replace(result, interrupted=result.interrupted or is_interrupted())
             run.is_interrupted = result.interrupted
             ambiguities = (*ambiguous_settings(checked, plan), *unordered_iterations(checked, plan.configuration))
             result = replace(result, warnings=(*ambiguities, *result.warnings))

@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Collection
 from dataclasses import replace
 
+from dscheck.base.interruption import stop_if_interrupted
 from dscheck.base.limits import LimitReached, SearchEnd, end_of, guarded, memory_limit, with_headroom
 from dscheck.base.options import Limits
 from dscheck.base.progress import Observer, Progress
@@ -232,6 +233,8 @@ class _Search:
 
     def _poll(self, position: int) -> None:
         """Check the time and memory limits and report progress. `position` is the next state to expand."""
+        if self.end is not SearchEnd.INTERRUPTED:  # After that, the last check of liveness has its own time.
+            stop_if_interrupted()
         now = time.monotonic()
         if self.limits.timeout is not None and now - self.started > self.limits.timeout:
             raise LimitReached(SearchEnd.TIMEOUT)

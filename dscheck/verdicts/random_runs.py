@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Refused
+from dscheck.base.interruption import stop_if_interrupted
 from dscheck.base.limits import SearchEnd, end_of, guarded, memory_limit
 from dscheck.base.options import Limits, RandomRuns
 from dscheck.base.property_kinds import KINDS, Claim, Method
@@ -55,6 +56,7 @@ def at_random(system: System, budget: RandomRuns, limits: Limits, stop_at: Calla
                 for more, states in walks(
                     monitored, initial, budget.depth, budget.seed + steps_taken, results.violations, room
                 ):
+                    stop_if_interrupted()
                     steps_taken += more
                     if states:
                         name = _record_finding(

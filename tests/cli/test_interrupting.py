@@ -3,11 +3,15 @@
 import signal
 import sys
 import time
+import weakref
+from contextlib import suppress
 from time import sleep
 
 import pytest
 import z3
 
+import dscheck
+from dscheck.base.interruption import is_interrupted
 from dscheck.cli.interrupts import interrupts
 
 
@@ -53,3 +57,38 @@ def test_interrupt_waits_until_ctypes_has_converted_an_argument_for_z3():
     with interrupts(), pytest.raises(KeyboardInterrupt):
         use_z3()
     assert converted
+
+
+@pytest.mark.filterwarnings("error")
+def test_ctrl_c_in_the_callback_of_a_weak_reference_is_repeated():
+    def free_and_wait():
+        target = {0}
+        reference = weakref.ref(target, lambda _: signal.raise_signal(signal.SIGINT))
+        del target
+        sleep(10)
+        return reference
+
+    with interrupts(), pytest.raises(KeyboardInterrupt):
+        free_and_wait()
+
+
+COUNTER = """protocol Counter
+process P:
+    var n: 0..9 = 0
+    action tick when n < 9:
+        n += 1
+invariant small: P.n <= 9
+final: true
+check first: expect holds
+check second: expect holds
+"""
+
+
+@pytest.mark.parametrize("engine", ["native", "reference"])
+def test_swallowed_ctrl_c_stops_the_next_search(engine):
+    with interrupts():
+        with suppress(KeyboardInterrupt):
+            signal.raise_signal(signal.SIGINT)
+        report = dscheck.check_text(COUNTER, engine=engine)
+    assert [(check.met, check.interrupted) for check in report.checks] == [(None, True)] * 2
+    assert not is_interrupted()

@@ -9,6 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Protocol
 
+from dscheck.base.interruption import is_interrupted
 from dscheck.base.limits import LimitReached, SearchEnd, end_of, memory_limit
 from dscheck.base.progress import Progress
 from dscheck.base.record import record
@@ -119,6 +120,7 @@ class Supervisor:
         self.seconds_before = 0.0
         self._watch = request.watch
         self._guide = request.guide
+        self._is_in_overtime = False
 
     @property
     def seconds(self) -> float:
@@ -133,15 +135,17 @@ class Supervisor:
 
     @contextmanager
     def overtime(self, seconds: float | None) -> Iterator[None]:
-        """Replace the timeout and the watch by this many seconds from now, inside the block. None keeps them."""
+        """Replace the timeout, the watch and an earlier Ctrl-C by this many seconds from now. None keeps them."""
         limits, watch = self.limits, self._watch
         if seconds is not None:
             self._watch = None
+            self._is_in_overtime = True
             self.limits = replace(limits, timeout=time.monotonic() - self._started + seconds)
         try:
             yield
         finally:
             self.limits, self._watch = limits, watch
+            self._is_in_overtime = False
 
     def run(self, search: NativeSearch, at_pause: Callable[[], None] | None) -> SearchEnd:
         """Run a search to its end and return why it ended. `at_pause` may end it by raising `LimitReached`."""
@@ -224,7 +228,7 @@ class Supervisor:
                 if not done.wait(_SLICE / 1000):
                     end = end or self.check_limits(search)
             except KeyboardInterrupt as interrupt:
-                end = end_of(interrupt)
+                end = end if end is SearchEnd.INTERRUPTED else end_of(interrupt)
             if end is not None:
                 cancel()
         thread.join()
@@ -238,10 +242,14 @@ class Supervisor:
         status = search.start()  # The interrupt may have preceded the start. Workers started now exit immediately.
         while status in {Status.RUNNING, Status.AT_LEVEL}:
             status = search.wait(_SLICE)
-        return end if status in {Status.STOPPED, Status.OVERFLOW} else self.end_of(status)
+        # Even if the search has just finished, Ctrl-C must keep the next one from starting.
+        is_stopped = end is SearchEnd.INTERRUPTED or status in {Status.STOPPED, Status.OVERFLOW}
+        return end if is_stopped else self.end_of(status)
 
     def check_limits(self, search: Counted) -> SearchEnd | None:
         """Report progress, and return the limit that was reached, or None."""
+        if is_interrupted() and not self._is_in_overtime:
+            return SearchEnd.INTERRUPTED
         if self.seconds_left == 0:
             return SearchEnd.TIMEOUT
         if self._watch is not None and (end := self._watch()):

@@ -4,6 +4,7 @@ from contextlib import closing, suppress
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Refused
+from dscheck.base.interruption import stop_if_interrupted
 from dscheck.base.limits import LimitReached, OutOfMemory, SearchEnd
 from dscheck.base.options import NativeOptions
 from dscheck.base.progress import Progress
@@ -69,6 +70,7 @@ def _record_natively(request: Request, prop: Property, recorder: ChoiceRecorder)
 
 def _record_in_python(request: Request, prop: Property) -> RecordedGraph:
     def report_progress(states: int, queue: int) -> None:
+        stop_if_interrupted()
         if request.limits.max_states is not None and states > request.limits.max_states:
             raise LimitReached(SearchEnd.MAX_STATES)
         if request.observer is not None:
