@@ -29,7 +29,8 @@ from dscheck.traces.rules.levels import (
     possible_scales,
 )
 from dscheck.traces.rules.needs import ENTRY, INTERNAL_FIELDS, OF_LINE, OTHER_LINE, REPEAT
-from dscheck.traces.rules.node_aliases import NODE, aliases_of, numbers_of
+from dscheck.traces.rules.node_aliases import NODE, Aliases, UnclearValue, aliases_of, unclear_values
+from dscheck.traces.rules.node_numbers import numbers_of
 from dscheck.traces.rules.shared_outputs import OWN_NODE
 from dscheck.traces.rules.values import (
     DOTTED_ID,
@@ -121,9 +122,11 @@ class Log:
         is_finished: the run came to rest, so that nothing was cut short.
         has_durations: the difference of any two timestamps is a duration in a known unit.
         node_fields: the events and fields that the rules declare to name nodes.
+        assumed_aliases: a guess at the nodes that some of the `unclear_values` stand for.
 
     Attributes:
         aliases: for each event and field, the values such as `3` that stand for a node such as `node3`.
+        unclear_values: the values of those fields that may stand for other nodes.
         no_order: why only the events of each node are ordered, or an empty string.
         dotted: for each event and field, the texts that may be decimals or versions.
         dotted_ids: the values that one field spells with and without trailing zeros, such as `1.1` and `1.10`.
@@ -141,6 +144,7 @@ class Log:
         is_finished: bool = False,
         has_durations: bool = True,
         node_fields: frozenset[tuple[str, str]] = frozenset(),
+        assumed_aliases: Aliases | None = None,
     ) -> None:
         self.is_finished = is_finished
         self._has_durations = has_durations
@@ -176,7 +180,11 @@ class Log:
         self._time_column = cache(self._compute_time_column)
         self.dotted: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
         self.dotted_ids: set[str] = set()
-        self.aliases = aliases_of(terms, cache(self._logged_texts), node_fields)
+        texts = cache(self._logged_texts)
+        self.aliases = aliases_of(terms, texts, node_fields)
+        self.unclear_values: list[UnclearValue] = list(unclear_values(terms, texts, node_fields))
+        for column, aliases in (assumed_aliases or {}).items():
+            self.aliases[column] = self.aliases.get(column, {}) | aliases
         for field in (term for term in terms if isinstance(term, Field)):
             self.field_codes(field)
         strings = (term.text or "" for term in terms if isinstance(term, Value) and not term.is_number)
@@ -321,8 +329,9 @@ class Log:
             names = self.texts(over, name)
             if name != NODE:  # A number that stands for no node has kept its spelling.
                 names = {text for text in names if not text.isdecimal()}
-            replacements = {self.values[node]: self.values[number] for node, number in numbers_of(names).items()}
-            if replacements:
+            numbers = numbers_of(names)
+            if numbers and len(numbers) == len(names):
+                replacements = {self.values[node]: self.values[number] for node, number in numbers.items()}
                 table = np.arange(len(self.values.texts))
                 table[list(replacements)] = list(replacements.values())
                 codes = table[codes]

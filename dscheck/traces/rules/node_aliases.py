@@ -3,26 +3,84 @@
 A program often writes `the leader is 3` to `node1.log`. Then `v.leader == w.node` would never hold, and a rule would
 fail, or pass, for no reason in the run. But in `client1 sends to 1`, the server `1` is another node, and the log
 does not show the difference. So a field is respelled as the nodes are only if `as_node` declares it. Any other
-mismatch is only reported.
+mismatch is only reported. A value that could be several nodes, as `1` beside `db1` and `client1`, keeps its spelling,
+and `unclear_nodes` tries each of them.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from dscheck.language.rules.terms import Field, Operation, Term, Value
-from dscheck.traces.events.node_names import NUMBERED, nodes_by_number
+from dscheck.traces.rules.node_numbers import numbers_of, possible_meanings
 
 NODE = "node"
 Column = tuple[str, str]  # the name of an event, and one of its fields
 Texts = Callable[[str, str], Collection[str]]  # the distinct values of a column
+Aliases = dict[Column, dict[str, str]]  # the node that each value stands for
 
 
-def aliases_of(terms: Sequence[Term], texts: Texts, declared: Collection[Column]) -> dict[Column, dict[str, str]]:
+class _Group(NamedTuple):
+    """Fields that are compared with each other, their values, and the nodes that they are compared with."""
+
+    columns: frozenset[Column]
+    values: set[str]
+    nodes: set[str]
+
+
+class UnclearValue(NamedTuple):
+    """A value of some declared fields, and the nodes that it may stand for."""
+
+    columns: frozenset[Column]
+    text: str
+    nodes: list[str]
+
+
+def aliases_of(terms: Sequence[Term], texts: Texts, declared: Collection[Column]) -> Aliases:
     """Return, for each declared field that is compared with a node, the nodes that its values stand for.
 
-    Fields that are compared with each other are respelled alike, so that equal values stay equal.
+    Fields that are compared with each other are respelled alike, so that equal values stay equal. A value keeps its
+    spelling if a new one would change a comparison with a string.
     """
-    literals = {_column(field) for field, other in _equalities(terms) if _is_string(other)}
+    found: Aliases = {}
+    for group in _groups(terms, texts, declared):
+        strings = _compared_strings(terms, group.columns)
+        respelled = _respelled(group.values, group.nodes).items()
+        if aliases := {value: node for value, node in respelled if strings.isdisjoint((value, node))}:
+            found.update(dict.fromkeys(group.columns, aliases))
+    return found
+
+
+def unclear_values(terms: Sequence[Term], texts: Texts, declared: Collection[Column]) -> Iterator[UnclearValue]:
+    """Yield the values of declared fields that may stand for another node than `aliases_of` says, or for any."""
+    aliases = aliases_of(terms, texts, declared)
+    for group in _groups(terms, texts, declared):
+        resolved = aliases.get(min(group.columns), {})
+        meanings = {value: [node] for value, node in _respelled(group.values, group.nodes).items()}
+        for value, nodes in (meanings | possible_meanings(group.values, group.nodes)).items():
+            if others := [node for node in nodes if node != resolved.get(value)]:
+                yield UnclearValue(group.columns, value, others)
+
+
+def relevant_to(terms: Sequence[Term], values: Iterable[UnclearValue]) -> list[UnclearValue]:
+    """Return the values of the fields that some terms compare with other fields, unless they also quote them."""
+    compared = {_column(field) for field, other in _equalities(terms) if isinstance(other, Field)}
+    return [
+        value
+        for value in values
+        if compared & value.columns and _compared_strings(terms, value.columns).isdisjoint((value.text, *value.nodes))
+    ]
+
+
+def _compared_strings(terms: Sequence[Term], columns: Collection[Column]) -> set[str | None]:
+    literals = (other for field, other in _equalities(terms) if _column(field) in columns)
+    return {literal.text for literal in literals if isinstance(literal, Value) and not literal.is_number}
+
+
+def _groups(terms: Sequence[Term], texts: Texts, declared: Collection[Column]) -> Iterator[_Group]:
+    """Yield the groups that have a declared field, and are compared with some node."""
+    if not declared:
+        return
     compared_nodes: defaultdict[Column, set[Column]] = defaultdict(set)
     groups: dict[Column, frozenset[Column]] = {}
     for field, other in _equalities(terms):
@@ -35,14 +93,14 @@ def aliases_of(terms: Sequence[Term], texts: Texts, declared: Collection[Column]
             columns.append(_column(other))
         group = frozenset(columns).union(*(groups.get(column, ()) for column in columns))
         groups.update(dict.fromkeys(group, group))
-    found: dict[Column, dict[str, str]] = {}
-    for group in {groups[column] for column in declared if column in groups}:
+    for group in sorted({groups[column] for column in declared if column in groups}, key=min):
         nodes = {node for column in group for other in compared_nodes[column] for node in texts(*other)}
-        if not nodes or group & literals:
-            continue
-        if aliases := _respelled({value for column in group for value in texts(*column)}, nodes):
-            found.update(dict.fromkeys(group, aliases))
-    return found
+        values = {value for column in group for value in texts(*column)}
+        compares_declared_fields = len(group.intersection(declared)) > 1  # `as_node(a.victim) == as_node(b.leader)`
+        if not nodes and compares_declared_fields:
+            nodes = {value for value in values if not value.isdecimal()}
+        if nodes:
+            yield _Group(group, values, nodes)
 
 
 def mismatch_of(terms: Sequence[Term], texts: Texts) -> str:
@@ -68,22 +126,16 @@ def undeclared_alias(terms: Sequence[Term], texts: Texts, declared: Collection[C
     return ""
 
 
-def numbers_of(nodes: Collection[str]) -> dict[str, str]:
-    """Return the number of each node, if all are named as in `node3`."""
-    by_number = nodes_by_number(nodes)
-    if len(by_number) < len(nodes):
-        return {}
-    return {node: number for number, node in by_number.items() if node != number}
-
-
 def _respelled(values: Collection[str], nodes: Collection[str]) -> dict[str, str]:
-    """Map `3` to the node `node3`, or `node3` to the node `3`. The names must differ only in their numbers."""
+    """Map `3` to the node `node03`, or `node03` to the node `3`. The names must differ in only one number."""
     foreign = sorted(value for value in values if value not in nodes)
-    by_number = nodes_by_number(nodes)
+    if not foreign:
+        return {}
+    by_number = {number: node for node, number in numbers_of(nodes).items()}
     aliases = {}
-    for number, value in nodes_by_number(filter(NUMBERED.fullmatch, foreign)).items():
+    for value, number in numbers_of(foreign).items():
         node = by_number.get(number)
-        if node is not None and number in (value, node):
+        if node is not None and (value.isdecimal() or node.isdecimal()):
             aliases[value] = node
     return aliases
 
@@ -103,7 +155,3 @@ def _column(field: Field) -> Column:
 
 def _is_node(term: Term) -> bool:
     return isinstance(term, Field) and term.name == NODE
-
-
-def _is_string(term: Term) -> bool:
-    return isinstance(term, Value) and term.text is not None and not term.is_number

@@ -88,6 +88,7 @@ class Decider:
     ) -> None:
         self._options = options
         self._rules = rules
+        self._files = files
         self._supervisor = supervisor
         self._limits = supervisor.limits
         self._logged_lines = LoggedLines(files, options)
@@ -125,13 +126,20 @@ class Decider:
             result, declarations = self._by_declarations(self._rules, trace, file)
         else:
             result = self._by_rules(self._rules, trace, file)
-        result = reviews.reviewed(result, reviews.OF_A_RUN, RunCase(trace, self._rules, declarations))
+        case = RunCase(trace, self._rules, declarations, file, self._options, partial(self._by_timestamps, trace, file))
+        result = reviews.reviewed(result, reviews.OF_A_RUN, case)
         if result.outcome is TraceOutcome.REJECTED and self._options.context and trace.events:
             from dscheck.traces.runner.excerpts.outline import with_outline
 
             with explaining():
                 result = with_outline(result, trace)
         return replace(result, seconds=perf_counter() - start_time)
+
+    def _by_timestamps(self, trace: Trace, file: str) -> TraceResult:
+        """Decide a run as if only the lines of each node were in order."""
+        options = replace(self._options, reading=replace(self._options.reading, order="per-node"), context=0)
+        decider = Decider(options, self._rules, self._files, self._supervisor)
+        return decider._decide_system(replace(trace, header=replace(trace.header, order="per-node")), file)
 
     def _by_declarations(self, rules: "RuleRun", trace: Trace, file: str) -> tuple[TraceResult, "Declarations"]:
         """Run the checks on the events that `as` declares, review their findings (step 3), and then run the rules."""

@@ -25,6 +25,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner import cases, run_cases
 from dscheck.traces.runner.cases import Case, Check
+from dscheck.traces.runner.false_order import unless_order_is_false
 from dscheck.traces.runner.run_cases import RunCase
 from dscheck.traces.runner.unexamined_options import unless_end_is_unexamined, unless_time_is_unexamined, unless_warned
 from dscheck.traces.verdict import TraceResult
@@ -129,6 +130,8 @@ OF_DECLARED_EVENTS: "Table[DeclaredCase]" = (
 
 # Step 4. These rows see the findings of the rules too.
 OF_A_RUN: Table[RunCase] = (
+    # The lines may have been merged from several pipes, although their order is declared total.
+    JointReview("false order", unless_order_is_false),
     # A rule on the levels of lines cannot see a traceback. An acceptance gets a warning.
     JointReview("uncaught exception", run_cases.with_uncaught_exception),
     # A typo in an optional template hides its lines from every check. An acceptance gets a warning.

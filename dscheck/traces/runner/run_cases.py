@@ -1,10 +1,12 @@
 """What a review of a whole run may consult, and the rows of `reviews.OF_A_RUN`."""
 
+from collections.abc import Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import OTHER_DESIGN, TraceOutcome
+from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.delimited_runs import among_parallel_tests
 from dscheck.traces.verdict import TraceResult
 
@@ -24,11 +26,16 @@ class RunCase(NamedTuple):
     Attributes:
         trace: the events as they were read.
         declarations: None unless the rule file has an `as`.
+        file: the first file of the run.
+        decide_by_timestamps: decides and reviews the run again, without a declared order of its lines.
     """
 
     trace: Trace
     rules: "RuleRun | None"
     declarations: "Declarations | None"
+    file: str
+    options: VerifyOptions
+    decide_by_timestamps: Callable[[], TraceResult]
 
 
 def with_uncaught_exception(result: TraceResult, case: RunCase) -> TraceResult:

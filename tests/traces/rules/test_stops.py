@@ -139,7 +139,7 @@ def test_sidecar_sets_a_constant(tmp_path):
         ("3 is up ; 3 follows node3", "accepted"),
         ("node3 is up ; node3 follows 4", "rejected"),
         ("node3 is up ; node3 follows client3", "rejected"),
-        ("node3 is up ; client3 is up ; node3 follows 3", "rejected"),
+        ("node3 is up ; client3 is up ; node3 follows 3", "unknown"),
     ],
 )
 def test_number_stands_for_the_node_with_that_number(tmp_path, log, outcome):

@@ -128,6 +128,11 @@ process Worker:
 
 # By row: an input, its result, and its result without the row.
 VERDICTS = {
+    "false order": (
+        Input("@1 a holds true ; @3 b holds true ; @2 a holds false ; @4 b holds false", HOLDS, options=TOTAL),
+        "unknown: false order",
+        "rejected: overlap seen",
+    ),
     "killed holders": (Input(SILENT_LEADER, LEADS), "unknown: silent leader", "rejected: overlap seen"),
     "restarts": (
         Input("w begin ; w boots", DOES + BOOTS, STEPS),

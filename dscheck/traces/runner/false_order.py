@@ -1,0 +1,101 @@
+"""Reviews the rejections of a log that the user has declared to be in real-time order.
+
+One terminal does not make that true. Compose and honcho read a pipe for each node, and print whichever is ready:
+
+    s1 | 09:00:01,326 wins term 1
+    s2 | 09:00:01,310 votes for 1
+
+Here the vote came first. But a slow clock at `s2` would look the same, so the timestamps cannot give an acceptance
+either. A rejection stands only if they confirm it.
+"""
+
+from dataclasses import replace
+
+from dscheck.base.wording import counted
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
+from dscheck.traces.causality.known_order import is_declared_total
+from dscheck.traces.causality.line_order_conflicts import Conflict, largest_conflict
+from dscheck.traces.errors import TraceError
+from dscheck.traces.events.event import Trace
+from dscheck.traces.exact_order import declares_exact_order
+from dscheck.traces.finding import OVERLAP_LINES, TraceFinding, TraceOutcome, advised, assuming, unconfirmed
+from dscheck.traces.formats.sources import can_read_again, open_source
+from dscheck.traces.options import VerifyOptions
+from dscheck.traces.reading.mapping.mapping_parser import mapping_of
+from dscheck.traces.runner.preparation import with_clock_options
+from dscheck.traces.runner.run_cases import RunCase
+from dscheck.traces.time_formatting import format_duration
+from dscheck.traces.verdict import TraceResult
+
+FALSE_ORDER = "false order"
+_PIPES = "a tool such as Compose or honcho has merged one pipe for each node"
+_REMEDY = (
+    f"If {_PIPES}, omit --order total. If a clock is slow instead, a larger --skew makes the order of the lines count."
+)
+_BY_TIMESTAMPS = Assumption(
+    AssumptionKind.ORDER, "The timestamps contradict the order of the lines. It is violated in both, and shown by them."
+)
+
+
+def unless_order_is_false(result: TraceResult, case: RunCase) -> TraceResult:
+    """Decide the rejections again by the timestamps, if these contradict the declared order of the lines."""
+    if result.outcome is not TraceOutcome.REJECTED or not _is_stated_total(case.trace, case.options):
+        return result
+    conflict = largest_conflict(trace := with_clock_options(case.trace, case.options))
+    has_overlap = any(OVERLAP_LINES in finding.data for finding in result.findings)
+    if not (conflict or has_overlap) or _has_exact_order(case.file):
+        return result
+    if conflict is None:
+        return replace(result, findings=tuple(map(_with_advice_on_pipes, result.findings)))
+    by_timestamps = {finding.check: finding for finding in case.decide_by_timestamps().findings}
+    doubt = _doubt(conflict, trace)
+    findings = (_reviewed(finding, by_timestamps.get(finding.check), doubt) for finding in result.findings)
+    return replace(result, findings=tuple(findings))
+
+
+def _is_stated_total(trace: Trace, options: VerifyOptions) -> bool:
+    """Return whether an option or a mapping declares the order. A recorder that declares it in a header knows it."""
+    if not is_declared_total(trace):
+        return False
+    reading = options.reading
+    return reading.order == "total" or any(rule.name == "order" for rule in mapping_of(reading).header_rules)
+
+
+def _has_exact_order(file: str) -> bool:
+    if not can_read_again(file):
+        return False
+    try:
+        head = open_source(file).head
+    except TraceError:  # The trace may be in memory, and only named like a file.
+        return False
+    return declares_exact_order(head.partition("\n")[0])
+
+
+def _doubt(conflict: Conflict, trace: Trace) -> Doubt:
+    amount = format_duration((conflict.upper.time or 0) - (conflict.lower.time or 0), trace.header.unit)
+    problem = (
+        "It is violated in the order of the lines, but the timestamps contradict that order: "
+        f"{conflict.lower.place} is dated {amount} before {conflict.upper.place}."
+    )
+    return Doubt(Cause.ORDER, problem, _REMEDY)
+
+
+def _reviewed(finding: TraceFinding, by_timestamps: TraceFinding | None, doubt: Doubt) -> TraceFinding:
+    if finding.outcome is not TraceOutcome.REJECTED:
+        return finding
+    if by_timestamps is None or by_timestamps.outcome is not TraceOutcome.REJECTED:
+        return unconfirmed(finding, FALSE_ORDER, doubt)
+    if {event.place for event in finding.core} == {event.place for event in by_timestamps.core}:
+        return finding
+    return assuming(by_timestamps, _BY_TIMESTAMPS)  # The first violation by the lines may be only a reordering.
+
+
+def _with_advice_on_pipes(finding: TraceFinding) -> TraceFinding:
+    if finding.outcome is not TraceOutcome.REJECTED or OVERLAP_LINES not in finding.data:
+        return finding
+    length = counted(finding.data[OVERLAP_LINES], "line")
+    advice = (
+        f"The overlap lasts {length}, and only --order total shows it. If {_PIPES}, the lines may be out of order: "
+        "print timestamps in microseconds, and omit that option."
+    )
+    return advised(finding, advice)
