@@ -28,6 +28,7 @@ from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.rules.parts import Part, extended
 
 _MAX_TESTED = 2000  # events for which the conjuncts with quantifiers are evaluated
+_MAX_DISTANCE = 50  # in events, of one with another key. Further away, it merely belongs to an old round.
 
 
 class _Role(Enum):
@@ -46,7 +47,7 @@ class _Misses:
     """Which conjuncts of a quantifier the most promising events fail. These are sorted by their distance."""
 
     def __init__(self, part: Part, term: Quantified, involved: Sequence[int]) -> None:
-        anchor = next(iter(involved), 0)
+        anchor = self._anchor = next(iter(involved), 0)
         part.require_fields(term)
         self._part = part
         self._variable = term.variable
@@ -91,7 +92,8 @@ class _Misses:
     def failing_only_a_key(self) -> Marks:
         """Return the events such as the right vote of an earlier term. With few conditions, that would be any event."""
         has_others = self.size(_Role.KEY, _Role.RELATION, _Role.EXCLUSION) > 2
-        return (self.failed() == 1) & (self.failed(_Role.KEY, _Role.RELATION) == 1) & has_others
+        is_recent = abs(self.events - self._anchor) <= _MAX_DISTANCE
+        return (self.failed() == 1) & (self.failed(_Role.KEY, _Role.RELATION) == 1) & is_recent & has_others
 
     def related(self) -> Marks:
         """Return those of the events with the right keys that fail the fewest conjuncts."""

@@ -31,6 +31,7 @@ _MAX_NODES = 5  # whose histories are followed
 _MAX_PROOF = 4  # lines of a core around which many lines are read
 _MAX_OFFENDERS = 50  # groups whose nodes are looked up
 _MAX_ATTEMPTS = 6  # rejections for which the logs are read again
+_ONLY_COUNTED = re.compile(r"(?:(?:possible |un)?counted \w+(?:, )?)+")
 _BELOW_MILLISECONDS = re.compile(r"(?<=\d\d:\d\d:\d\d[.,]\d{3})\d*Z?$")
 
 
@@ -101,7 +102,7 @@ def _excerpt(
 def _proof(finding: TraceFinding) -> list[Place]:
     """Return the places of the core, beginning with the offending one. Events that are merely counted are omitted."""
     witnesses = (*finding.events, *finding.core)
-    places = [witness.place for witness in witnesses if not witness.role.startswith(("counted", "possible counted"))]
+    places = [witness.place for witness in witnesses if not _ONLY_COUNTED.fullmatch(witness.role)]
     return list(dict.fromkeys(places))[:_MAX_PROOF]
 
 

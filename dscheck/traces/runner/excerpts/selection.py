@@ -157,10 +157,11 @@ class _Candidates:
         for fault in faults:
             for victim in fault[0].mentions[:1]:
                 last_steps += self._before(victim, fault[0].position)[:1]
-                following = self._after(victim, fault[-1].position)
-                recoveries += _distinct((one for one in following if one.position <= self._end and not one.event), 2)
+                for step in fault:
+                    later = self._after(victim, step.position)
+                    recoveries += _distinct((one for one in later if one.position <= self._end and not one.event), 2)
         yield last_steps[:1]
-        yield recoveries
+        yield _distinct(recoveries, 5)
 
     def last_lines(self) -> Iterator[list[Line]]:
         """Yield the last lines of each affected node, and by turns those of the other writers."""
@@ -183,8 +184,13 @@ class _Candidates:
             if line is self._focus.proof[0]:  # The offending line gets two turns.
                 yield history
             yield history
-            following = _round_of(line, self._after(line.writer, line.position))
-            yield _distinct(following, 4 if line.position < self._end else 1)
+            later = self._after(line.writer, line.position)
+            if line.position < self._end:
+                yield _distinct(_round_of(line, later), 4)
+            else:
+                yield [one for one in later[:1] if one.position == line.position + 1]
+        counted = (line for line in reversed(self._focus.core) if line not in self._focus.proof)
+        yield [one for line in counted for one in self._before(line.writer, line.position)[:1] if not one.event]
 
     def sharing_ids(self) -> Iterator[list[Line]]:
         """Yield the lines of any writer that share a seldom value with the core, such as the id of a request."""
