@@ -2,8 +2,10 @@
 
 import pytest
 
+from dscheck.traces.options import VerifyOptions
 from dscheck.traces.rules import explanation
 from dscheck.traces.rules.evaluation import TooMuchWork
+from dscheck.traces.runner.verification import verify
 from tests.support.rule_logs import verified
 
 EVENTS = 'event put = "{node} puts {n}"\nevent got = "{node} gets {n}"\n'
@@ -86,6 +88,90 @@ def test_why_has_the_false_part_and_its_values(tmp_path, rules, lines, why):
 )
 def test_statement_is_the_comment_directly_above_or_the_formula(tmp_path, above, statement):
     assert finding_of(tmp_path, f"{above}rule r:\n    len(got) == 0").statement == statement
+
+
+VOTES = """event voted = "{node} votes {answer} for {candidate} in {term}"
+event won = "{node} wins {term}"
+def elects(v, w) = v.candidate == w.node and v.term == w.term and v.answer == "yes" and v.node != w.node and v -> w
+"""
+
+
+@pytest.mark.parametrize(
+    "formula",
+    [
+        "exists v in voted: elects(v, w)",
+        "count(v in voted if elects(v, w)) >= 1",
+        "1 < 1 + len({v.node for v in voted if elects(v, w)})",
+        "len({v for v in voted if elects(v, w)}) == 1",
+    ],
+)
+@pytest.mark.parametrize(
+    ("log", "line", "conjunct"),
+    [
+        ("b votes no for a in 2 ; a wins 2 ; c votes no for c in 1 ; c votes yes for a in 2", 4, "v -> w"),
+        ("b votes no for a in 2 ; c votes yes for a in 1 ; a wins 2", 1, 'v.answer == "yes"'),
+        ("b votes yes for a in 1 ; c votes no for c in 1 ; a wins 2", 1, "v.term == w.term"),
+    ],
+    ids=["order", "own test", "key"],
+)
+def test_near_miss_names_its_false_conjunct(tmp_path, formula, log, line, conjunct):
+    report = verified(tmp_path, f"{VOTES}rule r: forall w in won: {formula}", log, order="total")
+    finding = report.traces[0].findings[0]
+    assert [one.place.line for one in finding.core if one.role in ("nearest v", "uncounted v")] == [line]
+    assert any(f"{conjunct} is false" in " ".join(reason.split()) for reason in finding.why)
+
+
+@pytest.mark.parametrize(
+    ("comparison", "log"),
+    [
+        (">= 2", "b votes yes for a in 2 ; a wins 2 ; b votes yes for a in 2"),
+        (">= 2", "b votes yes for a in 2 ; a votes yes for a in 2 ; a wins 2"),
+        ("< 1", "b votes yes for a in 2 ; a wins 2 ; c votes yes for a in 2"),
+    ],
+    ids=["counted already", "excluded on purpose", "too many"],
+)
+def test_event_that_would_not_help_is_no_near_miss(tmp_path, comparison, log):
+    rules = f"{VOTES}rule r: forall w in won: len({{v.node for v in voted if elects(v, w)}}) {comparison}"
+    finding = verified(tmp_path, rules, log, order="total").traces[0].findings[0]
+    assert [one.role for one in finding.core] == ["counted v", "w"]
+
+
+HELPERS = """def is_known(e) = exists k in put: k.node == e.node and k.n == 0
+def is_between(p, g) = exists m in put: m.n > p.n and m.n < g.n
+def is_void(g) = g.n == 0
+"""
+
+
+@pytest.mark.parametrize(
+    ("formula", "brief", "full"),
+    [
+        ("not exists p in put: p.n == 1 and is_known(p) and is_between(p, g)", "p m g", "k p m g"),
+        ("forall p in put: p.n == 1 implies p.n == g.n or not is_known(p) or is_void(g)", "p g", "k p g"),
+    ],
+    ids=["guard", "excuse"],
+)
+def test_guards_and_excuses_are_opened_only_on_request(tmp_path, formula, brief, full):
+    finding = finding_of(
+        tmp_path, f"{HELPERS}rule r: forall g in got: {formula}", "a puts 0 ; a puts 1 ; b puts 2 ; c gets 3"
+    )
+    options = VerifyOptions(rules=str(tmp_path / "rules.dsc"), opens_helpers=True)
+    opened = verify([str(tmp_path / "app.log")], options).traces[0].findings[0]
+    assert [" ".join(one.role for one in own.core) for own in (finding, opened)] == [brief, full]
+
+
+def test_excuses_share_a_line_without_cut_short_of_a_finished_run(tmp_path):
+    rule = "rule r: forall g in got: g.n < 2 or is_void(g) or is_known(g) or cut_short(g, 1s, put)"
+    finding = verified(tmp_path, EVENTS + HELPERS + rule, LOG, finished=True).traces[0].findings[0]
+    assert finding.why[2:] == ("is_void(g) or is_known(g)  is false",)
+
+
+@pytest.mark.parametrize(("limit", "is_named"), [(9, True), (1, False)], ids=["accepted", "rejected"])
+def test_only_an_acceptance_names_the_optional_events_without_a_match(tmp_path, limit, is_named):
+    rules = f'{EVENTS}optional event lost = "{{node}} drops it"\nrule r: lost == {{}} and len(put) <= {limit}'
+    report = verified(tmp_path, rules, LOG)
+    assert ("No line matches `lost`" in str(report)) == is_named
+    assert "drops it" not in str(report)
+    assert any("drops it" in note for note in report.traces[0].notes)
 
 
 def test_undecided_set_marks_possible_members_and_shows_five(tmp_path):
