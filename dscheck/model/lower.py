@@ -181,6 +181,7 @@ def lower(
         mailboxes=tuple(mail.summary() for mail in all_mailboxes(lowering)),
         tallies={mail.tally.variable.name: tuple(box.variable for box in mail.boxes) for mail in all_tallies(lowering)},
         effect_tests=tuple(lowering.effect_tests),
+        doubts=tuple(lowering.doubts),
         signatures=frozenset(variable.name for variable in signature_variables(lowering)),
     )
     if deadlines and configuration.durations.offsets:
@@ -369,6 +370,7 @@ def _assumptions(lowering: Lowering, steps: dict[str, list[ProcessStep]], rules:
     timed = any(timer.after for info in lowering.checked.processes.values() for timer in info.timers.values())
     if timed and not configuration.early and any(rule.kind == "timeout" for rule in rules):
         result.append("timeouts are never early")
+    result.extend(doubt.assumption for doubt in lowering.doubts)
     return (*result, *ignored_expiries(lowering, rules), *lowering.approximations, *rounding_assumptions(lowering))
 
 

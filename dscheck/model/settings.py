@@ -68,6 +68,7 @@ class Configuration:
         refuses_steps: Whether a scenario has a `refused` line.
         durations: The durations, drifts, delays and deadlines.
         parameters: The overridden parameters of timing blocks, by `block.param`.
+        takes_other_answer: Whether the lowering resolves its doubts the opposite way. No setting selects this.
     """
 
     constants: Mapping[str, Constant]
@@ -104,6 +105,7 @@ class Configuration:
     parameters: Mapping[str, syntax.Expression] = field(default_factory=dict)
     clock_back: Mapping[str, int] = field(default_factory=dict)
     on_cut: OnCut = "wait"
+    takes_other_answer: bool = field(default=False, repr=False)
 
     def is_persistent(self, message: syntax.Message) -> bool:
         """Return whether messages of this kind can be delivered any number of times."""

@@ -4,20 +4,23 @@ A step has an effect if it ends in another state of the protocol, or if it sends
 delivery would have an effect. Ghost variables are erased first. An action is a futile *retry* if each of its paths
 sends a persistent message and none has an effect. A retry neither masks a deadlock nor disturbs `quiet`.
 
-A FIFO network remembers no earlier sends, so there the first send is judged like a repeated one. Cyclic chains of
-replies are followed for three messages only, and the result lists that assumption.
+A FIFO network remembers no earlier sends, so there the first send is judged like a repeated one. The first few
+replies are inlined, and `relays` decides longer chains. Where a formula would be too large, the step counts as having
+an effect, and the lowering notes a doubt, whose other answer counts only the effects that are certain.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from typing import Literal as OneOf
 
 from dscheck.language import syntax
 from dscheck.language.checked import walk_with_callees
-from dscheck.model.analysis.read_sets import reads_in, writes_in
+from dscheck.model.analysis.read_sets import reads_in, writes_in, written_by
 from dscheck.model.analysis.rewriting import map_effects, rewritten, rewritten_in
 from dscheck.model.analysis.traversal import children_of, effects_in, has_requirement, parts_of
+from dscheck.model.doubts import Doubt
 from dscheck.model.effects import Assert, Choose, Effect, Effects, ForEach, If, LetIn, Require, Write
 from dscheck.model.expressions import Apply, Bound, Conditional, Expression, Let, Literal, Quantified, Read
 from dscheck.model.lowering.byzantine import ghost_signatures
@@ -32,16 +35,25 @@ from dscheck.model.lowering.context import (
     negation,
 )
 from dscheck.model.lowering.failure_conditions import true_or_failing
-from dscheck.model.lowering.paths import always_runs, avoiding
+from dscheck.model.lowering.forward_runs import forward_precondition
+from dscheck.model.lowering.paths import NO_PATH, always_runs, avoiding
 from dscheck.model.lowering.persistent_messages import all_mailboxes
-from dscheck.model.lowering.preconditions import GuardTooLarge, precondition
-from dscheck.model.lowering.sending import channel_name, queued_by
+from dscheck.model.lowering.preconditions import GuardTooLarge, precondition, within_limit
+from dscheck.model.lowering.relays import Delivery, RelayGraph
+from dscheck.model.lowering.sending import channel_name, queued_by, without_losses
 from dscheck.model.system import EffectTest, Rule
 from dscheck.model.timer_entries import is_start
 
-_MAX_RELAYS = 3  # From this many replies on, a reply of a kind that the chain already has counts as an effect.
+_MAX_INLINED_DELIVERIES = 6  # of a chain that is inlined as a whole
+_MAX_INLINED_NODES = 30_000  # of the formula for such a chain
+_BOUNDING_DELIVERIES = 3  # Of any other chain, this many are inlined to spare most evaluations of the fixed point,
+_MAX_BOUNDING_NODES = 1_000  # but none after their formula has this size.
+_DELIVERIES_OF_LINKS = 3  # Where no verdict depends on retries, saved explorer links depend on this limit.
 _ASSIGNABLE = frozenset({"variable", "shared", "local", "timer"})  # The roles of variables that a step can set back.
 _COPY = "copy of "
+_SHORTER_LOOPS = "give the collections that it loops over a smaller capacity"
+
+_Resend = Callable[[str, Delivery], Expression]  # Whether a delivery, with its key in `Lowering.listeners`, counts.
 
 
 def changes(lowering: Lowering, effects: Effects, of_write: Callable[[Write], Expression] | None = None) -> Expression:
@@ -78,7 +90,9 @@ def changes_state(lowering: Lowering, effects: Effects) -> Expression:
     assignable = {name for name, variable in lowering.variables.items() if variable.role in _ASSIGNABLE}
     if _writes_cell(lowering, effects):
         with suppress(GuardTooLarge):
-            return _net_change(lowering, effects, assignable, partial(_is_new, lowering))
+            return _net_change(
+                lowering, effects, assignable, partial(_is_new, lowering), is_needed=not lowering.link_format_1
+            )
     return changes(lowering, effects)
 
 
@@ -87,8 +101,10 @@ def _writes_cell(lowering: Lowering, effects: Effects) -> bool:
 
 
 def _requirements_hold(lowering: Lowering, effect: Effect) -> Expression:
-    try:
+    with suppress(GuardTooLarge):
         return precondition(lowering, (effect,))
+    try:
+        return forward_precondition(lowering, (effect,))
     except GuardTooLarge:
         message = "the requirements of this step are too complex to determine whether it has an effect"
         raise lowering.refuse("DS0505", message, children_of(effect)[0].span, "split it into several steps") from None
@@ -143,6 +159,7 @@ class _EffectAnalysis:
         self._marks = {box.variable.name for status in receipts for box in (status.repeated, status.spent)}
         self._marks |= {mail.waiting.variable.name for mail in mails}
         self._queues = {(channel_name(*mail.pair), mail.kind): mail.single.due.variable.name for mail in mails}
+        self._mailboxes = {status.due.variable.name: mail for mail in mails for status in mail.receipts}
         self._ghosts = {name for name, variable in lowering.variables.items() if variable.ghost}
         self._unread = self._ghosts | ghost_signatures(lowering)
 
@@ -157,11 +174,17 @@ class _EffectAnalysis:
         body = self._without_ghosts(action.body)
         sends_nothing: Expression = FALSE
         if not always_runs(body, self._is_persistent_send) and not self._lowering.link_format_1:
-            try:
-                sends_nothing = precondition(self._lowering, avoiding(body, self._is_persistent_send))
-            except GuardTooLarge:
-                self._assume(action, "always sends a persistent message")
-        return disjunction(self._has_effect(action, ()), sends_nothing)
+            sends_nothing = self._can_complete(action, avoiding(body, self._is_persistent_send))
+        return disjunction(self._has_effect_by_relays(action), sends_nothing)
+
+    def _can_complete(self, action: Rule, silent_paths: Effects) -> Expression:
+        with suppress(GuardTooLarge):
+            return precondition(self._lowering, silent_paths)
+        if not self._affects_verdict:
+            return FALSE
+        with suppress(GuardTooLarge):
+            return forward_precondition(self._lowering, silent_paths)
+        return FALSE if self._doubts(action, "sends a persistent message", _SHORTER_LOOPS) else TRUE
 
     def _is_persistent_send(self, effect: Effect) -> bool:
         match effect:
@@ -178,36 +201,113 @@ class _EffectAnalysis:
 
         return map_effects(effects, erase)
 
-    def _assume(self, rule: Rule, claim: str) -> None:
-        line = self._lowering.checked.source.line_of(rule.span)
-        self._list(f"`{rule.name}` in line {line} {claim} (its body is too complex to analyse)")
-
-    def _list(self, text: str) -> None:
-        """Add an assumption to the result, unless neither deadlock nor quiescence depends on retries."""
-        if self._affects_verdict:
-            self._lowering.approximate(text)
+    def _doubts(self, rule: Rule, claim: str, remedy: str) -> bool:
+        """Note that a claim about a rule is too complex to decide. Return whether to count only certain effects."""
+        lowering = self._lowering
+        if not self._affects_verdict:
+            return False
+        question = f"`{rule.name}` in line {lowering.checked.source.line_of(rule.span)} {claim}"
+        affects: OneOf["all", "deadlock"] = "all" if lowering.uses_quiescence else "deadlock"
+        return lowering.doubt(Doubt(question, remedy, affects))
 
     @property
     def _affects_verdict(self) -> bool:
         return self._lowering.checks_deadlock or self._lowering.uses_quiescence
 
-    def _has_effect(self, rule: Rule, chain: tuple[str, ...]) -> Expression:
-        """Return the formula that some path of a rule has an effect. `chain` has the messages that led to it."""
+    def _has_effect_by_relays(self, action: Rule) -> Expression:
+        """Return the formula that some path of an action has an effect, of its own or after any number of replies."""
+        if self._lowering.link_format_1:
+            return self._inlined(action, _DELIVERIES_OF_LINKS, TRUE)
+        if not self._affects_verdict:
+            return self._inlined(action, _DELIVERIES_OF_LINKS, TRUE, follows_new_kinds=True)
+        keys = self._keys_sent_by([action])
+        for _ in range(_MAX_INLINED_DELIVERIES):
+            keys = self._keys_after(keys)
+        if not keys:
+            with suppress(GuardTooLarge):
+                return self._inlined(action, _MAX_INLINED_DELIVERIES, TRUE, max_nodes=_MAX_INLINED_NODES)
+        depth = 0
+        possibly = self._inlined(action, depth, TRUE)
+        while depth < _BOUNDING_DELIVERIES and len(parts_of(possibly)) <= _MAX_BOUNDING_NODES:
+            depth += 1
+            possibly = self._inlined(action, depth, TRUE)
+        certainly = self._inlined(action, depth, FALSE)
+        graph = RelayGraph(self._lowering, {key: self._mailboxes[key] for key in self._all_keys_after(action)})
+        if graph.is_too_large:
+            claim = "has an effect through a long chain of replies"
+            remedy = "give the messages smaller fields, or use an unordered network"
+            return certainly if self._doubts(action, claim, remedy) else possibly
+
+        def reacts(key: str, delivery: Delivery) -> Expression:
+            return self._reaction(key, delivery, 0, lambda handler: self._has_effect(handler, graph.is_next))
+
+        exactly = graph.solved(reacts, self._has_effect(action, graph.leads_to_effect))
+        return conjunction(possibly, disjunction(certainly, exactly))
+
+    def _inlined(
+        self,
+        action: Rule,
+        deliveries: int,
+        beyond: Expression,
+        *,
+        follows_new_kinds: bool = False,
+        max_nodes: int | None = None,
+    ) -> Expression:
+        """Like `_has_effect`, with the handlers of the first deliveries. Whether a later one counts is `beyond`.
+
+        With `follows_new_kinds`, a later one is inlined too unless the chain already has a message of its kind.
+
+        Raises:
+            GuardTooLarge: The formula of some reply has more than `max_nodes`.
+        """
+
+        def of_rule(rule: Rule, chain: tuple[str, ...]) -> Expression:
+            def is_effective(key: str, delivery: Delivery) -> Expression:
+                if len(chain) >= deliveries and (key in chain or not follows_new_kinds):
+                    return beyond
+                reaction = self._reaction(key, delivery, len(chain), partial(of_rule, chain=(*chain, key)))
+                return reaction if max_nodes is None else within_limit(reaction, max_nodes)
+
+            return self._has_effect(rule, is_effective)
+
+        return of_rule(action, ())
+
+    def _reaction(
+        self, key: str, delivery: Delivery, depth: int, effect_of: Callable[[Rule], Expression]
+    ) -> Expression:
+        """Return the formula that some handler accepts a delivery, and satisfies `effect_of`."""
+        handlers = self._lowering.listeners.get(key, ())
+        return disjunction(*(_handler_reacts(handler, effect_of(handler), delivery, depth) for handler in handlers))
+
+    def _keys_sent_by(self, rules: Iterable[Rule]) -> set[str]:
+        sends = (self._made_due(write) for rule in rules for write in writes_in(rule.body))
+        return {key for key, _ in filter(None, sends)}
+
+    def _keys_after(self, keys: set[str]) -> set[str]:
+        """Return the keys of the replies to some messages."""
+        return self._keys_sent_by(handler for key in keys for handler in self._lowering.listeners.get(key, ()))
+
+    def _all_keys_after(self, action: Rule) -> list[str]:
+        """Return the keys of the messages that an action can send, directly or through replies."""
+        keys = self._keys_sent_by([action])
+        while further := self._keys_after(keys) - keys:
+            keys |= further
+        return sorted(keys)
+
+    def _has_effect(self, rule: Rule, resend: _Resend) -> Expression:
+        """Return the formula that some path of a rule has an effect of its own, or makes a delivery due that counts."""
         lowering = self._lowering
+        matters = partial(self._matters, resend)
         if lowering.link_format_1:
-            return changes(lowering, rule.body, lambda write: self._matters(write, chain))
+            return changes(lowering, rule.body, matters)
         body = self._without_ghosts(rule.body)
         assignable = {name for name, variable in lowering.variables.items() if variable.role in _ASSIGNABLE}
-        if _written_twice(body) & assignable:
-            try:
-                return _net_change(lowering, body, assignable, lambda write: self._matters(write, chain))
-            except GuardTooLarge:
-                if self._affects_verdict and _writes_cell(lowering, body):  # A step always sets its cells back.
-                    message = f"`{rule.name}` is too complex to determine whether a retransmission has an effect"
-                    advice = "move the computation with locals into a function that returns its result"
-                    raise lowering.refuse("DS0505", message, rule.span, advice) from None
-                self._assume(rule, "never undoes its own assignments")
-        return changes(lowering, body, lambda write: self._matters(write, chain))
+        if undoable := _written_twice(body) & assignable:
+            with suppress(GuardTooLarge):
+                return _net_change(lowering, body, assignable, matters, is_needed=self._affects_verdict)
+            if self._doubts(rule, "undoes its own assignments", _SHORTER_LOOPS):
+                body = _independent_of(body, undoable, assignable)
+        return changes(lowering, body, matters)
 
     def _made_due(self, write: Write) -> tuple[str, Expression] | None:
         """If the write sends a persistent message, return its key in `lowering.listeners` and the message."""
@@ -218,21 +318,33 @@ class _EffectAnalysis:
                 return self._queues[write.variable, kind], message
         return None
 
-    def _matters(self, write: Write, chain: tuple[str, ...]) -> Expression:
+    def _matters(self, resend: _Resend, write: Write) -> Expression:
         sent = self._made_due(write)
         is_new = _is_new(self._lowering, write)
         if sent is None:
             return FALSE if write.variable in self._marks | self._due else is_new
         key, message = sent
-        if len(chain) >= _MAX_RELAYS and (key in chain or self._lowering.link_format_1):
-            self._list(f"a retransmission that causes a chain of {_MAX_RELAYS} or more replies has an effect")
-            return is_new
-        given = {"self": write.indices[1], "sender": write.indices[0], "message": message}
-        reactions = [
-            _handler_reacts(handler, self._has_effect(handler, (*chain, key)), given, len(chain))
-            for handler in self._lowering.listeners.get(key, ())
-        ]
-        return conjunction(is_new, disjunction(*reactions))
+        return conjunction(
+            is_new, resend(key, {"self": write.indices[1], "sender": write.indices[0], "message": message})
+        )
+
+
+def _independent_of(effects: Effects, unknown: set[str], assignable: set[str]) -> Effects:
+    """Erase whatever depends on the `unknown` variables. Any change that the rest makes is a change of the whole."""
+    erased: list[Effect] = []
+
+    def erase(effect: Effect) -> Effects | None:
+        accessed = {read.variable for read in reads_in(*children_of(effect))}
+        if isinstance(effect, Write):
+            accessed.add(effect.variable)
+        if accessed.isdisjoint(unknown):
+            return None
+        erased.append(effect)
+        return NO_PATH if has_requirement((effect,)) else ()
+
+    rest = map_effects(effects, erase)
+    dependent = written_by(tuple(erased)) & assignable
+    return rest if dependent <= unknown else _independent_of(effects, unknown | dependent, assignable)
 
 
 def _written_twice(effects: Effects) -> set[str]:
@@ -254,12 +366,18 @@ def _written_twice(effects: Effects) -> set[str]:
 
 
 def _net_change(
-    lowering: Lowering, effects: Effects, assignable: set[str], of_write: Callable[[Write], Expression]
+    lowering: Lowering,
+    effects: Effects,
+    assignable: set[str],
+    of_write: Callable[[Write], Expression],
+    *,
+    is_needed: bool,
 ) -> Expression:
     """Like `changes`, but compare the final values of the `assignable` variables, since a write can undo another.
 
     The body runs on copies of those variables. The formulas of `of_write` refer to the state before the step and can
-    be large, so placeholders stand for them until the precondition is derived.
+    be large, so placeholders stand for them until the precondition is derived. If the formula `is_needed`, the body may
+    be run forwards, which gives the smaller formula if a loop assigns variables.
 
     Raises:
         GuardTooLarge: The formula would be too large.
@@ -300,13 +418,31 @@ def _net_change(
         return FALSE if part == flag else None
 
     differs = (Apply("!=", (rewritten(entry, read_copy), entry), BOOL) for entry in entries.values())
+    has_changed = disjunction(flag, *differs)
     on_copies = map_effects(rewritten_in(effects, read_copy), write_copy)
-    # The fallback assumes that no write is undone, which is never true of a cell.
-    changed = precondition(lowering, on_copies, disjunction(flag, *differs), needed=_writes_cell(lowering, effects))
-    return rewritten(changed, initial_value)
+
+    def backwards() -> Expression:
+        # The fallback assumes that no write is undone, which is never true of a cell.
+        changed = precondition(lowering, on_copies, has_changed, needed=_writes_cell(lowering, effects))
+        return rewritten(changed, initial_value)
+
+    def forwards() -> Expression:
+        for name, (names, formula) in placeholders.items():
+            placeholders[name] = names, true_or_failing(formula, lowering.unordered)
+        # A loss only withholds an effect, and its choice would need sets of frames.
+        changed = forward_precondition(lowering, without_losses(on_copies), has_changed)
+        return within_limit(rewritten(changed, initial_value))
+
+    if not is_needed:
+        return backwards()
+    loops = (effect for effect in effects_in(effects) if isinstance(effect, ForEach))
+    first, second = (forwards, backwards) if written_by(tuple(loops)) & assignable else (backwards, forwards)
+    with suppress(GuardTooLarge):
+        return first()
+    return second()
 
 
-def _handler_reacts(handler: Rule, effect: Expression, given: dict[str, Expression], depth: int) -> Expression:
+def _handler_reacts(handler: Rule, effect: Expression, given: Delivery, depth: int) -> Expression:
     """Return the formula that a handler is enabled and satisfies `effect`, for a given receiver, sender and message."""
     unbound = tuple(parameter for parameter in handler.parameters if parameter.name not in given)
     reacts = enabled_somewhere(replace(handler, parameters=unbound, guard=conjunction(handler.guard, effect)))

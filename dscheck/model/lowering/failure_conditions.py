@@ -31,6 +31,12 @@ from dscheck.model.lowering.scope import internal
 from dscheck.model.range_checks import as_member
 
 _UNREACHABLE = Failure("absent", "no element {value}")
+_NEVER_FAILS = internal("never fails", BOOL)
+
+
+def never_failing(formula: Expression) -> Expression:
+    """Mark a formula that is constructed never to fail, so that no failure condition is derived from its parts."""
+    return Let(_NEVER_FAILS.name, formula, _NEVER_FAILS, BOOL)
 
 
 def failure_condition(expression: Expression, unordered: Collection[str]) -> Expression:
@@ -45,6 +51,8 @@ def failure_condition(expression: Expression, unordered: Collection[str]) -> Exp
         return FALSE if part is None else failure_condition(part, unordered)
 
     match expression:
+        case Let(_NEVER_FAILS.name):
+            return FALSE
         case Apply(_, arguments):
             return disjunction(*map(fails, arguments), _is_undefined(expression))
         case Narrow(value, domain):
@@ -78,6 +86,8 @@ def true_or_failing(formula: Expression, unordered: Collection[str]) -> Expressi
 
     rest: Expression
     match formula:
+        case Let(_NEVER_FAILS.name):
+            return formula
         case Connective("or", left, right):
             return replace(formula, left=total(left), right=total(right))
         case Connective("and", first, right):

@@ -5,6 +5,7 @@ its body completes or fails. The derived guard is true in exactly those states a
 the same transitions with and without it.
 
 Requirements normally precede all writes. The exception is `capacity k block`, where every send requires room.
+Where these formulas are too large, a caller that needs one falls back on `forward_runs`.
 """
 
 from dataclasses import replace
@@ -33,7 +34,7 @@ from dscheck.model.lowering.failure_conditions import (
 )
 from dscheck.model.lowering.scope import internal
 
-_MAX_GUARD_NODES = 60_000
+MAX_GUARD_NODES = 60_000
 _MAX_UNROLLED_ITERATIONS = 32  # Deeper formulas exceed Python's recursion limit.
 _OPTIONAL_FRACTION = 4  # of these limits, if nothing in the check needs the exact guard
 _LENGTH_CHANGES = {"add": 1, "concatenate": 1, "take": -1, "rest": -1, "forget": 0}  # By operator on a channel.
@@ -56,6 +57,13 @@ def precondition(lowering: Lowering, effects: Effects, after: Expression = TRUE,
     return _Deriver(lowering, needed).block(effects, after)
 
 
+def within_limit(formula: Expression, max_nodes: int = MAX_GUARD_NODES) -> Expression:
+    """Return the formula, or raise `GuardTooLarge`."""
+    if len(parts_of(formula)) > max_nodes:
+        raise GuardTooLarge
+    return formula
+
+
 class _Deriver:
     """Transforms a postcondition backwards. With the postcondition `false`, the result says that some path fails."""
 
@@ -64,7 +72,7 @@ class _Deriver:
         self._channels = {name for name, variable in lowering.variables.items() if variable.role == "channel"}
         self._serial = count()
         fraction = 1 if needed or lowering.needs_exact_guards or lowering.uses_enabled else _OPTIONAL_FRACTION
-        self._max_nodes = _MAX_GUARD_NODES // fraction
+        self._max_nodes = MAX_GUARD_NODES // fraction
         self._max_iterations = _MAX_UNROLLED_ITERATIONS // fraction
 
     def block(self, effects: Effects, after: Expression) -> Expression:
@@ -79,9 +87,7 @@ class _Deriver:
         return after
 
     def _within_limit(self, formula: Expression) -> Expression:
-        if len(parts_of(formula)) > self._max_nodes:
-            raise GuardTooLarge
-        return formula
+        return within_limit(formula, self._max_nodes)
 
     def _effect(self, effect: Effect, after: Expression) -> Expression:
         if after == TRUE and not has_requirement((effect,)):
@@ -115,7 +121,7 @@ class _Deriver:
             if not isinstance(part, Read) or part.variable != write.variable:
                 return None
             read = replace(part, indices=tuple(rewritten(index, substitute) for index in part.indices))
-            same = _same_entry(read, write)
+            same = same_entry(read, write)
             return value if same == TRUE else Conditional(same, value, read, read.domain)
 
         return let(value.name, write.value, rewritten(after, substitute))
@@ -173,7 +179,7 @@ class _Deriver:
             match effect:
                 case Write(channel.variable, _, Apply(operator)):
                     amount = Literal(_LENGTH_CHANGES[operator], _LENGTH)
-                    change = branch(_same_entry(channel, effect), amount, _NO_CHANGE)
+                    change = branch(same_entry(channel, effect), amount, _NO_CHANGE)
                 case If(test, then, otherwise):
                     change = branch(test, self._length_change(then, channel), self._length_change(otherwise, channel))
                 case LetIn(name, value, body):
@@ -265,7 +271,8 @@ def is_indexed_by(access: Read | Write, name: str) -> bool:
     return any(isinstance(index, Bound) and index.name == name for index in access.indices[-1:])
 
 
-def _same_entry(read: Read, write: Write) -> Expression:
+def same_entry(read: Read, write: Read | Write) -> Expression:
+    """Return the formula that two accesses to a variable have equal indices."""
     pairs = zip(read.indices, write.indices, strict=True)
     return conjunction(*(Apply("==", (left, right), BOOL) for left, right in pairs if left != right))
 

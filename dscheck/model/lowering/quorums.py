@@ -15,6 +15,7 @@ or it is due over an intact link.
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import combinations, islice
+from typing import Literal as OneOf
 
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
@@ -24,6 +25,7 @@ from dscheck.model.analysis.intervals import as_interval, cardinality
 from dscheck.model.analysis.read_sets import reads_in, writes_in
 from dscheck.model.analysis.traversal import conjuncts, free_names
 from dscheck.model.domains import Int, Map, Set, Tuple, members
+from dscheck.model.doubts import Doubt
 from dscheck.model.effects import Effects, ForEach, If, Note
 from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Let, Literal, Quantified
 from dscheck.model.lowering.byzantine import every_message, message_of, payload, record_byzantine_message
@@ -87,6 +89,7 @@ class Quorum:
         self.threshold = fit(wanted, Int(1, max_threshold), "the size of the quorum", handler.threshold.span)
         # A threshold that fails needs no vote. It is reported where the handler would otherwise run.
         self.fails = failure_condition(self.threshold, lowering.unordered) if can_fail(self.threshold) else FALSE
+        self.fails_unguarded = False  # Whether it is reported even where the handler would not run.
         least = as_interval(wanted.domain).low
         self._list_ignored_sets(least)
         self.parameters = [self_parameter(lowering, info.name)]
@@ -99,6 +102,9 @@ class Quorum:
         self.vote = self._vote() if handler.varying else message_of(lowering, self.kind, (*self.shared.values(),), None)
         self.when = lower_condition(lowering, handler.when, self.scope)
         self.bodies = bodies(lowering, handler.body, self.scope)
+        if self.fails_unguarded:
+            self.when = disjunction(self.fails, self.when)
+            self.bodies = (If(self.fails, (), self.bodies[0]),), self.bodies[1]
         self.head = QuorumGuard(
             handler.span,
             self.kind,
@@ -156,10 +162,9 @@ class Quorum:
         may_defer = any(isinstance(node, syntax.Require | syntax.Defer | syntax.CallHelper) for node in walk(handler))
         is_tested = syntax.Name(name) in walk((handler.when, handler.body if may_defer else ()))
         if is_tested and cardinality(field) > _MAX_UNSENT_VALUES:
-            self.lowering.approximate(
-                f"the size of a quorum of `{self.kind}` is not checked for a `{name}` that nobody has sent "
-                f"(over {_MAX_UNSENT_VALUES} values)"
-            )
+            question = f"the size of a quorum of `{self.kind}` fails for a `{name}` that nobody has sent"
+            remedy = f"keep that size positive, or give `{name}` at most {_MAX_UNSENT_VALUES} values"
+            self.fails_unguarded = self.lowering.doubt(Doubt(question, remedy, "all"))
         return Literal(frozenset(islice(members(field), _MAX_UNSENT_VALUES if is_tested else 1)), Set(field))
 
     def _senders(self, least: int) -> Expression | None:
@@ -179,9 +184,9 @@ class Quorum:
                 self.lowering.approximate(f"a quorum of `{self.kind}` leaves no new vote to disturb `quiet`")
             return None
         if size > MAX_SENDERS and not is_read:
-            self.lowering.approximate(
-                f"a quorum of `{self.kind}` has received every vote that was sent (over {MAX_SENDERS} senders)"
-            )
+            question = f"a quorum of `{self.kind}` has received every vote that was sent"
+            affects: OneOf["all", "progress"] = "all" if self.lowering.uses_quiescence else "progress"
+            self.lowering.doubt(Doubt(question, f"use at most {MAX_SENDERS} senders", affects, has_other_answer=False))
             return None
         if size > MAX_SENDERS:
             text = f"this quorum would enumerate every subset of {size} senders"

@@ -5,6 +5,7 @@ its body.
 """
 
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import replace
 from itertools import takewhile
 
@@ -40,6 +41,7 @@ from dscheck.model.lowering.context import (
 )
 from dscheck.model.lowering.deadlines import has_expired
 from dscheck.model.lowering.expressions import lower_condition, lower_expression
+from dscheck.model.lowering.forward_runs import forward_precondition
 from dscheck.model.lowering.preconditions import GuardTooLarge, precondition
 from dscheck.model.lowering.scope import LoweringScope, RuleNotes
 from dscheck.model.lowering.sending import ONE
@@ -159,14 +161,22 @@ def derived_guards(lowering: Lowering, prelude: Effects, body: Effects, span: Sp
     try:
         guard = precondition(lowering, prelude, conjunction(*leading, precondition(lowering, rest)))
     except GuardTooLarge:
-        # The body still enforces its requirements. Only `silence` and `quiet` need an exact guard.
-        lowering.inexact_guards.append(span)
         guard = precondition(lowering, prelude, conjunction(*leading))
+        guard = conjunction(guard, _guard_of_long_body(lowering, (*prelude, *body), span))
     configuration = lowering.configuration
     if configuration.torn and configuration.capacity is not None and configuration.full == "block":
         # A message that remains unsent needs no room, so a process can crash inside a step that would block.
         return guard, precondition(lowering, prelude, conjunction(*leading))
     return guard, guard
+
+
+def _guard_of_long_body(lowering: Lowering, effects: Effects, span: Span) -> Expression:
+    """Return the exact guard if the check needs it and it is not too large. The body enforces it anyway."""
+    if lowering.needs_exact_guards or lowering.uses_enabled:
+        with suppress(GuardTooLarge):
+            return forward_precondition(lowering, effects)
+    lowering.inexact_guards.append(span)
+    return TRUE
 
 
 def handler_steps(

@@ -10,8 +10,9 @@ from dataclasses import replace
 from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.model import domains
+from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.domains import Domain, Int
-from dscheck.model.effects import Assert, Choose, Count, Effects, ForEach, If, LetIn, Note, Require, Write
+from dscheck.model.effects import Assert, Choose, Count, Effect, Effects, ForEach, If, LetIn, Note, Require, Write
 from dscheck.model.expressions import Apply, Bound, Conditional, Expression, Failure, Literal, Read
 from dscheck.model.lowering.budgets import faults_left, is_left, spending
 from dscheck.model.lowering.byzantine import bare, sign
@@ -34,6 +35,7 @@ from dscheck.model.range_checks import fit
 
 BOTH = Literal(frozenset((False, True)), domains.Set(BOOL))
 ONE = Literal(1, Int(1, 1))
+_LOSS = "lost!"  # Starts the name of the choice to lose a persistent message.
 
 
 def channels(lowering: Lowering) -> tuple[tuple[str, str], ...]:
@@ -234,7 +236,7 @@ def _perhaps_lost(
     lowering: Lowering, scope: LoweringScope, arrives: Effects, dropped: Effects, *, torn: bool
 ) -> Effects:
     """Add the choice of losing a persistent message, which can happen only when it is sent."""
-    _, name = scope.bind_statement("lost!", BOOL)
+    _, name = scope.bind_statement(_LOSS, BOOL)
     possible = conjunction(is_left(lowering, "losses left"), faults_left(lowering))
     if torn and (total := lowering.configuration.total) and not lowering.link_format_1:
         # The crash that ends the step needs a unit of the total budget too.
@@ -242,3 +244,15 @@ def _perhaps_lost(
     over = Conditional(possible, BOTH, Literal(frozenset({False}), BOTH.domain), BOTH.domain)
     body = If(Bound(name, BOOL), (*dropped, *spending(lowering, "losses left", "faults in total")), arrives)
     return (Choose(name, over, (body,), Failure("choice", "nothing to choose from")),)
+
+
+def without_losses(effects: Effects) -> Effects:
+    """Restrict a body to the paths that lose no persistent message."""
+
+    def arriving(effect: Effect) -> Effects | None:
+        match effect:
+            case Choose(name, _, (If(_, _, arrives),)) if name.startswith(_LOSS):
+                return arrives
+        return None
+
+    return map_effects(effects, arriving)

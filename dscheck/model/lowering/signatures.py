@@ -18,6 +18,7 @@ from dscheck.model.analysis.intervals import max_elements
 from dscheck.model.analysis.rewriting import map_effects, rewritten
 from dscheck.model.analysis.traversal import children_of, effects_in, mentions
 from dscheck.model.domains import Id, Message, Set, Tuple
+from dscheck.model.doubts import Doubt
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, Require
 from dscheck.model.expressions import (
     Apply,
@@ -142,7 +143,7 @@ def _forgery(lowering: Lowering, test: Expression, serial: int) -> Effect:
 def _candidates(lowering: Lowering, of: Tuple, per_signer: int) -> Literal | None:
     """Return the sets of (signer, message) pairs within the Byzantine budget, with a limit on each signer's messages.
 
-    If there are too many, return None, and list the assumption under which the guard then runs without a record.
+    If there are too many, return None, and note the doubt. The guard then runs without a record.
     """
     ids, messages = of.items
     assert isinstance(ids, Id)
@@ -153,10 +154,10 @@ def _candidates(lowering: Lowering, of: Tuple, per_signer: int) -> Literal | Non
     crowds = range(min(ids.size, lowering.configuration.byzantine[ids.process]) + 1)
     options = sum(comb(len(claims), size) for size in sizes[: MAX_BYZANTINE_CHOICES.bit_length()])
     if sum(comb(ids.size, crowd) * options**crowd for crowd in crowds) > MAX_BYZANTINE_CHOICES:
-        lowering.approximate(
-            f"verifying a Byzantine `{kind}` signature does not make it `said` or available to later steps "
-            f"(a guard may need over {MAX_BYZANTINE_CHOICES:,} different sets)"
-        )
+        question = f"a Byzantine `{kind}` signature that a guard has verified is `said` and available to later steps"
+        remedy = f"verify fewer signatures in one guard, or give the fields of `{kind}` smaller ranges"
+        is_observed = kind in lowering.said or lowering.uses_quiescence
+        lowering.doubt(Doubt(question, remedy, "all" if is_observed else "progress", has_other_answer=False))
         return None
     signable = [subset for size in sizes for subset in combinations(claims, size)]
     every = (

@@ -12,6 +12,7 @@ If the threshold is constant, only complete quorums are marked, since the vote t
 """
 
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import replace
 
 from dscheck.language.checked import ProcessInfo
@@ -23,6 +24,7 @@ from dscheck.model.lowering.byzantine import payload
 from dscheck.model.lowering.context import BOOL, FALSE, Lowering, conjunction, disjunction, negation
 from dscheck.model.lowering.deliveries import has_ordinary_handler, vote_delivery
 from dscheck.model.lowering.failure_conditions import compare, exists, forall, length
+from dscheck.model.lowering.forward_runs import forward_precondition
 from dscheck.model.lowering.persistent_messages import Mailbox, MessageSet, all_tallies
 from dscheck.model.lowering.preconditions import GuardTooLarge, precondition
 from dscheck.model.lowering.quorums import Quorum
@@ -143,8 +145,10 @@ class _TalliedQuorum(Quorum):
 
     def _enables(self, delivery: Rule, running: Effects) -> Expression:
         """Return the exact guard of the handler after a delivery, over the state before it."""
-        try:
+        with suppress(GuardTooLarge):
             return precondition(self.lowering, delivery.body, precondition(self.lowering, running))
+        try:
+            return forward_precondition(self.lowering, (*delivery.body, *running))
         except GuardTooLarge:
             message = "a delivery needs to know when this quorum handler is enabled, but its body is too complex"
             advice = "split it into several steps, or let full channels drop messages: `capacity 2 drop`"
