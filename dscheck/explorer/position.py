@@ -148,15 +148,20 @@ class Position:
             address = replace(address, start=start, steps=moves)
         state: State | None = model.initial[address.start]
         steps = []
-        for number, move in enumerate(address.steps, start=1):
+        followed = []
+        for number, saved in enumerate(address.steps, start=1):
+            move = saved
+            if state is not None and model.taken(state, *move) is None:
+                move = model.formats.reclassified(saved)
             taken = None if state is None else model.taken(state, *move)
+            followed.append(move)
             if taken is None:
                 raise UserError(
                     f"step {number} of this run cannot be taken", "make sure that the whole link was copied"
                 )
             steps.append(taken)
             state = taken.successor
-        self.address = replace(address, check=model.check, spec=model.formats.checksum)
+        self.address = replace(address, steps=tuple(followed), check=model.check, spec=model.formats.checksum)
         self.system: System = model.system
         self.initial = model.initial
         self._model = model

@@ -83,6 +83,22 @@ class LinkFormats:
                 raise refusal
         return start, tuple(result)
 
+    def reclassified(self, move: Move) -> Move:
+        """Return the same move in the other variant of an action that may be a futile retry, or else the move itself.
+
+        A link of format 2 may come from a release that took a futile retry for a useful step, or the reverse.
+        """
+        number, index = move
+        rules = self._system.rules
+        if number >= len(rules):
+            return move
+        saved = rules[number]
+        for other, rule in enumerate(rules):
+            is_other_variant = {rule.fault_variant, saved.fault_variant} == {"", "retry"}
+            if is_other_variant and _origin(rule) == _origin(saved) and rule.body == saved.body:
+                return other, index
+        return move
+
     def _counterparts(self, step: Transition, state: State) -> Iterator[tuple[Move, Transition]]:
         """Yield the transitions from a state that do what a step of format 1 does."""
         origin = _origin(self._first.rules[step.rule])

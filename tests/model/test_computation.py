@@ -338,15 +338,9 @@ final: {final}
 WALK = indent("var y = 0\nfor entry in log:\n    y = entry\nlast = y", " " * 8)
 
 
-def test_a_retry_that_is_too_complex_to_judge_is_refused_where_it_could_mask_a_deadlock():
-    with pytest.raises(SpecError, match="DS0505"):
-        system_of(LONG_LOG.format(size=33, body=WALK, final="false"))
-    assert violated(LONG_LOG.format(size=33, body=WALK, final="true")) == set()
-
-
 @pytest.mark.second_tier
-@pytest.mark.parametrize(("size", "body"), [(32, WALK), (33, "        last = newest()")], ids=["local", "function"])
-def test_a_futile_retry_is_found_at_the_limit_and_beyond_it_with_a_function(size, body):
+@pytest.mark.parametrize(("size", "body"), [(33, WALK), (33, "        last = newest()")], ids=["local", "function"])
+def test_a_futile_retry_is_found_behind_a_long_loop(size, body):
     assert violated(LONG_LOG.format(size=size, body=body, final="false")) == {"deadlock"}
 
 

@@ -211,12 +211,26 @@ check wide: expect deadlock
 
 @pytest.mark.parametrize(
     ("text", "reason"),
-    [(WIDE_QUORUM, "over 12 senders"), (WIDE_SIGNATURES, "over 20,000")],
+    [(WIDE_QUORUM, "at most 12 senders"), (WIDE_SIGNATURES, "verify fewer signatures")],
     ids=["votes", "signatures"],
 )
-def test_too_many_subsets_to_enumerate_become_a_listed_assumption(text, reason):
+def test_too_many_subsets_to_enumerate_leave_a_deadlock_unknown(text, reason):
     (check,) = dscheck.check_text(text).checks
-    assert any(reason in assumption for assumption in check.assumptions)
+    assert check.outcome.value == "unknown"
+    assert reason in check.reason
+
+
+@pytest.mark.second_tier
+def test_too_many_subsets_to_enumerate_leave_other_invariants_decided():
+    text = WIDE_SIGNATURES.partition("final:")[0] + "invariant any_value: Learner.decided or true\nfinal: not false\n"
+    (check,) = dscheck.check_text(text).checks
+    assert [prop.name for prop in check.properties if prop.outcome.value == "unknown"] == ["deadlock"]
+
+
+def test_a_signature_that_is_not_recorded_leaves_said_unknown():
+    claim = "invariant silent: forall q in Node: not said(Vote(0, 0), q)\nfinal: true\n"
+    (check,) = dscheck.check_text(WIDE_SIGNATURES.partition("final:")[0] + claim).checks
+    assert check.outcome.value == "unknown"
 
 
 BALLOT = """protocol Ballot
@@ -360,13 +374,15 @@ check c: expect violates range in 1 step
 
 
 @pytest.mark.parametrize(
-    ("handler", "largest", "violated", "listed"),
+    ("handler", "largest", "violated", "is_unknown"),
     [
         ("needed Vote(v) when v == term: pass", 7, ["range"], False),
         ("needed Vote(v) when v == term: pass", 8, ["range"], False),
         ("needed Vote(v): require v == term", 8, ["range"], False),
         ("needed Vote(v) when v == term and needed > 0: pass", 8, [], False),
         ("needed Vote(v) when v == term + 90: pass", 100, [], True),
+        ("needed Vote(v): require v == term + 90", 100, [], True),
+        ("(needed + 1 - needed) Vote(v) when v == term + 90: pass", 100, [], False),
         ("needed Vote(v) when sizes[1] == 2 and needed > 0: pass", 8, [], False),
         ("needed Vote(v) when sizes[1] == 2: require needed > 0", 7, [], False),
         ("needed Vote(v) when sizes[1] == 2: require needed == 0", 7, ["range"], False),
@@ -375,7 +391,7 @@ check c: expect violates range in 1 step
         ("(sizes[needed]) Vote(v) from Q: assert len(Q) > 0", 7, ["absent"], False),
     ],
 )
-def test_a_threshold_fails_without_votes_whatever_the_range_of_the_fields(handler, largest, violated, listed):
+def test_a_threshold_fails_without_votes_whatever_the_range_of_the_fields(handler, largest, violated, is_unknown):
     head, body = handler.split(": ")
     text = f"""protocol Empty
 message Vote(v: 0..{largest}) kept
@@ -391,7 +407,7 @@ final: true
 """
     (result,) = dscheck.check_text(text, engine="definition").checks
     assert [prop.name for prop in result.properties if prop.outcome.value == "violated"] == violated
-    assert any("nobody has sent" in assumption for assumption in result.assumptions) == listed
+    assert (result.outcome.value == "unknown") == is_unknown
 
 
 @pytest.mark.parametrize(

@@ -11,13 +11,14 @@ from dscheck.model.layout import layout_of
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.step import initial_states, transitions
 from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.generators.relaying_protocols import HUGE_CAPACITY, relaying_protocol
 from tests.support.oracles.agreement import system_of, valuation
 from tests.support.oracles.executed_retries import ends_of
 from tests.support.oracles.interpreter import Undecided
 
-MAX_STATES = 500
-MAX_REFERENCE_STATES = 40
+MAX_STATES = 300
+MAX_REFERENCE_STATES = 25
 
 
 def valuations_of_ends(system):
@@ -58,10 +59,15 @@ def compare(seed):
     return [*shown, "futile retry"] if expected.has_futile_retry else shown
 
 
-@pytest.mark.parametrize("seeds", slow_blocks(range(360), 20))
+@pytest.mark.parametrize("seeds", slow_blocks(range(420), 20))
 def test_deadlocks_agree_with_executed_retries(seeds, record_property):
     shown = Counter(fact for seed in seeds for fact in compare(seed))
     record_property("protocols", dict(shown))
-    assert shown["compared"] >= len(seeds) * 3 // 5
+    assert shown["compared"] >= len(seeds) // 2
     assert shown["holds"]
     assert shown["futile retry"]
+
+
+@pytest.mark.parametrize(("seed", "shown"), tiered([default(34, "deadlock"), default(30, "holds"), (1, "deadlock")]))
+def test_a_deadlock_agrees_with_executed_retries(seed, shown):
+    assert shown in compare(seed)

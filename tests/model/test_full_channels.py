@@ -133,8 +133,18 @@ def test_generated_python_falls_back_for_deeply_nested_guards():
     assert list(explore_system(lowered, "reference", Limits(max_depth=1)).violations) == ["busy"]
 
 
+@pytest.mark.parametrize(
+    ("capacity", "is_enabled"), [(33, False), pytest.param(34, True, marks=pytest.mark.second_tier)]
+)
+def test_quiescence_knows_whether_a_loop_with_assignments_blocks(capacity, is_enabled):
+    loop = "for i in 1..34:\n            n = 1 - n\n            if n >= 0:\n                send Ping to friend"
+    lowered = system("block", loop, capacity=capacity, fault="\nreachable q: quiet")
+    (start,) = initial_states(lowered)[0]
+    assert evaluate(lowered.rules[0].guard, scope_of(lowered, start).bind("self", 0)) == is_enabled
+
+
 def test_a_guard_that_is_too_large_is_refused_only_if_quiescence_needs_it():
-    long_loop = "for i in 1..50:\n            n += 1\n            send Ping to friend"
+    long_loop = "for i in 1..2000:\n            n += 1\n            send Ping to friend"
     assert explore_system(system("block", long_loop)).statistics.transitions == 0
     with pytest.raises(SpecError) as refused:
         system("block", long_loop, fault="\nreachable settled: quiet")

@@ -117,8 +117,8 @@ BUGS = {
     "a stopped timer must fire": ("lowering/fairness", "if lowering.checks_liveness", "if False", TRANSLATION),
     "an undone assignment is an effect": (
         "lowering/changes",
-        "if _written_twice(body) & assignable",
-        "if False",
+        "if undoable := _written_twice(body) & assignable",
+        "if undoable := set()",
         TRANSLATION,
     ),
     "a ghost write is an effect": ("lowering/changes", "return map_effects(effects, erase)", "return effects", GHOSTS),
@@ -130,7 +130,7 @@ BUGS = {
     ),
     "a futile retry is an effect": (
         "lowering/changes",
-        "return conjunction(is_new, disjunction(*reactions))",
+        "return conjunction(is_new, resend(key, delivery))",
         "return is_new",
         POLLING,
     ),

@@ -324,9 +324,8 @@ class _EffectAnalysis:
         if sent is None:
             return FALSE if write.variable in self._marks | self._due else is_new
         key, message = sent
-        return conjunction(
-            is_new, resend(key, {"self": write.indices[1], "sender": write.indices[0], "message": message})
-        )
+        delivery = {"self": write.indices[1], "sender": write.indices[0], "message": message}
+        return conjunction(is_new, resend(key, delivery))
 
 
 def _independent_of(effects: Effects, unknown: set[str], assignable: set[str]) -> Effects:

@@ -18,7 +18,7 @@ from dscheck.model.analysis.intervals import MANY, cardinality
 from dscheck.model.domains import Domain, Enum, Map, Message, Record, Set, members
 from dscheck.model.expressions import Apply, Collected, Conditional, Expression, Let, Literal, tuple_of
 from dscheck.model.lowering.byzantine import payload
-from dscheck.model.lowering.context import BOOL, FALSE, Lowering, disjunction
+from dscheck.model.lowering.context import BOOL, FALSE, Lowering, conjunction, disjunction
 from dscheck.model.lowering.failure_conditions import exists, never_failing, true_or_failing
 from dscheck.model.lowering.flattening import entry_at, flat_map
 from dscheck.model.lowering.persistent_messages import Mailbox
@@ -77,14 +77,29 @@ class RelayGraph:
         for key in self._mailboxes:
             fields = enumerate(self._domain.kind(key).fields)
             delivery = {name: payload(source, position, domain) for position, (name, domain) in fields}
-            is_of_key = Apply("==", (Apply("kind", (source,), self._kinds), Literal(key, self._kinds)), BOOL)
-            has_edge = Conditional(is_of_key, true_or_failing(reacts(key, delivery), unordered), has_edge, BOOL)
+            sends = conjunction(self._may_follow(key, delivery), true_or_failing(reacts(key, delivery), unordered))
+            has_edge = Conditional(self._has_kind(source, key), sends, has_edge, BOOL)
         nodes = reduce(
             _union, map(self._deliveries, self._mailboxes), Apply("set", (self._effect,), self._nodes.domain)
         )
         closed = Let(self._edges.name, self._relation(has_edge), self._closure(), self._edges.domain)
         result = Let(self._edges.name, closed, true_or_failing(formula, unordered), BOOL)
         return never_failing(Let(self._nodes.name, nodes, result, BOOL))
+
+    def _may_follow(self, key: str, delivery: Delivery) -> Expression:
+        """Return a cheap condition for an edge from a delivery to `_target`: a handler sends only its own messages."""
+        mail, target, receiver = self._mailboxes[key], self._target, delivery["self"]
+        cases = [self._has_kind(target, _EFFECT)]
+        for other_key, other in self._mailboxes.items():
+            if other == mail and other_key != key:  # A queued vote moves on to the tally of the same receiver.
+                cases.append(self._has_kind(target, other_key))
+            elif other.pair[0] == mail.pair[1]:
+                is_own = Apply("==", (payload(target, 0, receiver.domain), receiver), BOOL)
+                cases.append(conjunction(self._has_kind(target, other_key), is_own))
+        return disjunction(*cases)
+
+    def _has_kind(self, node: Expression, kind: str) -> Expression:
+        return Apply("==", (Apply("kind", (node,), self._kinds), Literal(kind, self._kinds)), BOOL)
 
     def _closure(self) -> Expression:
         """Return the transitive closure of `_edges`. Each round doubles the length of the paths that it knows."""

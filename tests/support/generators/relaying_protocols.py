@@ -7,10 +7,10 @@ from itertools import pairwise
 from random import Random
 from textwrap import indent
 
-UNROLLED_CAPACITIES = (2, 8, 9, 33, 40)
+UNROLLED_CAPACITIES = (2, 2, 8, 9, 9, 33)
 HUGE_CAPACITY = 5_000  # No formula can follow such a loop, so a verdict may be unknown.
 
-SUM = "var total = 0\nfor entry in log:\n    total += entry\n"
+SUM = "var total: 0..9 = 0\nfor entry in log:\n    total += entry\n"
 # What the last server does with a request. `ACK` stands for sending the acknowledgement.
 ENDINGS = (
     "ACK",
