@@ -3,6 +3,10 @@
 import pytest
 
 import dscheck
+from dscheck.engines.native.walks import coverage_of_walks
+from dscheck.search.exploration import Coverage
+from dscheck.verdicts.vacuity.implicit_premises import RUN_ENDS, with_implicit_premises
+from tests.support.fixtures.native import system_of
 
 COPY = """protocol Copy
 message Row, Ping, Ack
@@ -246,3 +250,59 @@ def test_constraint_that_prunes_every_start(start, enabled, settings, met):
     check = check_of(COUNTER.format(start=start, enabled=enabled, settings=settings))
     assert check.met is met
     assert ("no step was checked" in check.reason) == (met is None)
+
+
+RELAY = """protocol Relay
+message Token
+process Node[3]:
+    {clock}
+    var rounds: 0..{rounds} = 0
+    timer beat{duration}
+    on start:
+        start beat
+    on timeout beat:
+        if rounds < {rounds}:
+            rounds += 1
+            {send}
+            start beat
+        else:
+            {at_last}
+    on Token:
+        pass
+{faults}
+final: forall p in Node: up(p) implies p.rounds == {rounds}
+check one: expect holds
+"""
+UNTIMED = {"clock": "", "duration": "", "rounds": 1, "send": "send Token to others", "faults": ""}
+CRASHES = "faults:\n    crash up to 3 of Node"
+WITH_ZONES = UNTIMED | {"duration": " = 2..3", "rounds": 2, "send": "pass", "faults": CRASHES}
+
+
+@pytest.mark.parametrize(("at_last", "expected"), [("pass", []), ("start beat", ["vacuity"])])
+@pytest.mark.parametrize(
+    ("fields", "reduce"),
+    [
+        *((UNTIMED, reduce) for reduce in ("order", "dead")),
+        (WITH_ZONES, "hull"),
+        *(
+            pytest.param(fields, reduce, marks=pytest.mark.second_tier)
+            for fields, reduce in [
+                (UNTIMED, "none"),
+                (UNTIMED | {"faults": CRASHES}, "values,order,dead,symmetry"),
+                (UNTIMED | {"clock": "clock lamport"}, "ranks"),
+                (WITH_ZONES, "inclusion,symmetry"),
+            ]
+        ),
+    ],
+)
+def test_reductions_agree_on_final(fields, reduce, at_last, expected):
+    check = check_of(RELAY.format(**fields, at_last=at_last), reduce=reduce)
+    assert check.met
+    assert final_cautions(check) == expected
+
+
+def test_walks_confirm_an_end_without_a_crash():
+    text = RELAY.format(**UNTIMED | {"rounds": 40, "send": "pass", "faults": CRASHES}, at_last="pass")
+    system = with_implicit_premises(system_of(text))
+    wanted = Coverage(premises=frozenset({("deadlock", RUN_ENDS)}))
+    assert list(coverage_of_walks(system, wanted, 500, 1 << 28)) == [wanted]

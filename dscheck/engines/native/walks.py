@@ -14,7 +14,7 @@ from dscheck.engines.native.model import NativeModel
 from dscheck.engines.native.queries import separate_formulas
 from dscheck.model.expressions import FAILURES, Expression
 from dscheck.model.layout import State
-from dscheck.model.lowering.context import negation
+from dscheck.model.lowering.context import FALSE, negation
 from dscheck.model.system import Property, System
 from dscheck.search.exploration import Coverage
 from dscheck.search.queries import queries_of
@@ -68,8 +68,18 @@ def coverage_of_walks(system: System, wanted: Coverage, depth: int, memory: int)
                 break
     for prop in system.properties:
         for text, premise in prop.antecedents:
-            if (prop.name, text) in wanted.premises and _is_reached(system, prop, premise, depth, memory):
+            if (prop.name, text) not in wanted.premises:
+                continue
+            if any(_is_reached(variant, prop, premise, depth, memory) for variant in _variants_for(system, prop)):
                 yield Coverage(premises=frozenset({(prop.name, text)}))
+
+
+def _variants_for(system: System, owner: Property) -> Iterator[System]:
+    """Yield the systems to walk in. A long walk takes every fault that it may, so it would not end with all up."""
+    if owner.kind == "final" and any(rule.is_fault for rule in system.rules):
+        rules = (replace(rule, guard=FALSE) if rule.is_fault else rule for rule in system.rules)
+        yield replace(system, rules=tuple(rules))
+    yield system
 
 
 def _is_reached(system: System, owner: Property, formula: Expression, depth: int, memory: int) -> bool:

@@ -67,11 +67,9 @@ def final_cautions(system: System, exploration: Exploration) -> Iterator[Caution
             f"`eventually always finishes: {on_one_line(final.text)}`\n"
             "if runs are not meant to end, write `final: false`, or set `deadlock = false` in this check"
         )
-    elif constant_truth(premises[never_true[0]]) is None:
+    else:
         text = f"`final:` says nothing, as its left side `{on_one_line(never_true[0])}` is never true where a run ends"
         detail = ""
-    else:  # It belongs to another variant of the spec.
-        return
     line = system.source.line_of(final.span)
     if exploration.statistics.pruned:  # The ends may lie beyond the constraint.
         yield Caution("remark", f"under the constraint, {text}", line)

@@ -68,11 +68,12 @@ def _premises_of_final(system: System, final: Property) -> tuple[tuple[str, Expr
     if constant_truth(condition) is not None:
         return ()
     ends = ((RUN_ENDS, _counted_end(system, condition)),)
-    if final.declared is not None:  # Its formulas compare times, which only a step can do.
+    if final.declared is not None or not _is_implication(condition):  # Only a step can compare times.
         return ends
-    if _is_implication(condition):
-        return (*ends, *antecedents_of(system.source, [condition])[:1])
-    return ends
+    (text, left), *_ = antecedents_of(system.source, [condition])
+    # The usual `up(p)` is true at the end that is sought anyway. Constants select the variants of a spec.
+    is_settled = with_all_up(system).truth(left) is True or constant_truth(left) is False
+    return ends if is_settled else (*ends, (text, left))
 
 
 def _is_implication(formula: Expression) -> bool:
