@@ -100,7 +100,41 @@ final: true
 check safe: expect holds
 """)
 
+ELECTION = Template("""protocol Election
+message Ask(t: 0..5), Vote(t: 0..5)
+process Candidate:
+    var term: 0..5 = 0
+    var votes: set[Voter] = {}
+    var leads = false
+    $function
+    action stand when term < 5:
+        term += 1, leads = false, votes = {}
+        send Ask(term) to Voter
+    on Vote(t) from v:
+        $test
+            votes += {v}
+            leads = len(votes) > 2
+process Voter[5]:
+    var term: 0..5 = 0
+    on Ask(t):
+        if t > term:
+            term = t
+            send Vote(t) to Candidate
+invariant backed: Candidate.leads implies count(v in Voter if v.term >= Candidate.term) > 2
+final: true
+check safe: expect holds
+""")
+
 GROUPS = {
+    "stale votes": {
+        "one expression": ELECTION.substitute(function="def counts(t) = not leads and t == term", test="if counts(t):"),
+        "function with `return`": ELECTION.substitute(
+            function="def counts(t):\n        if leads: return false\n        return t == term", test="if counts(t):"
+        ),
+        "local flag": ELECTION.substitute(
+            function="", test="var counts = t == term\n        if leads: counts = false\n        if counts:"
+        ),
+    },
     "median": {
         "counting": MEDIAN.substitute(
             median="max(match[p] for p in Replica if count(q in Replica if match[q] >= match[p]) >= 4)"

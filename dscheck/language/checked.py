@@ -16,7 +16,7 @@ from dscheck.base.diagnostics import Diagnostic
 from dscheck.base.record import mutable, record
 from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax, types
-from dscheck.language.syntax.traversal import walk
+from dscheck.language.syntax.traversal import operands_of, walk
 
 # --- Resolved names ---
 
@@ -30,9 +30,13 @@ class ConstantMeaning:
 
 @record
 class LocalMeaning:
-    """A parameter, or a name bound by a quantifier, `let`, `var`, `for`, `choose` or `from`."""
+    """A parameter, or a name bound by a quantifier, `let`, `var`, `for`, `choose` or `from`.
+
+    In the target of an assignment, `grows` says whether the local has no declared range.
+    """
 
     name: str
+    grows: bool = False
 
 
 @record
@@ -205,6 +209,7 @@ class Tables:
             must choose one, and bind it to the name of the binder, which is the `core` of the call.
         in_any_order: The collections whose order is discarded. Such a list comprehension may range over unordered IDs.
         local_scope: For each `syntax.LocalVariable`, the rest of its block. Its type is in `type_of`.
+        accumulators: For each `syntax.For` over unordered IDs, the variables and locals that it only accumulates in.
     """
 
     type_of: dict[int, types.Type] = field(default_factory=dict)
@@ -219,6 +224,11 @@ class Tables:
     choices: dict[int, syntax.Binder] = field(default_factory=dict)
     in_any_order: dict[int, syntax.Expression] = field(default_factory=dict)
     local_scope: dict[int, syntax.Block] = field(default_factory=dict)
+    accumulators: dict[int, frozenset[str]] = field(default_factory=dict)
+
+    def discard_order(self, collection: syntax.Expression) -> None:
+        """Record that nothing uses the order of a collection, or of the lists that it concatenates."""
+        self.in_any_order.update((id(part), part) for part in operands_of("+", collection))
 
 
 @record

@@ -69,12 +69,17 @@ PROPERTY = Scope("property", ghosts=True)
 
 @record
 class Local:
-    """A local binding. `what` describes it in error messages, and only a `var` is assignable."""
+    """A local binding. `what` describes it in error messages, and only a `var` has a `declaration`."""
 
     type: Type
     span: Span
     what: str
-    is_assignable: bool = False
+    declaration: syntax.LocalVariable | None = None
+
+    @property
+    def is_assignable(self) -> bool:
+        """Whether it is a `var`."""
+        return self.declaration is not None
 
 
 @mutable
@@ -168,12 +173,18 @@ class Context:
         return replace(self, scope=replace(self.scope, ghosts=True))
 
     def bind(
-        self, name: syntax.Identifier, a_type: Type, what: str, advice: str = "", *, is_assignable: bool = False
+        self,
+        name: syntax.Identifier,
+        a_type: Type,
+        what: str,
+        advice: str = "",
+        *,
+        declaration: syntax.LocalVariable | None = None,
     ) -> "Context":
         """Return a copy of this context with an additional local name, and report any shadowing with `advice`."""
         if self._shadows(name, advice):
             a_type = Unknown()
-        return replace(self, locals={**self.locals, name.name: Local(a_type, name.span, what, is_assignable)})
+        return replace(self, locals={**self.locals, name.name: Local(a_type, name.span, what, declaration)})
 
     def for_value(self, value: syntax.Expression) -> "Context":
         """Return the context for the right side of an assignment, `let` or `var`."""

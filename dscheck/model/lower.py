@@ -172,6 +172,7 @@ def lower(
         symmetric=checked.symmetric.difference(lowering.asymmetric),
         rings=rings.difference(lowering.asymmetric),
         asymmetric=dict(sorted(lowering.asymmetric.items())),
+        accumulators=frozenset(lowering.accumulators),
         constraint=conjunction(*constraints) if constraints else None,
         expectations=tuple(expectations),
         receipts=tuple(tally_only_deliveries(lowering)),

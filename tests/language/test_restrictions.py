@@ -155,7 +155,7 @@ LOOPS = {
     "for q in others:\n    b = true": True,
     "for q in others:\n    if q in s:\n        b = true": True,
     "for q in others:\n    if q in s:\n        b = true\n    else:\n        b = false": False,
-    "for q in others:\n    if not b:\n        b = true": False,
+    "for q in others:\n    if not b:\n        b = true": True,
     "for q in others:\n    friend = q": False,
     "for q in others:\n    nodes += [q]": False,
     "for q in others:\n    send Go(1) to self": True,

@@ -289,6 +289,8 @@ class IdleDeliveries:
                 return self.implying(inner, not truth)
             case Let(name, value, body) if not self._can_fail(value):
                 return self.implying(self._simplifier.simplify(body, {name: value}), truth)
+            case Conditional(test, then, otherwise):
+                return self._of_cases(test, self.implying(then, truth), self.implying(otherwise, truth))
             case Connective(kind, left, right):
                 short_circuit = ALWAYS if truth == (kind != "and") else ()
                 goes_on = negation(left) if kind == "or" else left

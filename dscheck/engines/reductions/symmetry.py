@@ -17,12 +17,12 @@ from dscheck.engines.relabelling import renamed
 from dscheck.engines.zone_merging import ZoneMerging
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.intervals import max_elements
-from dscheck.model.analysis.read_sets import read_by
-from dscheck.model.analysis.rewriting import rewritten_in
-from dscheck.model.analysis.traversal import effects_in, parts_of
+from dscheck.model.analysis.read_sets import read_by, reads_in, written_by
+from dscheck.model.analysis.rewriting import map_effects, rewritten_in
+from dscheck.model.analysis.traversal import children_of, effects_in, parts_of
 from dscheck.model.domains import Int, List, Vector, clocks_in, iteration_order_depends_on
-from dscheck.model.effects import Choose, Effect, ForEach, Require, Write
-from dscheck.model.expressions import Apply, Bound, Collected, Expression, Let, Literal, Quantified
+from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, LetIn, Require, Write
+from dscheck.model.expressions import Apply, Bound, Collected, Expression, Let, Literal, Quantified, Read
 from dscheck.model.lowering.context import BOOL, negation
 from dscheck.model.physical_time import reading_variable
 from dscheck.model.system import BYZANTINE_CHOICE, Property, System
@@ -227,7 +227,7 @@ def with_strict_failures(system: System, sets: Collection[str]) -> System:
     _refuse_loops_that_hide_failures(system, sets)
     if has_physical_clocks(system):
         system = with_strict_comparisons(system, sets)
-    return _with_strict_quantifiers(system, sets)
+    return _with_strict_quantifiers(_with_strict_accumulations(system, sets), sets)
 
 
 def refuse_order_dependent_failure(system: System, sets: Collection[str], result: Exploration) -> None:
@@ -264,6 +264,8 @@ def _may_block(effect: Effect) -> bool:
 
 
 def _counts_both_ways(system: System, write: Write) -> bool:
+    if system.variable(write.variable).never_overflows:
+        return False
     for part in parts_of(write.value):
         if isinstance(part, Apply) and part.operator in {"+", "-"}:
             for counter, amount in permutations(part.arguments, 2):  # `x = d + x` counts as `x += d` does.
@@ -271,6 +273,57 @@ def _counts_both_ways(system: System, write: Write) -> bool:
                 if may_be_negative and write.variable in read_by(system, counter):
                     return True
     return False
+
+
+def _with_strict_accumulations(system: System, sets: Collection[str]) -> System:
+    """Rewrite loops so that an update such as `ok = ok and e` fails if it would fail in some order of the processes.
+
+    An update evaluates the most in the iteration that comes first. So each iteration also evaluates it, without
+    effect, on the value that the accumulator had before the loop.
+    """
+    if not system.accumulators:
+        return system
+    failures = FailureAnalysis(system.definitions)
+
+    def strict_loop(loop: Effect) -> Effects | None:
+        if not isinstance(loop, ForEach) or not iteration_order_depends_on(loop.over.domain, sets):
+            return None
+        result: Effect = replace(loop, body=map_effects(loop.body, strict_loop))
+        if not failures.effects_can_fail(loop.body):
+            return (result,)
+        reads = {read.variable: read for read in reads_in(*loop.body)}
+        for variable in sorted(system.accumulators & written_by(loop.body) & reads.keys()):
+            start = Bound(f"{variable} before {loop.name}·", reads[variable].domain)
+            result = LetIn(start.name, reads[variable], _with_trials((result,), variable, start))
+        return (result,)
+
+    return replace(
+        system, rules=tuple(replace(rule, body=map_effects(rule.body, strict_loop)) for rule in system.rules)
+    )
+
+
+def _with_trials(effects: Effects, variable: str, start: Bound) -> Effects:
+    """Precede each update of an accumulator by a copy that reads `start` instead, and writes nothing."""
+
+    def without_effect(effect: Effect) -> Effects | None:
+        if isinstance(effect, Write):
+            return (LetIn("trial·", effect.value, ()),)
+        if isinstance(effect, If):
+            return (
+                If(
+                    effect.test, map_effects(effect.then, without_effect), map_effects(effect.otherwise, without_effect)
+                ),
+            )
+        return ()
+
+    def at_start(part: Expression) -> Expression | None:
+        return start if isinstance(part, Read) and part.variable == variable else None
+
+    def with_trial(effect: Effect) -> Effects | None:
+        is_update = isinstance(effect, Write | If) and any(map(at_start, reads_in(*children_of(effect))))
+        return (*rewritten_in(map_effects((effect,), without_effect), at_start), effect) if is_update else None
+
+    return map_effects(effects, with_trial)
 
 
 def _with_strict_quantifiers(system: System, sets: Collection[str]) -> System:

@@ -12,7 +12,9 @@ from dscheck.language.syntax.expressions import (
     Index,
     LocalValue,
     Name,
+    NamedType,
     Node,
+    OptionalType,
     Type,
 )
 
@@ -142,6 +144,11 @@ class LocalVariable(Node):
     name: Identifier
     type: Type | None
     value: Expression
+
+    @property
+    def grows(self) -> bool:
+        """Whether it has no declared range, and so holds whatever it is assigned."""
+        return self.type in (None, NamedType("int"), OptionalType(NamedType("int")))
 
 
 @record

@@ -6,7 +6,7 @@ from functools import cache
 from typing import Any, TypeVar, cast
 
 from dscheck.base.source import Span
-from dscheck.language.syntax.expressions import Expression, Temporal
+from dscheck.language.syntax.expressions import Binary, Expression, Temporal
 from dscheck.language.syntax.statements import Assign, LocalVariable
 
 _Node = TypeVar("_Node")
@@ -48,6 +48,13 @@ def _preorder(node: object) -> Iterator[object]:
 def is_temporal(expression: Expression) -> bool:
     """Return whether an expression contains a temporal operator."""
     return any(isinstance(node, Temporal) for node in _preorder(expression))
+
+
+def operands_of(operator: str, expression: Expression) -> tuple[Expression, ...]:
+    """Return the `a`, `b` and `c` of `a + b + c`, or the expression itself if it has another operator."""
+    if isinstance(expression, Binary) and expression.operator == operator:
+        return *operands_of(operator, expression.left), *operands_of(operator, expression.right)
+    return (expression,)
 
 
 def assigned_outside(statement: object) -> frozenset[str]:

@@ -92,7 +92,8 @@ def _target_type(ctx: Context, node: syntax.Expression) -> Type:
     """Return the type of an assignment target. Its indices count as read, but its variable does not."""
     match node:
         case syntax.Name(name) if name in ctx.locals:
-            ctx.tables.name[id(node)] = LocalMeaning(name)
+            declaration = ctx.locals[name].declaration
+            ctx.tables.name[id(node)] = LocalMeaning(name, grows=declaration is not None and declaration.grows)
             actual = ctx.locals[name].type
         case syntax.Name(name):
             own = ctx.own_variable(name) is not None

@@ -1,9 +1,9 @@
 """Checks that the iterations of a `for` loop over unordered IDs commute.
 
 Symmetry reduction requires such a loop to produce the same state in any order. It does if no iteration reads or
-overwrites what another writes. An iteration may write entries indexed by the loop variable, add to sets and
-counters that the loop does not read, raise a maximum, assign or return a loop-invariant value, and send. The locals
-that outlive an iteration count as variables. Helpers are checked as if they were inlined.
+overwrites what another writes. An iteration may write entries indexed by the loop variable, update an accumulator
+that the loop does not otherwise read (see `accumulations`), assign or return a loop-invariant value, and send. The
+locals that outlive an iteration count as variables. Helpers are checked as if they were inlined.
 """
 
 from collections.abc import Callable, Iterator, Mapping
@@ -24,25 +24,27 @@ from dscheck.language.checked import (
     ValuesMeaning,
     walk_with_callees,
 )
-from dscheck.language.named_fields import has_named
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
+from dscheck.language.typechecking.accumulations import Accumulation, accumulation_of, has_no_range, indices_of
 from dscheck.language.typechecking.type_rules import NO_ORDER, has_order, plain, process_within
-from dscheck.language.types import Int, List, Map, Set, Type, Unknown
+from dscheck.language.types import Difference, Int, List, Map, Set, Time, Type, Unknown
 
 _EFFECTS = syntax.Assign | syntax.Send | syntax.StartTimer | syntax.StopTimer | syntax.EmitEvent
+_PLAIN_WRITES = frozenset({"own", "set", "start", "stop"})
 _MAX_INLINED_CALLS = 1_000  # The lowering rejects a body with fewer calls than this as too long.
 
 
 @record
 class Write:
-    """A write in a loop. `how` is "own" (indexed by the loop variable), "adds", "removes", "min", "max", "set",
-    "start", "stop" or "other".
+    """A write in a loop.
+
+    `how` is "own" (indexed by the loop variable), "set", "start", "stop", "other", or the kind of an `Accumulation`.
     """
 
     how: str
     span: Span
-    value: object = None  # For "set": the result of `Frame.invariant_value`.
+    value: object = None  # The `Frame.invariant_value` of what is "set", or of an accumulator's default.
 
 
 @record
@@ -128,6 +130,7 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
     error = effects.fault or first_conflict(effects, effects.reads)
     conflict = error or first_conflict(effects, effects.tolerated_reads)
     if conflict is None:
+        ctx.tables.accumulators[id(loop)] = _accumulators(effects)
         return
     span, why = conflict
     related = [Label(loop.binder.span, "the iteration order is unspecified")]
@@ -139,7 +142,7 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
         related.append(Label(declared, f"`{process}` is not declared `ordered`"))
         whose = f"`{process}` IDs"
         advice = (
-            f"only write entries indexed by `{name}`, add to sets and counters, or write `x = max(x, …)`; "
+            f"only write entries indexed by `{name}`, add to sets and counters, or keep a `min`, `max`, `and` or `or`; "
             f"otherwise use `choose` or `max(…, key = …)` in a body, or declare `process {process}[…] ordered`"
         )
         note = "unordered process IDs must be interchangeable, which symmetry reduction relies on"
@@ -149,6 +152,11 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
     else:
         note = "only one iteration order is explored, so behaviours of the other orders are not checked"
         ctx.findings.warning("DS0411", message, span, why, related=tuple(related), advice=advice, note=note)
+
+
+def _accumulators(effects: Effects) -> frozenset[str]:
+    """Return the variables that a loop without conflicts accumulates in."""
+    return frozenset(name for name, writes in effects.writes.items() if writes[0].how not in _PLAIN_WRITES)
 
 
 def first_conflict(effects: Effects, reads: set[str]) -> tuple[Span, str] | None:
@@ -169,6 +177,8 @@ def first_conflict(effects: Effects, reads: set[str]) -> tuple[Span, str] | None
             values = {write.value for write in writes}
             if len(values) > 1 or None in values:
                 return writes[-1].span, f"the last iteration decides `{variable}`"
+        elif kinds != {"own"} and len({write.value for write in writes}) > 1:
+            return writes[-1].span, f"the first iteration decides what a missing entry of `{variable}` starts from"
     return None
 
 
@@ -226,6 +236,8 @@ def _collect_statement(node: syntax.Statement, frame: Frame, effects: Effects) -
             effects.fault = effects.fault or (node.span, "the operations would be ordered relative to each other")
         case syntax.CallHelper():
             _collect_helper(node, frame, effects)
+        case syntax.If() if _collect_symmetric_accumulation(node, frame, effects):
+            pass
         case syntax.If(branches, otherwise):
             for condition, block in branches:
                 collect_reads(condition, frame, effects)
@@ -260,10 +272,7 @@ def _collect_assignment(node: syntax.Assign, frame: Frame, effects: Effects) -> 
     if node.root.name in frame.values:  # A local of one iteration.
         collect_reads(node, frame, effects)
         return
-    if accumulated := _accumulation(node, frame):
-        how, operands = accumulated
-        collect_reads(operands, frame, effects)
-        effects.writes.setdefault(node.root.name, []).append(Write(how, node.span))
+    if _collect_symmetric_accumulation(node, frame, effects):
         return
     collect_reads(node.value, frame, effects)
     own_entry = False
@@ -281,6 +290,8 @@ def _collect_assignment(node: syntax.Assign, frame: Frame, effects: Effects) -> 
         return
     changed = plain(frame.tables.type_of.get(id(node.target), Unknown()))
     match node.operator:
+        case "+=" | "-=" if has_no_range(node, frame.tables):
+            written.append(Write("adds", node.span))
         case "+=" if isinstance(changed, Set | Int | Unknown):
             written.append(Write("adds", node.span))
         case "-=" if isinstance(changed, Set | Map | Int | Unknown):
@@ -291,25 +302,39 @@ def _collect_assignment(node: syntax.Assign, frame: Frame, effects: Effects) -> 
             written.append(Write("other", node.span))
 
 
-def _accumulation(node: syntax.Assign, frame: Frame) -> tuple[str, tuple[syntax.Expression, ...]] | None:
-    """Return the kind of write and the other operands, for `x = max(x, e)`, `x = min(x, e)` or `x = x + e`."""
-    target = node.target
-    if node.operator != "=" or not isinstance(target, syntax.Name):
-        return None
-    is_commutative = isinstance(plain(frame.tables.type_of.get(id(target), Unknown())), Set | Int)
-    how: str
-    match node.value, frame.tables.call.get(id(node.value)):
-        case syntax.Call(_, operands), BuiltinMeaning("min" | "max" as how) if len(operands) > 1:
-            if has_named(operands):
-                return None
-        case syntax.Binary("+", left, right), _ if is_commutative:
-            how, operands = "adds", (left, right)
-        case _:
-            return None
-    if target not in operands:
-        return None
-    position = operands.index(target)
-    return how, operands[:position] + operands[position + 1 :]
+def _collect_symmetric_accumulation(node: syntax.Assign | syntax.If, frame: Frame, effects: Effects) -> bool:
+    """Collect an accumulation if symmetry reduction can find its failures in every order. Return whether it did."""
+    found = accumulation_of(node, frame.tables)
+    if found is None or found.assignment.root.name in frame.values:
+        return False
+    if any(map(frame.is_element, indices_of(found.assignment.target)[:1])):
+        return False  # No other iteration sees this entry, whatever is done to it.
+    if found.kind == "*" and not has_no_range(found.assignment, frame.tables):
+        return False  # An early zero would prevent an overflow.
+    if found.is_conditional and _uses_times(node, frame.tables):
+        return False  # A comparison of times constrains the state, so it matters which iterations evaluate one.
+    collect_accumulation(found, frame, effects)
+    return True
+
+
+def collect_accumulation(update: Accumulation, frame: Frame, effects: Effects) -> None:
+    """Add a write that commutes with all others of its kind, and that reads only its operands and its indices."""
+    assignment = update.assignment
+    indices = indices_of(assignment.target)
+    collect_reads((*update.operands, *indices, update.default or ()), frame, effects)
+    default = None if update.default is None else frame.invariant_value(update.default)
+    if indices and frame.is_element(indices[0]):
+        write = Write("own", assignment.span)
+    elif update.default is not None and default is None:
+        write = Write("other", assignment.span)
+    else:
+        write = Write(update.kind, assignment.span, default)
+    effects.writes.setdefault(assignment.root.name, []).append(write)
+
+
+def _uses_times(node: syntax.Node, tables: Tables) -> bool:
+    parts = walk_with_callees(node, tables)
+    return any(isinstance(plain(own.type_of.get(id(part), Unknown())), Time | Difference) for part, own in parts)
 
 
 def _variable_of(node: syntax.Expression) -> syntax.Name | None:

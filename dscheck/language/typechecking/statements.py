@@ -46,7 +46,7 @@ def check_block(ctx: Context, block: syntax.Block) -> None:
             ctx = ctx.bind(statement.name, ctx.tables.type_of[id(statement.value)], "a value named by `let`")
         elif isinstance(statement, syntax.LocalVariable):
             ctx.tables.local_scope[id(statement)] = block[position + 1 :]
-            ctx = ctx.bind(statement.name, ctx.tables.type_of[id(statement)], "a local variable", is_assignable=True)
+            ctx = ctx.bind(statement.name, ctx.tables.type_of[id(statement)], "a local variable", declaration=statement)
 
 
 def _is_ghost_code(ctx: Context, statement: syntax.Statement, allowed: tuple[type, ...]) -> bool:

@@ -44,7 +44,7 @@ def local_binding(
     value = lower_expression(lowering, statement.value, scope)
     if isinstance(statement, syntax.LocalValue):
         return Binding(name, value, value.domain, scope)
-    grows = statement.type in (None, syntax.NamedType("int"), syntax.OptionalType(syntax.NamedType("int")))
+    grows = statement.grows
     if grows or statement.type is None:
         domain = _grown(lowering.domain_of_static(scope.tables.type_of[id(statement)]), value)
     else:

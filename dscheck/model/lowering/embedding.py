@@ -48,7 +48,8 @@ def match_process_sets(lowering: Lowering, spec: CheckedSpec, system: System, sp
             raise lowering.refuse("DS0424", message, span, advice)
         is_ring_in_both = name in system.rings and lowering.checked.processes[name].ring
         is_symmetric = (name in system.symmetric or is_ring_in_both) and "start" not in spec.processes[name].hooks
-        if name in lowering.unordered and not is_symmetric:
+        # Symmetry reduction makes only the loops of the checked spec fail in every order.
+        if name in lowering.unordered and (system.accumulators or not is_symmetric):
             lowering.asymmetric.setdefault(name, span)
 
 

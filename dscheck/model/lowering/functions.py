@@ -11,6 +11,7 @@ from functools import partial
 
 from dscheck.language import syntax, types
 from dscheck.language.syntax.traversal import assigned_outside, walk
+from dscheck.language.typechecking.accumulations import accumulation_of
 from dscheck.model import domains
 from dscheck.model.analysis.failures import can_fail
 from dscheck.model.analysis.intervals import as_interval, join
@@ -31,7 +32,7 @@ from dscheck.model.expressions import (
     tuple_of,
 )
 from dscheck.model.lowering.assignments import local_binding
-from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, negation
+from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, disjunction, negation
 from dscheck.model.lowering.expressions import lower_expression, lower_iterated
 from dscheck.model.lowering.failure_conditions import as_list, compare, item_at, length
 from dscheck.model.lowering.locals import most_elements
@@ -181,11 +182,18 @@ class _Function:
             # Whether a running total overflows depends on the iterations that come before it.
             lowering.asymmetric.update({name: lowering.asymmetric.get(name, loop.binder.span) for name in processes})
             return unrolled
-        if frame.may_return:
-            # A quantifier stops where the loop does, and the reduction makes it fail if it fails in some order.
-            returns = Quantified("exists", member.name, over, fields_of(iteration)[0], BOOL)
+        deciding = _conditional_accumulators(loop, frame)
+        if frame.may_return or deciding:
+            # Until an iteration returns or changes one of these locals, the loop evaluates what it would evaluate
+            # first. A quantifier stops there, and the reduction makes it fail if it fails in some order.
+            after = frame.named("frame after", iteration.domain)
+            stops = fields_of(after)[0] if frame.may_return else FALSE
+            for name, old, new in zip(frame.names, fields_of(before)[2:], fields_of(after)[2:], strict=True):
+                if name in deciding:
+                    stops = disjunction(stops, Apply("!=", (old, new), BOOL))
+            first = Quantified("exists", member.name, over, _let(after.name, iteration, stops), BOOL)
             return _let(
-                frame.named("returns", BOOL).name, _let(before.name, frame.going_on(frame.scope), returns), unrolled
+                frame.named("stops", BOOL).name, _let(before.name, frame.going_on(frame.scope), first), unrolled
             )
         assert isinstance(unrolled.value, Collected)
         label = Failure("absent", "the order of this loop decides which failure comes first", loop.binder.span)
@@ -243,5 +251,21 @@ def _checked_amounts(iteration: Expression) -> Iterator[Int]:
     """Yield the interval of the operands of each sum or difference that has a range check."""
     for part in parts_of(iteration):
         match part:
-            case Narrow(Apply("+" | "-", operands)):
-                yield from (as_interval(operand.domain) for operand in operands)
+            case Narrow(Apply("+" | "-") as total):
+                yield from (as_interval(term.domain) for term in _terms(total))
+
+
+def _terms(total: Expression) -> Iterator[Expression]:
+    """Yield the operands of a sum or difference, and those of the sums among them."""
+    if isinstance(total, Apply) and total.operator in {"+", "-"}:
+        for operand in total.arguments:
+            yield operand
+            yield from _terms(operand)
+
+
+def _conditional_accumulators(loop: syntax.For, frame: _Frame) -> set[str]:
+    """Return the locals whose value decides what an iteration evaluates, as `ok` does in `ok = ok and e`."""
+    statements = (node for node in walk(loop) if isinstance(node, syntax.If | syntax.Assign))
+    updates = (accumulation_of(statement, frame.scope.tables) for statement in statements)
+    names = {update.assignment.root.name for update in updates if update and update.is_conditional}
+    return names & frame.scope.tables.accumulators.get(id(loop), frozenset())

@@ -3,6 +3,7 @@
 A local that is assigned only in its own block is bound again by each assignment. One that a branch or a loop assigns
 needs a *cell*: a hidden variable of the process, which the end of the block makes blank again. A cell is therefore
 blank in every state, and adds none. Engines and analyses treat it like any variable that a step writes twice.
+Unless a loop assigns the local, `cell_elimination` usually removes the cell again.
 """
 
 from dataclasses import replace
@@ -52,6 +53,7 @@ def cell_for(
             "local",
             span=local.span,
             hidden=True,
+            never_overflows=local.grows and isinstance(stored, domains.Int),
         ),
     )
     lowering.variables[variable.name] = variable

@@ -10,10 +10,11 @@ from functools import partial
 from dscheck.base.source import Span
 from dscheck.language import checked, syntax
 from dscheck.model.analysis.folding import constant_truth
-from dscheck.model.domains import element_of
+from dscheck.model.domains import Domain, element_of
 from dscheck.model.effects import Assert, Choose, Effect, Effects, ForEach, If, LetIn, Require, Write
 from dscheck.model.expressions import Bound, Expression, Failure, Read
 from dscheck.model.lowering.assignments import assigned, local_binding
+from dscheck.model.lowering.cell_elimination import without_cell
 from dscheck.model.lowering.context import FALSE, Lowering
 from dscheck.model.lowering.expressions import inside, lower_expression, lower_iterated
 from dscheck.model.lowering.locals import blank_of, cell_for, cells_in, needs_cell, value_in
@@ -74,12 +75,32 @@ class _Body:
         lowering = self.lowering
         name, value, domain, scope = local_binding(lowering, statement, scope)
         if isinstance(statement, syntax.LocalVariable) and needs_cell(statement, scope):
-            cell, domain = cell_for(lowering, statement, domain, scope)
-            # An assignment in a loop may have a wider interval than the cell, but its value is always within.
-            inner = replace(scope.with_local(name, value_in(cell, domain)), growing=scope.growing - {name})
-            return (_write(cell, value), *self.block(rest, inner), _write(cell, blank_of(cell.domain)))
+            return self.with_cell(statement, value, domain, rest, scope)
         inner, bound = scope.bind_statement(name, domain)
         return (LetIn(bound, value, self.block(rest, inner)),)
+
+    def with_cell(
+        self,
+        local: syntax.LocalVariable,
+        value: Expression,
+        first: Domain,
+        rest: Sequence[_Statement],
+        scope: LoweringScope,
+    ) -> Effects:
+        """Lower a local that a nested block assigns, together with the rest of its block."""
+        variables = self.lowering.variables
+        known = set(variables)
+        name = local.name.name
+        cell, domain = cell_for(self.lowering, local, first, scope)
+        # An assignment in a loop may have a wider interval than the cell, but its value is always within.
+        inner = replace(scope.with_local(name, value_in(cell, domain)), growing=scope.growing - {name})
+        effects = (_write(cell, value), *self.block(rest, inner))
+        plain = without_cell(effects, cell, domain)
+        if plain is None:
+            return (*effects, _write(cell, blank_of(cell.domain)))
+        if cell.variable not in known:  # Otherwise another copy of this body needs it.
+            del variables[cell.variable]
+        return plain
 
     def with_choice(
         self, statement: _Binding, scope: LoweringScope, lower: Callable[[LoweringScope], Effects]
@@ -209,7 +230,9 @@ class _Body:
                 effects = self.block(body, inner)
                 scope.notes.sends += scope.notes.sends - before  # The loop may run more than once.
                 loop = ForEach(name, over, effects)
-                audit_loop(lowering, loop, binder.span, cells_in(inner))
+                audit_loop(
+                    lowering, loop, binder.span, cells_in(inner), scope.tables.accumulators.get(id(statement), ())
+                )
                 return (loop,)
             case syntax.Choose(_, body):
                 return self.choice(statement, body, scope)

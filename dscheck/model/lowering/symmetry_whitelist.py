@@ -18,7 +18,7 @@ from dscheck.language.typechecking.type_rules import breaks_tie, plain
 from dscheck.model.analysis.read_sets import reads_in, writes_in
 from dscheck.model.analysis.traversal import children_of, effects_in, mentions
 from dscheck.model.domains import Bag, element_of, holds_ids, iteration_order_depends_on
-from dscheck.model.effects import Choose, ForEach, LetIn, Write
+from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Write
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read
 from dscheck.model.lowering.context import Lowering
 from dscheck.model.lowering.preconditions import is_indexed_by
@@ -138,10 +138,13 @@ def _ignores_order(node: syntax.Comprehension | syntax.MapComprehension, binder:
     return value_follows_key or node.key == syntax.Name(binder.name.name)
 
 
-def audit_loop(lowering: Lowering, loop: ForEach, span: Span, outer_cells: Collection[str] = ()) -> None:
+def audit_loop(
+    lowering: Lowering, loop: ForEach, span: Span, outer_cells: Collection[str] = (), accumulators: Collection[str] = ()
+) -> None:
     """Disable symmetry for the process sets that determine the order of a loop, unless its iterations commute.
 
     `outer_cells` are those of the locals that are declared before the loop. Any other belongs to one iteration.
+    `accumulators` are the names in the spec whose updates the type checker has recognised as commuting.
     """
     processes = [name for name in lowering.unordered if iteration_order_depends_on(loop.over.domain, {name})]
     # A send may spend the loss budget, but every choice of the lost messages is explored.
@@ -150,9 +153,27 @@ def audit_loop(lowering: Lowering, loop: ForEach, span: Span, outer_cells: Colle
     # An unordered channel holds the same messages in any order, and is too small for them in all orders or in none.
     bags = {name for name in written if isinstance(lowering.variables[name].domain, Bag)}
     checked = written - private - (set() if lowering.configuration.full == "drop" else bags)
-    if processes and not all(_accesses_commute(loop, variable, private) for variable in checked):
-        for process in processes:
-            lowering.asymmetric.setdefault(process, span)
+    if not processes:
+        return
+    for variable in checked:
+        if _accesses_commute(loop, variable, private):
+            continue
+        written_name = variable.rpartition(".")[2].partition("·")[0]
+        if written_name in accumulators and _is_read_only_by_updates(loop.body, variable):
+            lowering.accumulators.add(variable)
+        else:
+            lowering.asymmetric.update({name: lowering.asymmetric.get(name, span) for name in processes})
+
+
+def _is_read_only_by_updates(body: Effects, variable: str) -> bool:
+    """Return whether only the writes of a variable read it, and the tests that guard nothing but such a write."""
+    for effect in effects_in(body):
+        match effect:
+            case Write(written) | If(_, (Write(written),), ()) if written == variable:
+                pass
+            case _ if any(read.variable == variable for read in reads_in(*children_of(effect))):
+                return False
+    return True
 
 
 class _Update(NamedTuple):

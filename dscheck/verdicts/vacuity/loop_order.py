@@ -3,7 +3,7 @@
 It extends the rules for loops over process IDs in `language.typechecking.commuting`. Those must stay within what
 symmetry reduction can verify. A warning has no such limit, so these iterations commute too:
 
-    best = max(best, cost(s))           an accumulator, also written as `if cost(s) > best: best = cost(s)`
+    odds = odds * weight(s)             any accumulation, also one that may overflow in only some orders
     seen[r.key] = true                  the same value, in whichever entry
     if s == wanted: last = s            at most one iteration runs this
     send Run(s) to Worker               unless the network of the check keeps the order
@@ -13,16 +13,22 @@ from dataclasses import replace
 
 from dscheck.language import syntax, types
 from dscheck.language.checked import CheckedSpec, OwnVariableMeaning, SharedVariableMeaning, Tables, walk_with_callees
-from dscheck.language.named_fields import has_named
-from dscheck.language.syntax.traversal import assigned_outside, walk
-from dscheck.language.typechecking.commuting import Effects, Frame, Write, collect_block, collect_reads, first_conflict
+from dscheck.language.syntax.traversal import assigned_outside, operands_of, walk
+from dscheck.language.typechecking.accumulations import Accumulation, accumulation_of, indices_of
+from dscheck.language.typechecking.commuting import (
+    Effects,
+    Frame,
+    Write,
+    collect_accumulation,
+    collect_block,
+    collect_reads,
+    first_conflict,
+)
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.model.constants import NotConstantError, evaluate_constant
 from dscheck.model.settings import Configuration
 
 _SENT = "messages to "  # Followed by a process set, this is the pseudo-variable that a `send` writes.
-_EXTREMES = {">": "max", ">=": "max", "<": "min", "<=": "min"}
-_OPPOSITES = {"max": "min", "min": "max"}
 _CHANGES = {"+": "adds", "-": "removes"}
 _Declaration = syntax.Constant | syntax.Variable | syntax.Parameter | syntax.LocalValue | syntax.LocalVariable
 
@@ -56,7 +62,7 @@ def _unsteady_total(checked: CheckedSpec, loop: syntax.For, tables: Tables) -> s
         if not isinstance(node, syntax.Assign):
             continue
         is_state = isinstance(own_tables.name.get(id(node.root)), OwnVariableMeaning | SharedVariableMeaning)
-        is_own_entry = syntax.Name(loop.binder.name.name) in _path(node.target)[1]
+        is_own_entry = syntax.Name(loop.binder.name.name) in indices_of(node.target)
         if not is_state or is_own_entry or not _is_a(types.Int, node.value, own_tables):
             continue
         parts = (pair for term in _terms(node) for pair in walk_with_callees(term, own_tables))
@@ -70,7 +76,7 @@ def _terms(node: syntax.Assign) -> tuple[syntax.Expression, ...]:
     if node.operator != "=":
         return (node.value,)
     if isinstance(node.value, syntax.Binary) and node.value.operator in _CHANGES:
-        operands = _operands(node.value, node.value.operator)
+        operands = operands_of(node.value.operator, node.value)
         if node.target in operands:
             return tuple(one for one in operands if one != node.target)
     return ()
@@ -161,9 +167,9 @@ class _Rules:
 
     def _collect_branches(self, node: syntax.If, frame: Frame, effects: Effects) -> None:
         branches = live_branches(node, self._settings)
-        if len(branches) > 1 and (accumulation := _as_accumulation(node, frame.tables)):
-            kind, assignment, operands = accumulation
-            _collect_update(kind, assignment, operands, frame, effects)
+        update = accumulation_of(node, frame.tables)
+        if len(branches) > 1 and update and update.assignment.root.name not in frame.values:
+            collect_accumulation(update, frame, effects)
             return
         for condition, block in branches:
             own = effects
@@ -175,14 +181,7 @@ class _Rules:
 
 
 def _conjuncts(condition: syntax.Expression) -> list[syntax.Expression]:
-    return list(_operands(condition, "and"))
-
-
-def _operands(value: syntax.Expression, operator: str) -> tuple[syntax.Expression, ...]:
-    """Return the `a`, `b` and `c` of `a + b + c`."""
-    if isinstance(value, syntax.Binary) and value.operator == operator:
-        return *_operands(value.left, operator), *_operands(value.right, operator)
-    return (value,)
+    return list(operands_of("and", condition))
 
 
 def _required_element(condition: syntax.Expression, frame: Frame) -> object:
@@ -193,34 +192,6 @@ def _required_element(condition: syntax.Expression, frame: Frame) -> object:
         case syntax.Comparison((left, right), ("==",)) if frame.is_element(right):
             return frame.invariant_value(left)
     return None
-
-
-def _as_accumulation(
-    node: syntax.If, tables: Tables
-) -> tuple[str, syntax.Assign, tuple[syntax.Expression, ...]] | None:
-    """Recognise an `if` such as `if c and e > x: x = e`. Return its kind, its assignment, and what else it reads."""
-    match node:
-        case syntax.If(((condition, (syntax.Assignments((syntax.Assign(_, "=") as assignment,)),)),), None):
-            if any(_is_a(kind, assignment.value, tables) for kind in (types.Set, types.Vector)):
-                return None  # Their order is partial, so the first of two incomparable values stays.
-            tests = _conjuncts(condition)
-            for test in tests:
-                if kind := _accumulated_by(test, assignment):
-                    return kind, assignment, (assignment.value, *(other for other in tests if other is not test))
-    return None
-
-
-def _accumulated_by(test: syntax.Expression, assignment: syntax.Assign) -> str:
-    """Return the operator that `if test: x = e` applies to `x` and `e`, or else an empty string."""
-    target, value = assignment.target, assignment.value
-    match test:
-        case syntax.Comparison(operands, (sign,)) if sign in _EXTREMES and operands == (value, target):
-            return _EXTREMES[sign]
-        case syntax.Comparison(operands, (sign,)) if sign in _EXTREMES and operands == (target, value):
-            return _OPPOSITES[_EXTREMES[sign]]
-        case syntax.Unary("not", flag) if flag == target:
-            return "or"
-    return "and" if test == target else ""
 
 
 def _collect_own_key(node: syntax.Assign, frame: Frame, effects: Effects) -> bool:
@@ -255,31 +226,16 @@ def _collect_accumulation(node: syntax.Assign, frame: Frame, effects: Effects) -
     """Collect `x = x op e`, if the order of such updates does not matter."""
     if _collect_own_key(node, frame, effects):
         return True
-    changed = plain(frame.tables.type_of.get(id(node.value), types.Unknown()))
-    kind: str
-    match node.operator, node.value:
-        case "=", syntax.Call(syntax.Identifier("min" | "max" as kind), operands) if len(operands) > 1:
-            if has_named(operands):  # Of two values with equal keys, the first stays.
-                return False
-        case "=", syntax.Binary("and" | "or" | "*" | "&" as kind):
-            operands = _operands(node.value, kind)
-        case "=", syntax.Binary("+") if isinstance(changed, types.Int | types.Set):
-            kind, operands = "adds", _operands(node.value, "+")
-        case "=", syntax.Binary("-", left, right) if right != node.target:
-            kind, operands = "removes", (left, right)
-        case _:
-            return False
-    if operands.count(node.target) != 1:
-        return False
-    _collect_update(kind, node, tuple(one for one in operands if one != node.target), frame, effects)
-    return True
+    if update := accumulation_of(node, frame.tables):
+        collect_accumulation(update, frame, effects)
+    return update is not None
 
 
 def _collect_entry(node: syntax.Assign, frame: Frame, effects: Effects) -> bool:
     """Collect an assignment to an entry that belongs to the iteration, or of a value that no iteration changes."""
     changed = plain(frame.tables.type_of.get(id(node.target), types.Unknown()))
     value = frame.invariant_value(node.value)
-    _, indices = _path(node.target)
+    indices = indices_of(node.target)
     if node.operator == "+=" and isinstance(changed, types.List) and value is not None:
         kind = f"appends {value}"
     elif node.operator == "=" and any(map(frame.is_element, indices[1:])):
@@ -288,27 +244,5 @@ def _collect_entry(node: syntax.Assign, frame: Frame, effects: Effects) -> bool:
         kind = f"stores {value}"
     else:
         return False
-    _collect_update(kind, node, (node.value,), frame, effects)
+    collect_accumulation(Accumulation(kind, node, (node.value,)), frame, effects)
     return True
-
-
-def _collect_update(
-    kind: str, node: syntax.Assign, operands: tuple[syntax.Expression, ...], frame: Frame, effects: Effects
-) -> None:
-    """Collect a write that commutes with all others of its `kind`, and that reads only `operands` and its indices."""
-    variable, indices = _path(node.target)
-    collect_reads((*operands, *indices), frame, effects)
-    if indices and frame.is_element(indices[0]):
-        kind = "own"
-    effects.writes.setdefault(variable, []).append(Write(kind, node.span))
-
-
-def _path(target: syntax.Expression) -> tuple[str, list[syntax.Expression]]:
-    """Return the variable of an assignment's target, and its indices from left to right."""
-    indices = []
-    while isinstance(target, syntax.Index | syntax.Attribute):
-        if isinstance(target, syntax.Index):
-            indices.append(target.index)
-        target = target.base
-    assert isinstance(target, syntax.Name), "the type checker lets only variables be assigned"
-    return target.name, indices[::-1]

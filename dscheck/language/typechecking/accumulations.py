@@ -1,0 +1,194 @@
+"""Recognises the statements that fold a value into a variable with a commutative and associative operator.
+
+Such a statement reads the variable that it writes, so a comparison of read and write sets would find a conflict
+between any two iterations of a loop. Yet each of these leaves the same value in any order:
+
+    total = total + e                   also `-`, `*` and `&`
+    ok = ok and e                       also `or`, and `if not found and e: found = true`
+    best = max(best, e)                 also `if e > best: best = e`, and `best = e if e > best else best`
+    tally[k] = get(tally, k, 0) + 1     any of them for an entry, with or without a default
+
+The caller must check that the other operands do not read the variable, and that all its writes are of one kind.
+"""
+
+from dscheck.base.record import record
+from dscheck.language import syntax, types
+from dscheck.language.checked import BuiltinMeaning, LocalMeaning, Tables
+from dscheck.language.named_fields import has_named
+from dscheck.language.syntax.traversal import operands_of
+from dscheck.language.typechecking.type_rules import plain
+
+_EXTREMES = {">": "max", ">=": "max", "<": "min", "<=": "min"}
+_OPPOSITES = {"max": "min", "min": "max"}
+_NONE = syntax.Name("none")
+
+_Operands = tuple[syntax.Expression, ...]
+
+
+@record
+class Accumulation:
+    """One update of an accumulator.
+
+    Attributes:
+        kind: "adds", "removes", "min", "max", "and", "or", "*" or "&", or "first or min" and "first or max" for an
+            accumulator that begins as `none`. Updates of one kind commute.
+        assignment: The assignment, whose target is the accumulator.
+        operands: What the statement evaluates, besides the accumulator and its indices.
+        default: The value that a missing entry starts from, if the accumulator is read with `get`.
+        is_guarded: Whether it is assigned only under a condition.
+    """
+
+    kind: str
+    assignment: syntax.Assign
+    operands: _Operands
+    default: syntax.Expression | None = None
+    is_guarded: bool = False
+
+    @property
+    def is_conditional(self) -> bool:
+        """Whether the accumulator decides what else is evaluated, and thus what can fail."""
+        return self.is_guarded or self.default is not None or self.kind in {"and", "or"}
+
+
+def accumulation_of(node: syntax.Node, tables: Tables) -> Accumulation | None:
+    """Return the update that an `if` or an assignment with `=` makes, if it has one of the known forms."""
+    match node:
+        case syntax.If(((condition, (syntax.Assignments((syntax.Assign(_, "=") as assignment,)),)),), None):
+            return _conditional(assignment, condition, assignment.value, tables)
+        case syntax.Assign(_, "=", syntax.IfElse(then, condition, otherwise)):
+            if _is_accumulator(otherwise, node, tables) and _default_of(otherwise) is None:
+                return _conditional(node, condition, then, tables)
+            if _is_accumulator(then, node, tables) and _default_of(then) is None:
+                return _conditional(node, _negated(condition), otherwise, tables)
+        case syntax.Assign(_, "="):
+            return _with_operator(node, tables)
+    return None
+
+
+def has_no_range(assignment: syntax.Assign, tables: Tables) -> bool:
+    """Return whether the target is an integer in a local that grows, so that no intermediate value can overflow."""
+    meaning = tables.name.get(id(assignment.root))
+    is_field = any(isinstance(part, syntax.Attribute) for part in _steps_to(assignment.target))
+    is_integer = _type_of(assignment.target, tables) == types.Int()
+    return isinstance(meaning, LocalMeaning) and meaning.grows and is_integer and not is_field
+
+
+def indices_of(target: syntax.Expression) -> list[syntax.Expression]:
+    """Return the indices in the target of an assignment, from left to right."""
+    return [step.index for step in _steps_to(target) if isinstance(step, syntax.Index)]
+
+
+def _steps_to(target: syntax.Expression) -> list[syntax.Index | syntax.Attribute]:
+    steps: list[syntax.Index | syntax.Attribute] = []
+    while isinstance(target, syntax.Index | syntax.Attribute):
+        steps.insert(0, target)
+        target = target.base
+    return steps
+
+
+def _with_operator(node: syntax.Assign, tables: Tables) -> Accumulation | None:
+    """Recognise `x = x op e`."""
+    changed = _type_of(node.value, tables)
+    kind: str
+    match node.value, tables.call.get(id(node.value)):
+        case syntax.Call(_, operands), BuiltinMeaning("min" | "max" as kind) if len(operands) > 1:
+            if has_named(operands):  # Of two values with equal keys, the first stays.
+                return None
+        case syntax.Binary("and" | "or" | "*" | "&" as kind), _:
+            operands = operands_of(kind, node.value)
+        case syntax.Binary("+" | "-"), _ if has_no_range(node, tables):
+            added, subtracted = _signed_terms(node.value)
+            return _among(added, "adds", node, tables, others=subtracted)
+        case syntax.Binary("+"), _ if isinstance(changed, types.Int | types.Set):
+            kind, operands = "adds", operands_of("+", node.value)
+        case syntax.Binary("-", left, right), _ if isinstance(changed, types.Int | types.Set | types.Map):
+            return _among((left,), "removes", node, tables, others=(right,))
+        case _:
+            return None
+    return _among(operands, kind, node, tables)
+
+
+def _signed_terms(total: syntax.Expression) -> tuple[_Operands, _Operands]:
+    """Return what a sum such as `a - b + c` adds, and what it subtracts."""
+    if not isinstance(total, syntax.Binary) or total.operator not in {"+", "-"}:
+        return (total,), ()
+    added, subtracted = _signed_terms(total.left)
+    if total.operator == "+":
+        return (*added, total.right), subtracted
+    return added, (*subtracted, total.right)
+
+
+def _among(
+    candidates: _Operands, kind: str, node: syntax.Assign, tables: Tables, others: _Operands = ()
+) -> Accumulation | None:
+    """Return the update if one of the candidates is the accumulator. A second one remains among the operands."""
+    current = next((one for one in candidates if _is_accumulator(one, node, tables)), None)
+    if current is None:
+        return None
+    operands = tuple(one for one in (*candidates, *others) if one is not current)
+    return Accumulation(kind, node, operands, _default_of(current))
+
+
+def _conditional(
+    node: syntax.Assign, condition: syntax.Expression, value: syntax.Expression, tables: Tables
+) -> Accumulation | None:
+    """Recognise an assignment of `value` that takes place only under a condition, such as `c and e > x`."""
+    if isinstance(_type_of(value, tables), types.Set | types.Empty | types.Vector):
+        return None  # Their order is partial, so the first of two incomparable values stays.
+    tests = operands_of("and", condition)
+    for test in tests:
+        if found := _tested_accumulator(test, node, value, tables):
+            kind, current = found
+            operands = (value, *(other for other in tests if other is not test))
+            return Accumulation(kind, node, operands, _default_of(current), is_guarded=True)
+    return None
+
+
+def _tested_accumulator(
+    test: syntax.Expression, node: syntax.Assign, value: syntax.Expression, tables: Tables
+) -> tuple[str, syntax.Expression] | None:
+    """Return the operator that `if test: x = value` applies, and the part of the test that reads `x`."""
+    match test:
+        case syntax.Comparison((left, right), (sign,)) if sign in _EXTREMES:
+            if left == value and _is_accumulator(right, node, tables):
+                return _EXTREMES[sign], right
+            if right == value and _is_accumulator(left, node, tables):
+                return _OPPOSITES[_EXTREMES[sign]], left
+        case syntax.Binary("or", syntax.Comparison(operands, ("==",)), syntax.Comparison() as comparison):
+            # With `x == none or e > x`, an `e` that is `none` would be stored only if it came first.
+            may_be_none = any(_is_optional(part, tables) for part in comparison.operands if part == value)
+            if operands == (node.target, _NONE) and not may_be_none:
+                found = _tested_accumulator(comparison, node, value, tables)
+                return found and (f"first or {found[0]}", found[1])
+        case syntax.Unary("not", flag) if _is_accumulator(flag, node, tables):
+            return "or", flag
+        case _ if _is_accumulator(test, node, tables):
+            return "and", test
+    return None
+
+
+def _negated(condition: syntax.Expression) -> syntax.Expression:
+    match condition:
+        case syntax.Comparison(operands, ("<" | "<=" | ">" | ">=" as sign,)):
+            return syntax.Comparison(operands, ({"<": ">=", "<=": ">", ">": "<=", ">=": "<"}[sign],))
+    return syntax.Unary("not", condition)
+
+
+def _is_accumulator(part: syntax.Expression, node: syntax.Assign, tables: Tables) -> bool:
+    """Return whether an expression is the target of the assignment, or `get(m, k, d)` for the target `m[k]`."""
+    match part, node.target:
+        case syntax.Call(_, (mapping, key, _)), syntax.Index(base, index):
+            return tables.call.get(id(part)) == BuiltinMeaning("get") and (mapping, key) == (base, index)
+    return part == node.target
+
+
+def _default_of(accumulator: syntax.Expression) -> syntax.Expression | None:
+    return accumulator.arguments[2] if isinstance(accumulator, syntax.Call) else None
+
+
+def _is_optional(node: syntax.Expression, tables: Tables) -> bool:
+    return id(node) in tables.unwrap or isinstance(tables.type_of.get(id(node)), types.Optional | types.Nothing)
+
+
+def _type_of(node: syntax.Expression, tables: Tables) -> types.Type:
+    return plain(tables.type_of.get(id(node), types.Unknown()))
