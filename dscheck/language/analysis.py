@@ -11,7 +11,7 @@ from dscheck.language.assumptions import check_assumptions
 from dscheck.language.bodies import check_bodies, check_properties, check_uncalled
 from dscheck.language.certificates import check_certificates
 from dscheck.language.checked import CheckedSpec, Tables
-from dscheck.language.compound_constants import compound_constants, with_constants_as_functions
+from dscheck.language.compound_constants import compound_constants, with_constants_as_functions, with_known_lengths
 from dscheck.language.configuration import check_checks, check_options, check_scenarios
 from dscheck.language.decimals import decimal_constants, with_scaled_products
 from dscheck.language.declarations import collect
@@ -95,10 +95,12 @@ def analyse(
     if is_rule_file(source.text):
         collect(spec, findings)
         raise SpecError(source, tuple(error for error in findings.errors() if error.code == "DS0790")[:1])
+    spec, measured_lists = with_known_lengths(spec)
     scratch = _context(source, spec, Findings())
     spec = with_constants_as_functions(spec, compound_constants(scratch, decimals))
     declared = _context(source, spec, findings)
     declared.types.records.update(scratch.types.records)  # A number may be computed from the fields of a record.
+    declared.usage.called.update(("", name) for name in measured_lists)
     symbols = declared.declarations
     symbols.tie_breaker = tie_breaker
     constants = type_constants(declared, decimals)

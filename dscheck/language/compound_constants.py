@@ -34,6 +34,35 @@ def compound_constants(scratch: Context, decimals: set[str]) -> set[str]:
     return found
 
 
+def with_known_lengths(spec: syntax.Spec) -> tuple[syntax.Spec, set[str]]:
+    """Replace `len(L)` by its value in types and in the sizes of process sets, if the constant `L` lists its items.
+
+    These are needed before any collection is evaluated. Also return the names of the lists that were measured.
+    """
+    constants = (node for node in spec.declarations if isinstance(node, syntax.Constant))
+    lengths = {one.name.name: len(one.value.items) for one in constants if isinstance(one.value, syntax.ListOf)}
+    is_redefined = any(isinstance(node, syntax.Function) and node.name.name == "len" for node in spec.declarations)
+    measured: set[str] = set()
+
+    def as_number(node: object) -> object | None:
+        match node:
+            case syntax.Call(syntax.Identifier("len"), (syntax.Name(name),)) if name in lengths:
+                measured.add(name)
+                return syntax.Number(lengths[name], span=node.span)
+        return None
+
+    def convert(node: object) -> object | None:
+        if isinstance(node, syntax.RangeType | syntax.ListType):
+            return substituted(node, as_number)
+        if isinstance(node, syntax.Process):
+            return replace(node, size=substituted(node.size, as_number), members=substituted(node.members, convert))
+        return None
+
+    if not lengths or is_redefined:
+        return spec, measured
+    return substituted(spec, convert), measured
+
+
 def with_constants_as_functions(spec: syntax.Spec, names: set[str]) -> syntax.Spec:
     """Replace the declarations and the uses of the given constants."""
 

@@ -153,6 +153,8 @@ def _check_allowed_here(ctx: Context, node: syntax.Call, builtin: Builtin) -> bo
 def _of_collection(ctx: Context, node: syntax.Call) -> Type:
     """The type of `len(s)`, `sum(s)` and `tail(l)`."""
     (collection,) = node.arguments
+    if node.function.name != "tail":
+        ctx.tables.discard_order(collection)
     actual = infer_unwrapped(ctx, collection)
     element = element_of(actual)
     text = ctx.text(collection)
@@ -178,6 +180,8 @@ def _of_collection(ctx: Context, node: syntax.Call) -> Type:
 def _infer_min_max(ctx: Context, node: syntax.Call) -> Type:
     name = node.function.name
     first = node.arguments[0]
+    if len(node.arguments) == 1:
+        ctx.tables.discard_order(first)
     actual = infer_unwrapped(ctx, first)
     if len(node.arguments) == 1:
         element = element_of(actual) if isinstance(actual, Set | List | Map | Unknown) else None

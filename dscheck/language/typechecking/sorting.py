@@ -179,7 +179,10 @@ class _Expansion:
     def is_valid(self) -> bool:
         """Type the collection and the key. Return whether the keys have a total order, and report an error if not."""
         ctx = self._ctx
-        ctx.tables.in_any_order[id(self._source)] = self._source
+        if self._key is None:
+            ctx.tables.discard_order(self._source)
+        else:  # Of equal keys, the one in the earlier part of a concatenation would come first.
+            ctx.tables.in_any_order[id(self._source)] = self._source
         element = check_iterable(ctx, self._source)
         if self._call.function.name == "sorted":
             refuse_counting_values(ctx, self._source)

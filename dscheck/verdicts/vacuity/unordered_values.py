@@ -12,7 +12,7 @@ from pathlib import PurePath
 from dscheck.language import syntax, types
 from dscheck.language.checked import BuiltinMeaning, CheckedSpec, Expansion, RecordMeaning, Tables
 from dscheck.language.named_fields import has_named
-from dscheck.language.syntax.traversal import children, walk
+from dscheck.language.syntax.traversal import children, operands_of, walk
 from dscheck.language.typechecking.type_rules import element_of, has_order, plain, process_within
 from dscheck.model.settings import Configuration, referenced_configuration
 from dscheck.results.verdict import Caution
@@ -172,7 +172,11 @@ def _used_without_order(node: object, tables: Tables) -> tuple[syntax.Expression
     match node:
         case syntax.Call(_, arguments):
             called = tables.call.get(id(node))
-            return arguments[:1] if isinstance(called, BuiltinMeaning) and called.name in _IGNORE_ORDER else ()
+            if not isinstance(called, BuiltinMeaning) or called.name not in _IGNORE_ORDER:
+                return ()
+            return tuple(
+                part for part in (arguments[0], *operands_of("+", arguments[0])) if id(part) in tables.in_any_order
+            )
         case syntax.Binary("in" | "not in", _, collection):
             return (collection,)
         case syntax.Comparison((operand, syntax.ListOf(())), _):

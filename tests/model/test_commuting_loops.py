@@ -1,0 +1,254 @@
+"""Loops over unordered IDs that accumulate, lists whose order is discarded, and locals without a cell."""
+
+from textwrap import indent
+
+import pytest
+
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.options import Limits
+from dscheck.engines.strategy import explore_system
+from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.generators.loops import loop_spec, random_body_with_locals, random_loop, results_in_python
+from tests.support.oracles.agreement import agrees_with_oracle, system_of
+
+
+def violated(system, reduce="none"):
+    return set(explore_system(system, "reference", Limits(max_states=5000), reduce=reduce).violations)
+
+
+def system_or_code(text):
+    try:
+        return system_of(text)
+    except SpecError as error:
+        return error.diagnostics[0].code
+
+
+def compare_with_python(body, values, *, in_function):
+    """Return the system of an accepted loop, which must behave as in Python in every order. Otherwise return None."""
+    results = results_in_python(body, values)
+    finished = set(results) - {None}
+    text = loop_spec(body, values, min(finished, default=None), in_function=in_function)
+    system = system_or_code(text)
+    if system == "DS0411":
+        return None
+    assert not isinstance(system, str), f"{system}\n{text}"
+    assert len(finished) <= 1, text
+    failures = violated(system)
+    assert "assertion" not in failures, text
+    assert bool(failures) == (None in results), text
+    assert violated(system, "symmetry") == failures, text
+    return system
+
+
+ACCEPTED = [
+    "if x[q] > a:\n    a = x[q]",
+    "if b >= x[q] and x[q] > 0:\n    b = x[q]",
+    "a = a if a > x[q] else x[q]",
+    "if best == none or x[q] < best:\n    best = x[q]",
+    "ok = ok and x[q] > 0",
+    "if not found and x[q] == 2:\n    found = true",
+    "tally[x[q] % 2] = get(tally, x[q] % 2, 0) + 1",
+    "if x[q] > 0:\n    a += 2\nelse:\n    a -= 3",
+    "a = a + x[q] - 1",
+]
+REFUSED = [
+    "if x[q] != a:\n    a = x[q]",
+    "if x[q] > a:\n    a = 1",
+    "if x[q] > a:\n    a = x[q]\n    b = x[q] % 2",
+    "if x[q] > a and a < 2:\n    a = x[q]",
+    "if x[q] > a:\n    a = x[q]\nif x[q] < a:\n    a = x[q]",
+    "a = x[q] - a",
+    "a = a + a + x[q]",
+    "b = b * x[q]",
+    "b += x[q]\nb -= 1",
+    "ok = ok and x[q] > 0\nok = ok or x[q] == 1",
+    "ok = ok and x[q] > 0\nif ok:\n    a += 1",
+    "tally[1] = get(tally, 1, x[q]) + 1",
+    "tally[x[q]] = get(tally, 1, 0) + 1",
+    "tally[1] = get(tally, 1, 0) + 1\nif x[q] > 0:\n    tally[1] = get(tally, 1, 1) + 1",
+    "if best == none or get_or_none(q) < best:\n    best = get_or_none(q)",
+    "let s = {x[q]}\nif s > seen:\n    seen = s",
+]
+# Each fails for the process whose `x` is 0, but only if that comes early.
+FAILING_IN_SOME_ORDERS = [
+    "ok = ok and 2 // x[q] > 5",
+    "if not found:\n    found = 2 // x[q] >= 0",
+    "if x[q] + 1 > a and 2 // x[q] >= 0:\n    a = x[q] + 1",
+    "tally[1] = get(tally, 1, -1) + x[q]",
+    "b = b + (x[q] - 2) + 0",
+]
+BOTH_PLACES = pytest.mark.parametrize("in_function", [False, True], ids=["step", "function"])
+
+
+@BOTH_PLACES
+@pytest.mark.parametrize("body", ACCEPTED)
+def test_an_accumulation_is_accepted_and_keeps_symmetry(body, in_function):
+    system = compare_with_python(body, [2, 0, 3], in_function=in_function)
+    assert system.symmetric == {"Node"}
+
+
+@pytest.mark.parametrize("body", REFUSED)
+def test_a_loop_that_depends_on_the_order_is_refused(body):
+    text = loop_spec(body, [2, 0, 3], None, in_function=False)
+    text = text.replace("    action fill", "    def get_or_none(p) = x[p] if x[p] > 0 else none\n    action fill")
+    assert system_or_code(text) == "DS0411"
+
+
+@BOTH_PLACES
+@pytest.mark.parametrize("values", [[0, 3], [3, 0]])
+@pytest.mark.parametrize("body", FAILING_IN_SOME_ORDERS)
+def test_symmetry_hides_no_failure_of_an_accumulation(body, values, in_function):
+    """The reduction keeps one of the two states, which it chooses by the values. Mirroring them gives the other."""
+    assert len(set(results_in_python(body, values))) == 2
+    if values[0]:
+        body, values = body.replace("x[q]", "(3 - x[q])"), [0, 3]
+    assert compare_with_python(body, values, in_function=in_function)
+
+
+@BOTH_PLACES
+def test_an_accumulation_skips_what_the_oracle_skips(in_function):
+    assert agrees_with_oracle(loop_spec(FAILING_IN_SOME_ORDERS[0], [0, 1], None, in_function=in_function), 100)
+
+
+def test_a_function_whose_total_can_fall_within_a_longer_sum_has_no_symmetry():
+    text = loop_spec("b = b + (x[q] % 2 - 1) + 0", [0, 1], None, in_function=True).replace("0..4", "1..4")
+    assert system_of(text).symmetric == set()
+
+
+@pytest.mark.parametrize(
+    "seeds", [pytest.param(range(40), marks=pytest.mark.second_tier), *slow_blocks(range(500), 100)]
+)
+def test_a_generated_loop_is_refused_or_equals_python_in_every_order(seeds):
+    accepted = [compare_with_python(*random_loop(seed), in_function=seed % 2 == 1) is not None for seed in seeds]
+    assert len(seeds) / 4 < sum(accepted) < len(seeds)
+
+
+def leader(body, top=""):
+    return f"""protocol P
+{top}
+process Node[2]:
+    var idle = true
+process Leader:
+    var x: map[Node, 0..2] = {{q: 1 for q in Node}}
+    var n: 0..9 = 0
+    action raise(q in Node) when x[q] < 2:
+        x[q] += 1
+    action run:
+{indent(body, "        ")}
+final: true
+"""
+
+
+@pytest.mark.parametrize(
+    "claim",
+    [
+        "sorted([x[q] for q in Node] + [0] + [3 for q in Node], reverse = true)[4] == 0",
+        "sum([x[q] for q in Node] + [1]) > len([0] + [x[q] for q in Node]) - 1",
+        "max([x[q] for q in Node] + [0]) > min([x[q] for q in Node if false] + [0], default = 5)",
+    ],
+)
+def test_a_call_that_discards_the_order_takes_a_concatenation(claim):
+    system = system_of(leader(f"assert {claim}"))
+    assert system.symmetric == {"Node"}
+    assert violated(system) == set()
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        "([x[q] for q in Node] + [0])[1]",
+        "tail([x[q] for q in Node] + [0])[0]",
+        "max([x[q] for q in Node] + [0], key = lambda v: 0)",
+        "sorted([x[q] for q in Node] + [0], key = lambda v: 0)[0]",
+        "max([x[q] for q in Node] + [0], [1])[0]",
+    ],
+)
+def test_a_concatenation_whose_order_shows_is_refused(value):
+    assert system_or_code(leader(f"n = {value}")) in {"DS0412", "DS0304"}
+
+
+def test_the_length_of_a_constant_list_can_bound_a_type():
+    text = """protocol P
+const STEPS = [3, 1, 2]
+process Node[len(STEPS) - 1]:
+    var at: 0..len(STEPS) - 1 = 0
+    var done: list[0..3, len(STEPS)] = []
+    action next:
+        done += [STEPS[at]]
+        at += 1
+final: true
+"""
+    system = system_of(text)
+    assert system.processes == {"Node": 2}
+    assert violated(system) == {"range"}
+
+
+ELECTION = """protocol Election
+message Ask(t: 0..3), Vote(t: 0..3)
+process Candidate:
+    var term: 0..3 = 0
+    var votes: set[Voter] = {{}}
+    var leads = false
+    def is_current(t):
+        if leads:
+            return false
+        return t == term
+    action stand when term < 3:
+        term += 1, leads = false, votes = {{}}
+        send Ask(term) to Voter
+    on Vote(t) from v:
+{test}
+            votes += {{v}}
+            leads = len(votes) > 1
+process Voter[2]:
+    var term: 0..3 = 0
+    on Ask(t):
+        if t > term:
+            term = t
+            send Vote(t) to Candidate
+invariant backed: Candidate.leads implies count(v in Voter if v.term >= Candidate.term) > 1
+final: true
+"""
+
+
+@pytest.mark.parametrize(
+    "test",
+    ["if is_current(t):", "var counts = t == term\nif leads:\n    counts = false\nif counts:"],
+    ids=["function", "local"],
+)
+def test_a_function_or_a_flag_costs_no_reduction(test):
+    def states(spelling):
+        system = system_of(ELECTION.format(test=indent(spelling, " " * 8)))
+        return explore_system(system, "reference", Limits(max_states=5000), reduce="dead").statistics.states
+
+    assert states(test) == states("if not leads and t == term:")
+
+
+@pytest.mark.parametrize(
+    ("body", "failures"),
+    [
+        ("n = 0\nvar u = 0\nif n == 0:\n    n = 1\n    u = n\nassert u == 1", set()),
+        ("n = 0\nvar u = 0\nif n == 0:\n    if true:\n        n = 2, u = 1\n    u = n\nassert u == 2", set()),
+        ("var u = 0\nif n == 0:\n    require n > 0\n    u = 1 / n\nn = u", set()),
+        ("var u = 0\nif n == 0:\n    assert n > 0\n    u = 1 / n\nn = u", {"assertion"}),
+        ("var u = 0\nchoose c in {1, 2}:\n    u = c\nassert u == 1", {"assertion"}),
+    ],
+)
+def test_a_local_without_a_cell_is_computed_in_the_order_of_its_statements(body, failures):
+    system = system_of(leader(body))
+    assert not any(variable.role == "local" for variable in system.variables)
+    assert violated(system) == failures
+
+
+def test_a_local_keeps_its_cell_where_copies_would_multiply():
+    body = "var u = 0\n" + "if n < 9:\n    n += 1\n    u = n\n" * 12 + "assert u == 9 or u == 0"
+    system = system_of(leader(body))
+    assert any(variable.role == "local" for variable in system.variables)
+    assert violated(system) == set()
+
+
+@pytest.mark.parametrize(
+    "seeds", [pytest.param(range(25), marks=pytest.mark.second_tier), *slow_blocks(range(300), 100)]
+)
+def test_generated_locals_agree_with_the_oracle(seeds):
+    assert all(agrees_with_oracle(random_body_with_locals(seed), 100) for seed in seeds)
