@@ -16,7 +16,7 @@ from dscheck.model.domains import Set
 from dscheck.model.expressions import Bound, Connective, Expression, Let, Literal, Quantified, Read
 from dscheck.model.layout import layout_of
 from dscheck.model.lowering.antecedents import antecedents_of
-from dscheck.model.lowering.context import BOOL, TRUE, conjunction
+from dscheck.model.lowering.context import BOOL, TRUE, conjunction, disjunction
 from dscheck.model.system import Property, System, Variable
 from dscheck.semantics.step import initial_states
 
@@ -29,7 +29,7 @@ HAS_ELEMENT = "# has an element: "  # Followed by the range of a `forall`, as wr
 
 
 def with_implicit_premises(system: System) -> System:
-    """Add the implicit premises of the invariants and of `final:`."""
+    """Add the implicit premises of invariants, of the goals of liveness properties, and of `final:`."""
     properties = []
     for prop in system.properties:
         premises: tuple[tuple[str, Expression], ...] = ()
@@ -37,6 +37,8 @@ def with_implicit_premises(system: System) -> System:
             premises = _premises_of_final(system, prop)
         elif prop.kind == "invariant" and prop.origin is None and prop.declared is None:
             premises = range_premises(system, prop.condition)
+        elif prop.instances and not (prop.needs_automaton or prop.is_respelled or prop.declared_instances):
+            premises = _premises_of_goals(system, prop)
         properties.append(replace(prop, antecedents=(*prop.antecedents, *premises)) if premises else prop)
     return replace(system, properties=tuple(properties))
 
@@ -61,6 +63,14 @@ def _innermost_range(system: System, formula: Expression) -> tuple[str, Expressi
         case Connective("implies", left, right) if inner := _innermost_range(system, right):
             return inner[0], conjunction(left, inner[1])
     return None
+
+
+def _premises_of_goals(system: System, liveness: Property) -> tuple[tuple[str, Expression], ...]:
+    """Return the premise that the body of the goal is evaluated in some instance."""
+    found = [premise for instance in liveness.instances for premise in range_premises(system, instance.right)]
+    if len(found) < len(liveness.instances):
+        return ()
+    return ((found[0][0], disjunction(*(formula for _, formula in found))),)
 
 
 def _premises_of_final(system: System, final: Property) -> tuple[tuple[str, Expression], ...]:
