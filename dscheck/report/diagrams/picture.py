@@ -184,9 +184,9 @@ def _of_block(file: FileResult, block: BlockResult) -> Iterator[Figure]:
 
 
 def _of_traces(report: TraceReport) -> Iterator[Figure]:
-    # Rejected traces come first, so that drawing the others does not renumber them.
+    # Rejected traces and findings come first, so that drawing the others does not renumber them.
     for trace in sorted(report.traces, key=lambda result: result.outcome is not TraceOutcome.REJECTED):
-        for finding in trace.findings:
+        for finding in sorted(trace.findings, key=lambda one: one.outcome is not TraceOutcome.REJECTED):
             if finding.diagram is not None:
                 shown = finding.events or finding.core
                 place = str(shown[0].place) if shown else ""

@@ -48,7 +48,8 @@ def _column(cells: list[str]) -> list[str]:
 
 def _writer(line: ExcerptLine) -> str:
     is_named_by_file = line.writer == PurePath(line.place.file).stem
-    return f"[{line.writer}] " if line.writer and not is_named_by_file else ""
+    is_named_by_text = line.text.startswith(f"{line.writer} ")
+    return f"[{line.writer}] " if line.writer and not (is_named_by_file or is_named_by_text) else ""
 
 
 def _wrapped(text: str, width: int) -> list[str]:

@@ -122,10 +122,10 @@ def _quoted(
     return replace(finding, events=tuple(map(with_quote, finding.events)), core=tuple(map(with_quote, finding.core)))
 
 
-def logged_times(entries: Mapping[Place, LogEntry]) -> dict[Place, str]:
-    """Return the timestamps as they were logged, without a date that all share."""
+def logged_times(entries: Mapping[Place, LogEntry], core: Collection[Place] = ()) -> dict[Place, str]:
+    """Return the timestamps as they were logged, without a date that all share, or all in the `core`."""
     times = {place: str(entry.time) for place, entry in entries.items() if entry.time is not None}
-    dates = {_DATE.findall(time)[0] for time in times.values()}
+    dates = {_DATE.findall(time)[0] for place, time in times.items() if place in core or not core}
     shared = dates.pop() if len(dates) == 1 else ""
     return {place: time.removeprefix(shared) for place, time in times.items()}
 

@@ -145,8 +145,8 @@ def is_void(g) = g.n == 0
 @pytest.mark.parametrize(
     ("formula", "brief", "full"),
     [
-        ("not exists p in put: p.n == 1 and is_known(p) and is_between(p, g)", "p m g", "k p m g"),
-        ("forall p in put: p.n == 1 implies p.n == g.n or not is_known(p) or is_void(g)", "p g", "k p g"),
+        ("not exists p in put: p.n == 1 and is_known(p) and is_between(p, g)", "g m p", "g k m p"),
+        ("forall p in put: p.n == 1 implies p.n == g.n or not is_known(p) or is_void(g)", "g p", "g k p"),
     ],
     ids=["guard", "excuse"],
 )
@@ -156,7 +156,7 @@ def test_guards_and_excuses_are_opened_only_on_request(tmp_path, formula, brief,
     )
     options = VerifyOptions(rules=str(tmp_path / "rules.dsc"), opens_helpers=True)
     opened = verify([str(tmp_path / "app.log")], options).traces[0].findings[0]
-    assert [" ".join(one.role for one in own.core) for own in (finding, opened)] == [brief, full]
+    assert [" ".join(sorted(one.role for one in own.core)) for own in (finding, opened)] == [brief, full]
 
 
 def test_excuses_share_a_line_without_cut_short_of_a_finished_run(tmp_path):

@@ -74,6 +74,11 @@ def test_built_in_check_has_an_excerpt(tmp_path):
     assert "lease expired" in texts(verified(tmp_path, LOCK, f"{log} ; @5 [2] node 2 leaves", order="total"))
 
 
+def test_times_are_offsets_where_the_core_has_those(tmp_path):
+    log = "@1 [1] node 1 enters ; @2 [server] lease expired ; @3 [2] node 2 enters ; @4 [1] node 1 leaves"
+    assert [line.time for line in excerpt(verified(tmp_path, LOCK, log))] == ["+0 ns", "+1 s", "+2 s", "+3 s"]
+
+
 def test_files_are_merged_by_time(tmp_path):
     rules = VOTED + "rule agree: forall a, b in voted: a.candidate == b.candidate"
     logs = "1.log: @1 node 1 votes for 1, @3 cut off | 2.log: @2 timeout, @4 node 2 votes for 2"
@@ -138,7 +143,9 @@ def test_secret_is_masked(text):
     assert "hunter2" not in masked(text)
 
 
-@pytest.mark.parametrize("text", ["token=17", "has_token=False", "passes the token to 2", "http://db:5432/a", "key=x"])
+@pytest.mark.parametrize(
+    "text", ["token=17", "has_token=False", "passes the token to 2", "http://db:5432/a", "--- PASS: TestA"]
+)
 def test_protocol_value_is_not_masked(text):
     assert masked(text) == text
 

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Collection, Iterable, Sequence
+from math import inf
 
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.timestamps import parse_time
@@ -95,15 +96,17 @@ def _by_time(lines: list[Line], options: VerifyOptions) -> list[Line]:
     latest: dict[str, float] = {}
     times = {}
     for line in lines:
+        time = instant_of(line, options)
+        if time is None and re.fullmatch(r"\d+(?:\.\d+)?", str(line.entry.time)):  # a clock with an unknown unit
+            time = int(float(line.entry.time) * 1e9)
         file = line.place.file
-        latest[file] = times[line] = max(latest.get(file, float("-inf")), _instant(line, options))
+        latest[file] = times[line] = max(latest.get(file, -inf), -inf if time is None else time)
     return sorted(lines, key=times.__getitem__)
 
 
-def _instant(line: Line, options: VerifyOptions) -> float:
+def instant_of(line: Line, options: VerifyOptions) -> int | None:
+    """Return the time of a line in nanoseconds, if it is a date or a Unix time."""
     if line.entry.time is None or has_replay_time(line.place):
-        return float("-inf")
-    text = str(line.entry.time)
-    if timestamp := parse_time(text, options.reading.times):
-        return timestamp.time
-    return float(text) if re.fullmatch(r"\d+(?:\.\d+)?", text) else float("-inf")
+        return None
+    timestamp = parse_time(str(line.entry.time), options.reading.times)
+    return timestamp.time if timestamp else None

@@ -5,7 +5,8 @@ import re
 MASK = "***"
 _QUOTED_OR_WORD = r"""(?:"(?:[^"\\]|\\.)*+"|'[^']*+'|[^\s,;&]++)"""
 _ASSIGNS = r"""\\?["']?\s*+(?:=>|[=:])\s*+"""
-_NAMES = r"pass(?:word|wd|phrase)|pwd|(?<![a-z])pass|secret(?:[_-]?key)?|credentials?"
+# `pass: ` is how test frameworks report a success.
+_NAMES = r"pass(?:word|wd|phrase)|pwd|(?<![a-z])pass(?!: )|secret(?:[_-]?key)?|credentials?"
 _KEYS = r"(?:api|access|private|auth|signing)[_-]?(?:key|token)|(?:refresh|session|id)[_-]?token"
 # The first group of each pattern is kept, and the rest of the match is the secret.
 _SECRETS = tuple(

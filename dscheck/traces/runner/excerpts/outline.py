@@ -11,12 +11,13 @@ from dscheck.traces.events.packed_events import packed, times_of
 from dscheck.traces.finding import OUTLINE, TraceOutcome
 from dscheck.traces.verdict import TraceResult
 
+STARTS = ("recover", "started")  # the built-in action, and the name in the shipped rule files
 _MAX_KINDS = 12  # of the events of one node that are landmarks
 _FEW = 8  # events of a kind that is seldom, such as a crash
 
 
 class OutlinedEvent(NamedTuple):
-    """An event at a line. It `is_start_up` if its node begins with it, and the run with an event of that kind."""
+    """An event at a line. It `is_start_up` if it is the first start of its node, as opposed to a restart."""
 
     node: str
     action: str
@@ -44,8 +45,8 @@ class Outline:
         is_ordered_by_time = len(files) > 1 and events.marks("time").all()
         self._order = times_of(events).copy() if is_ordered_by_time else np.arange(len(events))
         _, firsts = np.unique(self._node, return_index=True)
-        first_action = self._action[np.argmin(self._order)]
-        self._start_ups = set(firsts[self._action[firsts] == first_action].tolist())
+        starts = [code for code, action in self._actions.items() if action in STARTS]
+        self._start_ups = set(firsts[np.isin(self._action[firsts], starts)].tolist())
 
     def events_at(self, file: str, lines: Collection[int]) -> dict[int, OutlinedEvent]:
         """Return an event for each of some lines that has one."""

@@ -1,7 +1,7 @@
 """Gives the first rejections of a report their excerpts."""
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from dscheck.traces.checks import CONFORMANCE
@@ -18,12 +18,13 @@ from dscheck.traces.finding import (
 )
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.readers.go_cache import has_replay_time
-from dscheck.traces.runner.excerpts.lines import Line, ends_of, lines_around
+from dscheck.traces.runner.excerpts.lines import Line, ends_of, instant_of, lines_around
 from dscheck.traces.runner.excerpts.masking import masked
 from dscheck.traces.runner.excerpts.outline import Outline
 from dscheck.traces.runner.excerpts.selection import MAX_LENGTH, Focus, repetitions, selected
 from dscheck.traces.runner.excerpts.writers import assign_writers, mark_faults
 from dscheck.traces.runner.quotations import VALUE, formats_of, logged_times
+from dscheck.traces.time_formatting import format_duration
 from dscheck.traces.verdict import TraceReport, TraceResult
 
 _MAX_FILES = 16
@@ -96,7 +97,8 @@ def _excerpt(
     values = {value for witness in finding.core for value in VALUE.findall(witness.text)}.difference(outline.nodes)
     nodes = list(dict.fromkeys((*(line.writer for line in lines_at(proof) if not line.is_fault), *nodes)))
     focus = Focus(lines_at(core), lines_at(proof), lines_at(landmarks), nodes, values, to_the_end)
-    yield from _described(selected(lines, focus, budget), lines, focus, finding)
+    chosen = selected(lines, focus, budget)
+    yield from _described(chosen, lines, focus, _times(chosen, finding, options))
 
 
 def _proof(finding: TraceFinding) -> list[Place]:
@@ -122,24 +124,37 @@ def _affected_nodes(finding: TraceFinding, outline: Outline) -> list[str]:
 
 
 def _described(
-    chosen: Sequence[Line], lines: Sequence[Line], focus: Focus, finding: TraceFinding
+    chosen: Sequence[Line], lines: Sequence[Line], focus: Focus, times: Mapping[Place, str]
 ) -> Iterator[ExcerptLine]:
-    times = logged_times({line.place: line.entry for line in chosen if not has_replay_time(line.place)})
-    quotes = {witness.place: witness.quote for witness in finding.core}
-    core_has_times = any(place in times and times[place] in quote for place, quote in quotes.items())
     similar = repetitions(lines, set(chosen), focus.core)
     last_lines = {line.writer: line for line in lines if line.label and not line.is_fault}
     for line in chosen:
-        time = times.get(line.place, "")
         yield ExcerptLine(
             line.place,
             _without_middle(masked(line.text)),
-            time if core_has_times else _BELOW_MILLISECONDS.sub("", time),
+            times.get(line.place, ""),
             line.label,
             is_in_core=line in focus.core,
             similar=similar[line],
             is_last=focus.to_the_end and last_lines.get(line.writer) is line,
         )
+
+
+def _times(lines: Sequence[Line], finding: TraceFinding, options: VerifyOptions) -> dict[Place, str]:
+    """Return the times in the form that the core has: as offsets or as they were logged. Otherwise shorten them."""
+    offsets = {witness.place: witness.offset for witness in finding.core if witness.offset}
+    if offsets:
+        instants = {line.place: time for line in lines if (time := instant_of(line, options)) is not None}
+        first = next((witness.place for witness in finding.core if witness.position == 1), None)
+        if first is None or first not in instants:
+            return offsets
+        since = {place: format_duration(time - instants[first], "ns") for place, time in instants.items()}
+        return {place: text if text.startswith("-") else f"+{text}" for place, text in since.items()} | offsets
+    quotes = {witness.place: witness.quote for witness in finding.core}
+    times = logged_times({line.place: line.entry for line in lines if not has_replay_time(line.place)}, quotes)
+    if any(place in times and times[place] in quote for place, quote in quotes.items()):
+        return times
+    return {place: _BELOW_MILLISECONDS.sub("", time) for place, time in times.items()}
 
 
 def _without_middle(text: str) -> str:

@@ -12,13 +12,14 @@ from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER
 from dscheck.traces.reading.detection.writers import FIRST_WORD
 from dscheck.traces.runner.excerpts.lines import Line
+from dscheck.traces.runner.excerpts.outline import STARTS
 
 _WORD = re.compile(r"\w+(?:[.:-]\w+)*")
 _FAULT = re.compile(
     r"(?i)\b(?:kill|crash|restart|reboot|paus|resum|suspend|freez|frozen|thaw|partition|isolat|heal(?!th)"
     r"|(?:dis|re)connect|sig(?:kill|term|stop|cont))"
 )
-_ACTIONS_OF_FAULTS = ("crash", "recover", "down", "started")  # The last two are the names in the shipped rule files.
+_ACTIONS_OF_FAULTS = ("crash", "down", *STARTS)
 _RUNNER = "dscheck"  # labels the lines of `dscheck run`
 _MAX_SEARCHED = 300  # characters of a line
 
