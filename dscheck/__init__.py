@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from dscheck.results.graph import GraphTooLarge
     from dscheck.results.run_as_diagram import diagram_of
     from dscheck.results.spacetime import Diagram
-    from dscheck.results.sweep import SweepCell, SweepReport, SweepRow, SweepTable
+    from dscheck.results.sweep import SweepBoundary, SweepCell, SweepReport, SweepRow, SweepTable
     from dscheck.results.verdict import (
         BlockResult,
         CheckResult,
@@ -92,6 +92,7 @@ __all__ = [
     "SimulationUnknown",
     "SpecError",
     "Statistics",
+    "SweepBoundary",
     "SweepCell",
     "SweepReport",
     "SweepRow",
@@ -133,6 +134,7 @@ _EXPORT_MODULES = {
     "check": "dscheck.api.checks",
     "check_text": "dscheck.api.checks",
     "sweep": "dscheck.api.sweeps",
+    "SweepBoundary": "dscheck.results.sweep",
     "SweepCell": "dscheck.results.sweep",
     "SweepReport": "dscheck.results.sweep",
     "SweepRow": "dscheck.results.sweep",

@@ -20,6 +20,7 @@ def sweep(
     *,
     check: str | None = None,
     vary: Mapping[str, Constant | Iterable[Constant]] | None = None,
+    bisect: Mapping[str, str | range | tuple[Constant, Constant]] | None = None,
     constants: Mapping[str, Constant] | None = None,
     engine: str = "auto",
     max_states: int | None = None,
@@ -45,8 +46,11 @@ def sweep(
     Args:
         path: a spec, a directory to search for `*.dsc` files, or an iterable of these. A spec may end in `::CHECK`.
         check: the check whose settings and properties to start from; None for the spec's own, with all properties.
+            It may also be a timing block, whose queries are then the cells.
         vary: the values to try for each constant or setting: an iterable, or text as for `--vary`. Without any, each
             row adds one fault.
+        bisect: one integer or duration, with the range in which to find where each property changes: a pair of ends,
+            a `range`, or text as for `--bisect`. The results are the `boundaries` of each table.
         constants: settings for every row. They override those of the check.
 
     Returns:
@@ -71,13 +75,28 @@ def sweep(
         reduce=reduce,
         search=SearchMode(search, seed),
     )
-    report = sweep_paths(paths, {key: _values_text(values) for key, values in (vary or {}).items()}, options)
+    varied = {key: _values_text(values) for key, values in (vary or {}).items()}
+    bisected = {key: _range_text(ends) for key, ends in (bisect or {}).items()}
+    if len(bisected) > 1:
+        raise ValueError("bisect takes one key; give the others to `vary`")
+    report = sweep_paths(paths, varied, options, bisected=bisected)
     for table in report.tables:
         # Without this, a loop over no rows would look like the absence of violations.
         errors = [one for one in table.diagnostics if not one.is_fault and (one.severity is Severity.ERROR)]
         if errors or not report.rows:
             raise SpecError(table.source or SourceFile(table.path, ""), tuple(errors) or table.diagnostics)
     return replace(report, text=sweep_as_text(report).rstrip("\n"))
+
+
+def _range_text(ends: str | range | tuple[Constant, Constant]) -> str:
+    match ends:
+        case str():
+            return ends
+        case range(step=1):
+            return f"{ends.start}..{ends.stop - 1}"
+        case (low, high) if not isinstance(ends, range):
+            return f"{setting_text(low)}..{setting_text(high)}"
+    raise ValueError(f"bisect needs a pair of ends or a range with step 1, not {ends!r}")
 
 
 def _values_text(values: Constant | Iterable[Constant]) -> str:

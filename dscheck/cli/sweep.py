@@ -41,6 +41,15 @@ _SILENT_SECONDS = 2.0  # A sweep that ends sooner prints only its table.
     "Several keys give all combinations.",
 )
 @click.option(
+    "--bisect",
+    "bisected",
+    multiple=True,
+    callback=parse_overrides,
+    metavar="KEY=LOW..HIGH",
+    help="Halve a range of integers or durations, such as TIMEOUT=100ms..1s, to find neighbouring values between "
+    "which a property changes. With --vary, do so for each combination.",
+)
+@click.option(
     "--set",
     "constants",
     multiple=True,
@@ -52,7 +61,13 @@ _SILENT_SECONDS = 2.0  # A sweep that ends sooner prints only its table.
 @click.option("-q", "--quiet", is_flag=True, help="Hide the progress, and the rows as they finish.")
 @search_options
 @store_options
-def sweep(files: tuple[str, ...], varied: Mapping[str, str], constants: Mapping[str, str], **flags: Any) -> int:
+def sweep(
+    files: tuple[str, ...],
+    varied: Mapping[str, str],
+    bisected: Mapping[str, str],
+    constants: Mapping[str, str],
+    **flags: Any,
+) -> int:
     """Find out which faults a spec survives, or how its results depend on its constants.
 
     \b
@@ -60,16 +75,20 @@ def sweep(files: tuple[str, ...], varied: Mapping[str, str], constants: Mapping[
       dscheck examples centralized_lock
       dscheck sweep centralized_lock.dsc::two
       dscheck sweep centralized_lock.dsc::two --vary N=2..3 --vary network.duplicate=0,1
+      dscheck examples heartbeat
+      dscheck sweep heartbeat.dsc::enough --bisect TIMEOUT=100..1000
 
-    Without --vary, each row adds one fault. FILE::CHECK starts from the settings and properties of that check, and
-    ignores its expectation. FILE alone starts from the spec's own settings, with all properties. A row stops after
-    ten seconds, unless --timeout is given.
+    Without --vary or --bisect, each row adds one fault. FILE::CHECK starts from the settings and properties of that
+    check, and ignores its expectation. FILE alone starts from the spec's own settings, with all properties. FILE::BLOCK
+    evaluates the queries of a timing block. A row stops after ten seconds, unless --timeout is given.
 
     \b
     Exit codes: 0 every cell that could run is decided, even if it is violated,
     2 invalid input or no row could run, 3 a cell is unknown,
     4 internal error, 130 interrupted.
     """
+    if len(bisected) > 1:
+        raise click.UsageError("--bisect takes one key; list the values of the others with --vary")
     files, file_checks = split_check_names(files)
     flags["timeout"] = flags["timeout"] or DEFAULT_TIMEOUT
     form, output = flags["form"], flags["output"]
@@ -91,7 +110,13 @@ def sweep(files: tuple[str, ...], varied: Mapping[str, str], constants: Mapping[
             rows = _FinishedRows(observer)
             workers = forked_workers(flags["workers"])
             report = sweep_paths(
-                files, varied, options, observer=rows.observe, row_observer=rows.add, forked_workers=workers
+                files,
+                varied,
+                options,
+                bisected=bisected,
+                observer=rows.observe,
+                row_observer=rows.add,
+                forked_workers=workers,
             )
         if output is not None or form not in {"text", "json"}:
             _print_diagnostics(report)

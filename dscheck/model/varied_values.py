@@ -1,4 +1,7 @@
-"""The values of `--vary KEY=VALUES`: a list with commas, in which a range may stand for its members."""
+"""The values of `--vary KEY=VALUES`: a list with commas, in which a range may stand for its members.
+
+The range of `--bisect KEY=LOW..HIGH` has the same members, but may be too long to list.
+"""
 
 import re
 from collections.abc import Iterator, Mapping
@@ -6,17 +9,19 @@ from dataclasses import replace
 from itertools import islice
 
 from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.record import record
 from dscheck.host.terminal import dscheck_command
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.configuration import sets_time
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.inputs import overrides_of
-from dscheck.model.constants import NotConstantError
+from dscheck.model.constants import NotConstantError, evaluate_constant
 from dscheck.model.overrides import command_line_overrides
 from dscheck.model.plans import MAX_SWEEP_CHECKS, range_values
 
 _SET_KEYS = ("only", "assumptions")  # Each of their values is a set.
+_END = r"\s*-?[0-9]+((\.[0-9]+)?[a-z]+)?\s*"  # An integer or a duration.
 _OUTER_COMMA = r",(?![^{]*\})"
 
 
@@ -51,10 +56,10 @@ def _stands_for_members(key: str, item: str) -> bool:
     return ".." in item and not takes_range
 
 
-def _members(checked: CheckedSpec, key: str, item: str) -> Iterator[str]:
+def _bounds(checked: CheckedSpec, key: str, item: str) -> syntax.RangeType:
+    """Parse a range, with its durations as numbers of the spec's unit."""
     from dscheck.model.units import converted
 
-    remedy = "write a range of integers, such as `2..5`, or list the values: `0.1,0.2`"
     overrides = command_line_overrides(overrides_of({key: item}))
     if checked.time_unit:
         overrides, errors = converted(overrides, checked.time_unit)
@@ -62,8 +67,13 @@ def _members(checked: CheckedSpec, key: str, item: str) -> Iterator[str]:
             raise SpecError(checked.source, tuple(errors))
     bounds = overrides[0].value
     assert isinstance(bounds, syntax.Interval), "no other value that can be parsed contains `..`"
+    return syntax.RangeType(bounds.low, bounds.high)
+
+
+def _members(checked: CheckedSpec, key: str, item: str) -> Iterator[str]:
+    remedy = "write a range of integers, such as `2..5`, or list the values: `0.1,0.2`"
     try:
-        members = range_values(checked, syntax.RangeType(bounds.low, bounds.high), {})
+        members = range_values(checked, _bounds(checked, key, item), {})
     except NotConstantError:
         raise _error(checked, f"--vary {key}={item}: the bounds must be integers", remedy) from None
     first = next(members, None)
@@ -71,6 +81,46 @@ def _members(checked: CheckedSpec, key: str, item: str) -> Iterator[str]:
         raise _error(checked, f"--vary {key}={item}: the range is empty", "write the least value first")
     yield format_expression(first)
     yield from map(format_expression, members)
+
+
+@record
+class BisectedRange:
+    """The values from `low` to `low + last`, which are integers, or numbers of a `unit` such as `ms`."""
+
+    low: int
+    last: int
+    unit: str
+
+    def text(self, index: int) -> str:
+        """Return the value with an index from 0 to `last`, as for `--set`."""
+        return f"{self.low + index}{self.unit}"
+
+
+def bisected_range(checked: CheckedSpec, key: str, text: str) -> BisectedRange:
+    """Parse the range of `--bisect`.
+
+    Raises:
+        SpecError: It is not a range of at least two integers or durations.
+    """
+    option = f"--bisect {key}={text}"
+    remedy = f"write a range such as `2..9` or `100ms..1s`, or list the values with `--vary {key}=…`"
+    not_a_range = _error(checked, f"{option}: only a range of integers or durations can be bisected", remedy)
+    if not re.fullmatch(rf"{_END}\.\.{_END}", text):
+        raise not_a_range
+    if not checked.time_unit and re.search(r"[0-9][a-z]", text):
+        raise _error(checked, f"{option}: the durations of this spec have no units", "write plain numbers")
+    try:
+        bounds = _bounds(checked, key, text)
+        first_two = list(islice(range_values(checked, bounds, {}), 2))
+        high = evaluate_constant(bounds.high, {})
+    except NotConstantError:
+        raise not_a_range from None
+    if len(first_two) < 2:
+        raise _error(checked, f"{option}: the range needs two different ends", "write the least value first")
+    first, second = first_two
+    step = second.value - first.value
+    unit = format_expression(first).lstrip("-0123456789")
+    return BisectedRange(first.value // step, (high - first.value) // step, unit)
 
 
 def _error(checked: CheckedSpec, message: str, remedy: str) -> SpecError:

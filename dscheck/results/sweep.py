@@ -1,6 +1,6 @@
 """The results of `dscheck sweep`: one table for each spec, one row for each variation, one cell for each property."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import field
 
 from dscheck.base.diagnostics import Diagnostic, Severity
@@ -21,6 +21,7 @@ from dscheck.results.verdict import (
 )
 
 AS_WRITTEN = "as written"  # The `fault` of a row that adds none.
+TRUTH_VALUES = frozenset({"possible", "impossible", "always", "not always"})  # Of a query.
 _LESS_TELLING = {"failure": 1, "assumption": 1, "deadlock": 2}  # Than the violation of a declared property.
 
 
@@ -30,7 +31,8 @@ class SweepCell:
 
     Attributes:
         name: the declared name, or a built-in one such as `deadlock` or `range`.
-        kind: as in the report of a check. A run-time error has the kind `failure`.
+        kind: as in the report of a check. A run-time error has the kind `failure`. The cells of a timing block have
+            the kind `query`, or `expect` with the text of that line as their name.
         outcome: holds, holds_within, violated or unknown. A `reachable` or `tight` holds if some run reaches it.
         note: a remark, such as why it is unknown, or the message of a run-time error.
         least: for a `chance` or `mean` property, the minimum over all fair schedulers.
@@ -46,6 +48,7 @@ class SweepCell:
             restart may have erased the evidence of a violation.
         idle_after_restart: for a pass, the restarting processes that send or start timers in `on start`, but have no
             `on recover` to do so again.
+        value: for a query, its exact value, such as `614/99`, `unbounded` or `possible`.
     """
 
     name: str
@@ -63,11 +66,12 @@ class SweepCell:
     counterexample: Counterexample | None = field(default=None, repr=False)
     reset_by_restart: tuple[str, ...] = ()
     idle_after_restart: tuple[str, ...] = ()
+    value: str = ""
 
     @property
     def is_goal(self) -> bool:
         """Whether the property asks for a run, as `reachable` and `tight` do."""
-        return KINDS[self.kind].claim is Claim.WITNESS
+        return self.kind in KINDS and KINDS[self.kind].claim is Claim.WITNESS
 
 
 @record
@@ -124,19 +128,47 @@ class SweepRow:
         raise KeyError(f"{name}: {self.no_effect or self.refused or self.not_applicable.get(name, 'not checked')}")
 
 
-def suggested_violation(rows: Sequence[SweepRow]) -> tuple[int, SweepCell] | None:
-    """Return the violation to look at first, with the index of its row.
+def result_word(row: SweepRow, name: str) -> str:
+    """Return which of its two results a property has, such as `holds` or `violated`.
 
-    One that an added fault causes is preferred to one of the spec as written, and a declared property to a deadlock.
+    The word is empty if the row does not decide the property, or if that is a query for a number.
     """
-    ranked = []
-    as_written: set[str] = set()  # The rows with added faults follow the one that they start from.
-    for number, row in enumerate(rows):
-        violated = [cell for cell in row.properties if cell.outcome is Outcome.VIOLATED and not cell.is_goal]
-        if row.fault == AS_WRITTEN:
-            as_written = {cell.name for cell in violated}
-        ranked += [((cell.name in as_written, _LESS_TELLING.get(cell.kind, 0)), (number, cell)) for cell in violated]
-    return min(ranked, key=lambda item: item[0])[1] if ranked else None
+    cell = next((cell for cell in row.properties if cell.name == name), None)
+    if cell is None or cell.outcome is Outcome.UNKNOWN:
+        return ""
+    if cell.kind == "query":
+        return cell.value if cell.value in TRUTH_VALUES else ""
+    if cell.outcome is Outcome.VIOLATED:
+        return "never reached" if cell.is_goal else "violated"
+    if cell.is_goal:
+        return "reached"
+    return "none" if cell.kind in {"deadlock", "failure"} else "holds"
+
+
+@record
+class SweepBoundary:
+    """Two checked rows between which a property changes. It may also change elsewhere.
+
+    Attributes:
+        property: the name of its cells.
+        key: the bisected key.
+        settings: the other varied settings, which both rows have.
+        below: the lesser value of the key.
+        above: the greater value, which is the next one unless the search has `stopped`.
+        result_below: `holds` or `violated`. A deadlock or run-time error that does not occur is `none`, a goal is
+            `reached` or `never reached`, and a query has its value.
+        result_above: the other result.
+        stopped: why the two values are not neighbours, if they are not: a row between them had no result.
+    """
+
+    property: str
+    key: str
+    settings: Mapping[str, str]
+    below: str
+    above: str
+    result_below: str
+    result_above: str
+    stopped: str = ""
 
 
 @record
@@ -145,7 +177,7 @@ class SweepTable:
 
     Attributes:
         path: the path as the user gave it.
-        check: the check from which the sweep starts; None for the spec's own settings.
+        check: the check or timing block from which the sweep starts; None for the spec's own settings.
         source: the file's text; None if it could not be read.
         settings: the settings that all rows share, before a fault is added.
         keys: the varied keys, in the order in which the rows are sorted. The added faults are not among them.
@@ -156,6 +188,9 @@ class SweepTable:
         regression_check: a `check` declaration that keeps one violation as a test, if there is any.
         diagnostics: errors and warnings. If any file has an error in its input, no table has rows.
         accepts_any_end: whether the spec has `final: true`, so that no row can have a deadlock.
+        bisected: the key whose range was halved, if any. It is the last of `keys`.
+        boundaries: one for each property whose results differ at the ends of that range, in each combination of the
+            other keys.
     """
 
     path: str
@@ -170,11 +205,40 @@ class SweepTable:
     regression_check: str = ""
     diagnostics: tuple[Diagnostic, ...] = ()
     accepts_any_end: bool = False
+    bisected: str = ""
+    boundaries: tuple[SweepBoundary, ...] = ()
 
     @property
     def title(self) -> str:
         """The path, followed by the check as in `lock.dsc::two`."""
         return f"{self.path}::{self.check}" if self.check else self.path
+
+
+def boundary_side(table: SweepTable, row: SweepRow, name: str) -> str:
+    """Return `below` or `above` if a row is one of the two at the boundary of a property, or else an empty string."""
+    for boundary in table.boundaries:
+        for side, value in (("below", boundary.below), ("above", boundary.above)):
+            if boundary.property == name and row.settings == {**boundary.settings, boundary.key: value}:
+                return side
+    return ""
+
+
+def suggested_violation(table: SweepTable) -> tuple[int, SweepCell] | None:
+    """Return the violation to look at first, with the index of its row.
+
+    One at a boundary, or one that an added fault causes, is preferred to the others. Among those, a declared property
+    is preferred to a deadlock.
+    """
+    ranked = []
+    as_written: set[str] = set()  # The rows with added faults follow the one that they start from.
+    for number, row in enumerate(table.rows):
+        violated = [cell for cell in row.properties if cell.outcome is Outcome.VIOLATED and not cell.is_goal]
+        if row.fault == AS_WRITTEN:
+            as_written = {cell.name for cell in violated}
+        for cell in violated:
+            is_elsewhere = not boundary_side(table, row, cell.name)
+            ranked.append(((is_elsewhere, cell.name in as_written, _LESS_TELLING.get(cell.kind, 0)), (number, cell)))
+    return min(ranked, key=lambda item: item[0])[1] if ranked else None
 
 
 @record

@@ -2,6 +2,8 @@
 
 rows              plans one row for each added fault or combination of values
 cells             decides every property of one row
+timing_rows       evaluates one row of a timing block
+bisection         chooses the rows of `--bisect` from the results so far
 restarts          finds the passes that a restart may have caused
 empty_variations  warns about rows in which nothing new happens
 tables            assembles the rows, with what they leave out

@@ -4,6 +4,7 @@ A row is a set of `--set` options. Its plan is made from them exactly as `dschec
 that a cell offers for its replay checks the same system.
 """
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from itertools import islice, product
@@ -14,16 +15,28 @@ from dscheck.base.record import record
 from dscheck.base.wording import hint
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
+from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.inputs import overrides_of, with_separate_policies
 from dscheck.model.added_faults import AddedFault, added_faults, why_without_effect
 from dscheck.model.overrides import Override
-from dscheck.model.plans import MAX_SWEEP_CHECKS, Plan, covers, overlaps, overriding_key, plans_of, swept_settings
+from dscheck.model.plans import (
+    MAX_SWEEP_CHECKS,
+    Plan,
+    constants_used,
+    covers,
+    overlaps,
+    overriding_key,
+    plans_of,
+    swept_settings,
+)
 from dscheck.model.settings import Configuration, configure, full_key
 from dscheck.model.varied_values import varied_values
 from dscheck.results.sweep import AS_WRITTEN, SweepRow
 from dscheck.results.verdict import Caution
+from dscheck.verdicts.block_results import configure_blocks
 
 _OUT_OF_RANGE = "DS0503"  # The range of a constant may depend on the other values of a row.
+_SET_PREFIX = r"^--set( \S+ = \S+)?: "
 _LARGE_SIZE = 100  # Stands for `every` in questions about budgets.
 
 Settings = Mapping[str, str]
@@ -37,11 +50,13 @@ class Origin:
         checked: The spec.
         check: The declaration of the check, or None for the spec's own settings.
         fixed: The values of `--set`.
+        block: The timing block that is swept instead of a check, if any.
     """
 
     checked: CheckedSpec
     check: syntax.Check | None
     fixed: Settings = field(default_factory=dict)
+    block: syntax.Timing | None = None
 
     def settings_with(self, varied: Settings) -> dict[str, str]:
         """Return the fixed settings, with these in place of those that they cover."""
@@ -53,6 +68,9 @@ class Origin:
     def command_line(self, varied: Settings) -> dict[str, str]:
         """Return the `--set` options by which `dscheck check` gets the settings of a row."""
         settings = self.settings_with(varied)
+        if self.block is not None:  # Other blocks may have a parameter of the same name, with another range.
+            own = _parameters(self.block)
+            return {f"{self.block.name.name}.{key}" if key in own else key: value for key, value in settings.items()}
         if self.check is None:
             return settings
         return {overriding_key(self.checked, self.check, key): value for key, value in settings.items()}
@@ -63,8 +81,12 @@ class Origin:
         Raises:
             SpecError: The settings are invalid.
         """
-        spec = replace(self.checked, checks=() if self.check is None else (self.check,))
-        return plans_of(spec, overrides_of(self.command_line(varied)))[0]
+        overrides = overrides_of(self.command_line(varied))
+        checks = () if self.check is None else (self.check,)
+        if self.block is not None:
+            configure_blocks(self.checked, overrides)
+            checks = (syntax.Check(self.block.name, (), syntax.ExpectHolds(None)),)
+        return plans_of(replace(self.checked, checks=checks), overrides)[0]
 
     def members(self, varied: Settings) -> list[dict[str, str]]:
         """Return the values of the keys that the check itself sweeps.
@@ -97,7 +119,7 @@ class PlannedRow:
 
 
 def origin_of(checked: CheckedSpec, name: str | None, fixed: Settings, varied: Settings) -> Origin:
-    """Find the check with this name, which may be that of a member of a sweep.
+    """Find the check or timing block with this name, which may be that of a member of a check's sweep.
 
     Raises:
         SpecError: There is none, or two keys name the same setting.
@@ -108,6 +130,8 @@ def origin_of(checked: CheckedSpec, name: str | None, fixed: Settings, varied: S
         if earlier := next((other for other in keys[:position] if overlaps(checked, key, other)), None):
             remedy = "give each setting either one `--set` or one `--vary`"
             raise _error(checked, f"--vary {key}: the command line also sets `{earlier}`", remedy)
+    if isinstance(block := checked.blocks.get(name or ""), syntax.Timing):
+        return _origin_of_block(checked, block, fixed, varied)
     if name is None:
         return Origin(checked, None, fixed)
     base, _, tags = name.partition("[")
@@ -121,6 +145,22 @@ def origin_of(checked: CheckedSpec, name: str | None, fixed: Settings, varied: S
         )
         raise _error(checked, f"there is no check `{name}`", hint(name, known, remedy))
     return Origin(checked, check, Origin(checked, check, member).settings_with(fixed))
+
+
+def _origin_of_block(checked: CheckedSpec, block: syntax.Timing, fixed: Settings, varied: Settings) -> Origin:
+    known = [*_parameters(block), *sorted(constants_used(checked, (), block))]
+    remedy = f"vary one of {', '.join(known)}" if known else "give it a `param`"
+    if not varied:
+        raise _error(checked, f"the timing block `{block.name.name}` has no faults to add; it needs --vary", remedy)
+    for key in (*varied, *fixed):
+        if key not in known:
+            message = f"the timing block `{block.name.name}` does not depend on `{key}`"
+            raise _error(checked, message, hint(key, known, remedy))
+    return Origin(checked, None, fixed, block)
+
+
+def _parameters(block: syntax.Timing) -> dict[str, syntax.Expression]:
+    return {line.name.name: line.value for line in block.lines if isinstance(line, syntax.Param)}
 
 
 def _tags(member: Settings) -> str:
@@ -142,24 +182,25 @@ def plan_rows(origin: Origin, varied: Settings) -> list[PlannedRow]:
     except SpecError as error:
         raise _about_vary(origin.checked, error.diagnostics) from None
     if prod(map(len, values.values())) > MAX_SWEEP_CHECKS:
-        raise _too_many_rows(origin.checked)
+        raise too_many_rows(origin.checked)
     combinations = (dict(zip(values, texts, strict=True)) for texts in product(*values.values()))
     rows = _at_most(origin, (row for given in combinations for row in _rows_of_members(origin, given)))
     _reject_wrong_settings(origin, values, rows)
     if varied:
-        return _with_derived_values(origin, rows)
-    rows = _with_derived_values(origin, rows)
+        return with_derived_values(origin, rows)
+    rows = with_derived_values(origin, rows)
     return _at_most(origin, (one for row in rows for one in _with_added_faults(origin, row)))
 
 
 def _at_most(origin: Origin, rows: Iterator[PlannedRow]) -> list[PlannedRow]:
     planned = list(islice(rows, MAX_SWEEP_CHECKS + 1))
     if len(planned) > MAX_SWEEP_CHECKS:
-        raise _too_many_rows(origin.checked)
+        raise too_many_rows(origin.checked)
     return planned
 
 
-def _too_many_rows(checked: CheckedSpec) -> SpecError:
+def too_many_rows(checked: CheckedSpec) -> SpecError:
+    """Return the error for a sweep that is too large."""
     remedy = "vary fewer values; every combination is a separate row"
     return _error(checked, f"this sweep exceeds the limit of {MAX_SWEEP_CHECKS:,} rows", remedy)
 
@@ -171,9 +212,13 @@ def _rows_of_members(origin: Origin, given: Settings) -> Iterator[PlannedRow]:
         yield refused(PlannedRow(SweepRow(_with_full_keys(origin, given)), given), error)
         return
     for member in members:
-        varied = {**given, **member}
-        settings = _with_full_keys(origin, varied)
-        yield _planned(origin, PlannedRow(SweepRow(settings), varied, tuple(settings)))
+        yield plan_row(origin, {**given, **member})
+
+
+def plan_row(origin: Origin, varied: Settings) -> PlannedRow:
+    """Return the row with these values, which include one for each key that the check itself sweeps."""
+    settings = _with_full_keys(origin, varied)
+    return _planned(origin, PlannedRow(SweepRow(settings), varied, tuple(settings)))
 
 
 def _with_full_keys(origin: Origin, settings: Settings) -> dict[str, str]:
@@ -188,7 +233,7 @@ def _planned(origin: Origin, row: PlannedRow) -> PlannedRow:
         heading = replace(row.heading, no_effect=next(filter(None, reasons), ""))
     except SpecError as error:
         return refused(row, error)
-    return replace(row, heading=heading, shown={} if heading.fault else _shown_settings(origin.checked, plan))
+    return replace(row, heading=heading, shown={} if heading.fault else _shown_settings(origin, plan))
 
 
 def _why_without_effect(origin: Origin, plan: Plan, key: str) -> str:
@@ -232,9 +277,17 @@ def _at_a_large_size(checked: CheckedSpec, plan: Plan) -> Configuration:
     return configuration or plan.configuration
 
 
-def _shown_settings(checked: CheckedSpec, plan: Plan) -> dict[str, str]:
+def _shown_settings(origin: Origin, plan: Plan) -> dict[str, str]:
     """Return the effective settings. Those that follow from an `every` have no single value."""
+    checked = origin.checked
     shown = plan.configuration.shown()
+    if block := origin.block:
+        used = constants_used(checked, plan.overrides, block)
+        parameters = {
+            name: shown.get(f"{block.name.name}.{name}", format_expression(value).replace(" ", ""))
+            for name, value in _parameters(block).items()
+        }
+        return {key: value for key, value in shown.items() if key in used} | parameters
     if not plan.every:
         return shown
     large = _at_a_large_size(checked, plan).shown()
@@ -265,7 +318,7 @@ def _addable_faults(origin: Origin, row: PlannedRow) -> list[AddedFault]:
     ]
 
 
-def _with_derived_values(origin: Origin, rows: Sequence[PlannedRow]) -> list[PlannedRow]:
+def with_derived_values(origin: Origin, rows: Sequence[PlannedRow]) -> list[PlannedRow]:
     """Give each row the values of the constants and fault budgets that change although they are not varied."""
     valid = [row for row in rows if not row.errors]
     varied = valid[0].heading.settings if valid else {}
@@ -305,10 +358,10 @@ def _reject_wrong_settings(origin: Origin, values: Mapping[str, Sequence[str]], 
 
 def _errors_alone(origin: Origin, key: str, text: str) -> tuple[Diagnostic, ...]:
     try:
-        Origin(origin.checked, origin.check).plan({key: text})
+        replace(origin, fixed={}).plan({key: text})
     except SpecError as error:
         return tuple(
-            replace(one, message=f"--set {key}={text}: {one.message.removeprefix('--set: ')}")
+            replace(one, message=f"--set {key}={text}: {re.sub(_SET_PREFIX, '', one.message)}")
             for one in _command_line_errors(error.diagnostics)
         )
     return ()

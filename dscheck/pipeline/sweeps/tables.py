@@ -12,7 +12,9 @@ from dscheck.language.analysis import read_spec
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.added_faults import untried_faults
 from dscheck.model.plans import Plan, is_addressed_to, overlaps
+from dscheck.model.settings import full_key
 from dscheck.model.varied_values import with_sweep_advice
+from dscheck.pipeline.sweeps.bisection import Bisection, plan_bisection
 from dscheck.pipeline.sweeps.regression_check import regression_check
 from dscheck.pipeline.sweeps.rows import Origin, PlannedRow, origin_of, plan_rows
 from dscheck.results.sweep import AS_WRITTEN, SweepRow, SweepTable, suggested_violation
@@ -23,34 +25,73 @@ _MAX_WARNINGS = 20
 
 @record
 class PlannedTable:
-    """A table before its searches. `heading` has what does not depend on them. Without rows, `origin` is None."""
+    """A table before its searches. `heading` has what does not depend on them. Without rows, `origin` is None.
+
+    With a `bisection`, the rows are only the ends of its range.
+    """
 
     heading: SweepTable
     origin: Origin | None = None
     rows: Sequence[PlannedRow] = ()
+    bisection: Bisection | None = None
 
 
 def plan_table(
-    source: SourceFile, check: str | None, fixed: Mapping[str, str], varied: Mapping[str, str]
+    source: SourceFile,
+    check: str | None,
+    fixed: Mapping[str, str],
+    varied: Mapping[str, str],
+    bisected: Mapping[str, str],
 ) -> PlannedTable:
-    """Read a spec and plan its rows. Errors become the diagnostics of a table without rows."""
+    """Read a spec and plan its rows. Errors become the diagnostics of a table without rows.
+
+    `bisected` has at most one key, with its range.
+    """
     heading = SweepTable(source.path, check, replace(source, referenced=()))
     try:
         checked = read_spec(source)
-        if not checked.processes and not checked.properties:
-            remedy = "evaluate its schedules and timing blocks with `dscheck check`"
+        timings = [name for name, block in checked.blocks.items() if isinstance(block, syntax.Timing)]
+        if not checked.processes and not checked.properties and check not in timings:
+            remedy = "evaluate its schedules with `dscheck check`"
+            if timings:
+                remedy = f"name a timing block, as in `{source.path}::{timings[0]}`; they are {', '.join(timings)}"
             empty = Diagnostic("", "this spec has no protocol to sweep", help=remedy, severity=Severity.WARNING)
             return PlannedTable(replace(heading, diagnostics=(empty,)))
         fixed = _without_check_name(checked, check, fixed)
         varied = _without_check_name(checked, check, varied)
-        origin = origin_of(checked, check, fixed, varied)
-        rows = plan_rows(origin, varied)
+        bisection = None
+        if bisected:
+            ((key, text),) = _without_check_name(checked, check, bisected).items()
+            _require_unset(checked, key, (*fixed, *varied))
+            origin = origin_of(checked, check, fixed, {**varied, key: text})
+            bisection = plan_bisection(origin, varied, key, text)
+            heading = replace(heading, bisected=full_key(checked, key))
+            rows = [bisection.row_at(place) for place in bisection.ends()]
+        else:
+            origin = origin_of(checked, check, fixed, varied)
+            rows = plan_rows(origin, varied)
     except SpecError as error:
         shown = error.source if error.source.text else source
         diagnostics = tuple(
             with_sweep_advice(one, source.path, fixed, check or "", varied) for one in error.diagnostics
         )
         return PlannedTable(replace(heading, source=shown, diagnostics=diagnostics))
+    return table_with_rows(PlannedTable(heading, origin, bisection=bisection), rows)
+
+
+def _require_unset(checked: CheckedSpec, key: str, others: Sequence[str]) -> None:
+    for other in others:
+        if overlaps(checked, key, other):
+            remedy = "give each setting only one of `--set`, `--vary` and `--bisect`"
+            error = Diagnostic("", f"--bisect {key}: the command line also sets `{other}`", help=remedy)
+            raise SpecError(checked.source, (error,))
+
+
+def table_with_rows(table: PlannedTable, rows: Sequence[PlannedRow]) -> PlannedTable:
+    """Return the table with these rows instead of its own, and with the heading that describes them."""
+    origin, heading = table.origin, table.heading
+    assert origin is not None
+    checked = origin.checked
     bases = [row for row in rows if row.heading.fault in {"", AS_WRITTEN}]
     keys = tuple(dict.fromkeys(key for row in bases for key in row.heading.settings))
     accepts_any_end = checked.final is not None and checked.final.condition == syntax.Name("true")
@@ -58,14 +99,14 @@ def plan_table(
     valid = [row for row in bases if not row.errors]
     if valid:
         heading = _described(heading, origin, valid, rows)
-    return PlannedTable(heading, origin, rows)
+    return replace(table, heading=heading, rows=rows)
 
 
 def _without_check_name(checked: CheckedSpec, check: str | None, settings: Mapping[str, str]) -> dict[str, str]:
     """Accept `safe.N` for `N`, as `dscheck check` needs it to override a setting of the check `safe`."""
     name = (check or "").partition("[")[0]
     return {
-        key.removeprefix(f"{name}.") if is_addressed_to(checked, name, key) else key: value
+        key.removeprefix(f"{name}.") if name in checked.blocks or is_addressed_to(checked, name, key) else key: value
         for key, value in settings.items()
     }
 
@@ -83,6 +124,8 @@ def _described(
         and all(row.shown.get(key) == value for row in valid)
         and not any(overlaps(checked, key, other) for other in heading.keys)
     }
+    if origin.block is not None:
+        return replace(heading, settings=shared)
     not_tried: list[str] = []
     if valid[0].heading.fault:
         added = {key for row in rows for key in row.heading.settings}
@@ -132,18 +175,21 @@ def finished_table(table: PlannedTable, rows: Sequence[SweepRow], errors: Sequen
     reported = [error for error in errors if error.is_fault]
     if all(row.refused or row.no_effect for row in rows):
         remedy = "vary values that the other settings allow"
-        reported += errors[:1] or [Diagnostic("", f"no row could run: {rows[0].no_effect}", help=remedy)]
+        reason = rows[0].no_effect or rows[0].refused
+        reported += errors[:1] or [Diagnostic("", f"no row could run: {reason}", help=remedy)]
+    diagnostics = (*dict.fromkeys(reported), *table.heading.diagnostics)
+    finished = replace(table.heading, rows=tuple(rows), diagnostics=diagnostics)
+    if origin.block is not None:
+        return finished
     cells = [cell for row in rows for cell in row.properties]
     checked_names = {cell.name for cell in cells} | {name for row in rows for name in row.not_applicable}
     omitted = [name for name in (*origin.checked.properties, "deadlock") if cells and name not in checked_names]
     has_final = origin.checked.final is not None and not table.heading.accepts_any_end
     return replace(
-        table.heading,
-        rows=tuple(rows),
+        finished,
         checks_progress=any(_notices_no_progress(cell.kind, has_final=has_final) for cell in cells),
         not_tried=(*omitted, *table.heading.not_tried),
-        regression_check=_regression_check(origin, table.rows, rows),
-        diagnostics=(*dict.fromkeys(reported), *table.heading.diagnostics),
+        regression_check=_regression_check(origin, table.rows, finished),
     )
 
 
@@ -151,8 +197,8 @@ def _notices_no_progress(kind: str, *, has_final: bool) -> bool:
     return KINDS[kind].claim is Claim.LIVENESS or kind == "within" or (kind == "deadlock" and has_final)
 
 
-def _regression_check(origin: Origin, planned: Sequence[PlannedRow], rows: Sequence[SweepRow]) -> str:
-    suggested = suggested_violation(rows)
+def _regression_check(origin: Origin, planned: Sequence[PlannedRow], table: SweepTable) -> str:
+    suggested = suggested_violation(table)
     if suggested is None:
         return ""
     number, cell = suggested

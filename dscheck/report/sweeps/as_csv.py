@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from dscheck.report.text.columns import printable
-from dscheck.results.sweep import SweepCell, SweepReport, SweepRow
+from dscheck.results.sweep import SweepCell, SweepReport, SweepRow, boundary_side
 from dscheck.results.verdict import Outcome
 
 _OF_A_CELL = (
@@ -23,14 +23,20 @@ def sweep_as_csv(report: SweepReport) -> str:
     keys = list(dict.fromkeys(key for row in report.rows for key in (*row.settings, *row.derived)))
     output = io.StringIO()
     writer = csv.writer(output, lineterminator="\n")
-    taken = {"path", "check", "fault", *_OF_A_CELL}
-    writer.writerow(("path", "check", "fault", *(f"const {key}" if key in taken else key for key in keys), *_OF_A_CELL))
+    names = list(_OF_A_CELL)
+    if any(cell.kind == "query" for row in report.rows for cell in row.properties):
+        names.append("value")
+    if any(table.bisected for table in report.tables):
+        names.append("boundary")
+    taken = {"path", "check", "fault", *names}
+    writer.writerow(("path", "check", "fault", *(f"const {key}" if key in taken else key for key in keys), *names))
     for table in report.tables:
         for row in table.rows:
             settings = {**table.settings, **row.derived, **row.settings}
             place = (table.path, table.check or "", row.fault, *(settings.get(key, "") for key in keys))
             for fields in _records(row):
-                values = (*place, *(fields.get(name) for name in _OF_A_CELL))
+                fields["boundary"] = boundary_side(table, row, str(fields.get("property")))
+                values = (*place, *(fields.get(name) for name in names))
                 writer.writerow("" if value is None else _as_text(str(value)) for value in values)
     return output.getvalue()
 
@@ -62,6 +68,7 @@ def _record(cell: SweepCell) -> dict[str, object]:
         "depth": cell.depth,
         "least": cell.least and cell.least.low,
         "greatest": cell.greatest and cell.greatest.high,
+        "value": cell.value,
         "note": cell.note,
         "replay": cell.replay,
     }

@@ -7,6 +7,7 @@ from pathlib import Path
 from dscheck.report.diagrams.markup import element, escaped
 from dscheck.report.diagrams.picture import Figure, figure_of_run
 from dscheck.report.diagrams.viewer.report_page import Preface, page, page_without_diagrams
+from dscheck.report.sweeps.boundaries import boundary_sentences
 from dscheck.report.sweeps.grids import (
     Entry,
     Grid,
@@ -54,6 +55,7 @@ def _section(table: SweepTable, figures: list[Figure]) -> Iterator[str]:
             yield from _grid(table, grid, figures)
         if merged:
             yield f"<p>{escaped(everywhere_text(table, merged))}</p>\n"
+        yield from (f"<p><strong>{escaped(text)}</strong></p>\n" for text in boundary_sentences(table, columns))
         yield from (plot_of(table, column) for column in columns if column.has_values)
         remarks = list(remarks_of(table, columns))
         yield "<dl>\n"

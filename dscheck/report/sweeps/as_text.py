@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from dscheck.base.diagnostics import Severity
 from dscheck.base.wording import counted
+from dscheck.report.sweeps.boundaries import boundary_sentences
 from dscheck.report.sweeps.grids import (
     Grid,
     columns_of,
@@ -48,6 +49,7 @@ def _table_blocks(table: SweepTable, style: Style, width: int) -> Iterator[str]:
             yield "\n".join(_grid_lines(grid, part, style, width))
     if merged:
         yield "\n".join(sentence_lines(everywhere_text(table, merged), width))
+    yield "\n".join(line for text in boundary_sentences(table, columns) for line in sentence_lines(text, width))
     remarks = list(remarks_of(table, columns))
     yield "\n".join(line for one in remarks if one.key for line in _keyed(one.key, one.text, style, width))
     footnotes = [line for one in remarks if not one.key for line in sentence_lines(one.text, width)]

@@ -1,7 +1,7 @@
 """Arranges the cells of a table in grids, and words each cell.
 
 A row is identified by its fault and its varied values. With two of these, each property gets a grid in which one runs
-down and the other across. Otherwise there is one grid, with a column for each property.
+down and the other across. Otherwise, and in a bisection, there is one grid, with a column for each property.
 """
 
 from collections.abc import Iterator, Sequence
@@ -11,7 +11,7 @@ from decimal import Decimal
 from dscheck.base.record import record
 from dscheck.base.wording import listed
 from dscheck.report.text.style import Role
-from dscheck.results.sweep import SweepCell, SweepRow, SweepTable
+from dscheck.results.sweep import TRUTH_VALUES, SweepCell, SweepRow, SweepTable
 from dscheck.results.verdict import Outcome, Probability
 
 CRASHED_MARK = "*"
@@ -67,13 +67,13 @@ class Column:
     @property
     def has_values(self) -> bool:
         """Whether it shows numbers."""
-        return any(cell and cell.greatest for cell in self.cells)
+        return any(cell and (cell.greatest or (cell.value and cell.value not in TRUTH_VALUES)) for cell in self.cells)
 
 
 def columns_of(table: SweepTable) -> list[Column]:
     """Return the columns to show. A run-time error needs a violation, and a goal a row that misses it.
 
-    Under `final: true` there can be no deadlock, so that column is shown only if there is no other.
+    A deadlock under `final: true`, and an `expect` line that every row meets, are shown only if there is nothing else.
     """
     by_name = [{cell.name: cell for cell in row.properties} for row in table.rows]
     kinds = {cell.name: cell.kind for row in table.rows for cell in row.properties}
@@ -86,15 +86,22 @@ def columns_of(table: SweepTable) -> list[Column]:
         if all(cell.is_goal and cell.outcome is Outcome.HOLDS for cell in present):
             continue
         columns.append(column)
-    if table.accepts_any_end:
-        columns = [column for column in columns if column.kind != "deadlock"] or columns
+    columns = [column for column in columns if not _tells_nothing(table, column)] or columns
     return sorted(columns, key=lambda column: (column.kind == "failure", column.kind == "deadlock"))
+
+
+def _tells_nothing(table: SweepTable, column: Column) -> bool:
+    if column.kind == "expect":
+        return all(cell.outcome is Outcome.HOLDS for cell in column.cells if cell)
+    return column.kind == "deadlock" and table.accepts_any_end
 
 
 def holds_everywhere(table: SweepTable, column: Column) -> bool:
     """Return whether a property holds in every row that could run, with the same marks, so that one line can say so."""
     cells = [cell for cell, row in zip(column.cells, table.rows, strict=True) if row.properties]
-    if column.has_values or not all(cell and cell.outcome is Outcome.HOLDS for cell in cells):
+    if table.bisected:  # That line would read as a claim about the whole range.
+        return False
+    if column.has_values or column.kind == "query" or not all(cell and cell.outcome is Outcome.HOLDS for cell in cells):
         return False
     return len(set(map(has_restart_mark, filter(None, cells)))) == 1
 
@@ -148,7 +155,8 @@ def grids_of(table: SweepTable, columns: Sequence[Column]) -> list[Grid]:
 
 def is_crossed(table: SweepTable) -> bool:
     """Return whether each property of a table has a grid of its own."""
-    return len(coordinates(table, table.rows[0])) == 2
+    # A bisection checks other values in each combination, which would leave such grids mostly empty.
+    return len(coordinates(table, table.rows[0])) == 2 and not table.bisected
 
 
 def _flat_grid(table: SweepTable, columns: Sequence[Column]) -> Grid:
@@ -231,6 +239,8 @@ def _violation_text(cell: SweepCell) -> str:
 
 
 def _pass_text(cell: SweepCell) -> str:
+    if cell.value:
+        return cell.value
     if cell.least and cell.greatest:
         least = _number_text(cell.least)
         greatest = _number_text(cell.greatest)

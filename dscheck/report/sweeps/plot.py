@@ -1,15 +1,16 @@
-"""Plots the values of a `chance` or a `mean` over the last varied key, as inline SVG.
+"""Plots the values of a `chance`, a `mean` or a query over the last varied key, as inline SVG.
 
 With two keys there is a line for each value of the first. If the scheduler matters, the least value is dashed.
 """
 
 from collections.abc import Iterator, Sequence
+from fractions import Fraction
 from math import ceil, floor, isfinite, log10
 
 from dscheck.base.record import record
 from dscheck.report.diagrams.markup import element, escaped
 from dscheck.report.sweeps.grids import Column, coordinates
-from dscheck.results.sweep import SweepTable
+from dscheck.results.sweep import SweepCell, SweepTable
 
 _WIDTH, _HEIGHT = 640, 280
 _LEFT, _RIGHT, _TOP, _BOTTOM = 64, 150, 28, 44  # Margins in pixels. The legend is on the right.
@@ -36,8 +37,7 @@ def plot_of(table: SweepTable, column: Column) -> str:
     series: dict[str, dict[str, tuple[float, float]]] = {}  # The least and greatest value, by line and place.
     for row, cell in zip(table.rows, column.cells, strict=True):
         *others, _ = coordinates(table, row)
-        if table.keys and len(others) <= 1 and cell and cell.least and cell.greatest:
-            values = float(cell.least.low), float(cell.greatest.high)
+        if table.keys and len(others) <= 1 and cell and (values := _extremes(cell)):
             series.setdefault("".join(others), {})[row.settings[table.keys[-1]]] = values
     finite = [value for line in series.values() for pair in line.values() for value in pair if isfinite(value)]
     if not finite or max(map(len, series.values())) < 2 or len(series) > len(_COLOURS):
@@ -51,6 +51,17 @@ def plot_of(table: SweepTable, column: Column) -> str:
         parts.append(_text(_WIDTH - _RIGHT + 16, _HEIGHT - _BOTTOM, "dashed: least", "start"))
     frame = {"class": "plot", "viewBox": f"0 0 {_WIDTH} {_HEIGHT}", "width": _WIDTH, "role": "img"}
     return element("svg", frame | {"aria_label": f"{column.name} over {table.keys[-1]}"}, "\n".join(parts))
+
+
+def _extremes(cell: SweepCell) -> tuple[float, float] | None:
+    """Return the least and the greatest value of a cell, if it is a number."""
+    if cell.least and cell.greatest:
+        return float(cell.least.low), float(cell.greatest.high)
+    try:
+        value = float(Fraction(cell.value))
+    except (ValueError, OverflowError):
+        return None
+    return value, value
 
 
 def _places(texts: Sequence[str]) -> dict[str, float]:
@@ -72,9 +83,12 @@ def _axis(values: Sequence[float]) -> _Axis:
         low, high = floor(log10(least)), ceil(log10(greatest))
         step = ceil((high - low) / _MAX_TICKS)
         return _Axis(tuple(10.0**power for power in reversed(range(high, low - step, -step))), is_logarithmic=True)
-    unit = 10.0 ** floor(log10(greatest or 1))
-    spacing = next(unit * factor for factor in (0.2, 0.5, 1, 2) if greatest <= unit * factor * 5)
-    return _Axis(tuple(spacing * tick for tick in range(max(1, ceil(greatest / spacing)) + 1)), is_logarithmic=False)
+    least, greatest = min(least, 0), max(greatest, 0)
+    extent = greatest - least
+    unit = 10.0 ** floor(log10(extent or 1))
+    spacing = next(unit * factor for factor in (0.2, 0.5, 1, 2) if extent <= unit * factor * 5)
+    ticks = range(floor(least / spacing), max(1, ceil(greatest / spacing)) + 1)
+    return _Axis(tuple(spacing * tick for tick in ticks), is_logarithmic=False)
 
 
 def _frame(axis: _Axis, places: dict[str, float], key: str, name: str) -> Iterator[str]:

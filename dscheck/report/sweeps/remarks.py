@@ -116,6 +116,8 @@ def _footnotes(table: SweepTable, columns: Sequence[Column]) -> Iterator[str]:
         yield "<= A shorter run may exist; `check --property NAME --search bfs` finds a shortest one."
     if _has_stopping_faults(table):
         yield from _unnoticed_standstill(table)
+    if table.bisected:
+        yield f"No other value of {table.bisected} was checked, and a property may change more than once."
     if table.rows[0].fault:
         yield "Each row adds one fault to these settings. A larger instance may tolerate less."
 
@@ -149,7 +151,7 @@ def _has_stopping_faults(table: SweepTable) -> bool:
 def next_steps(table: SweepTable) -> Iterator[Qualifier]:
     """Yield the command for a violated or else unknown cell, and the check that keeps that violation."""
     cells = [cell for row in table.rows for cell in row.properties]
-    _, violation = suggested_violation(table.rows) or (None, None)
+    _, violation = suggested_violation(table) or (None, None)
     unknown = next((cell for cell in cells if cell.outcome is Outcome.UNKNOWN), None)
     if cell := violation or unknown:
         yield Qualifier("next", cell.replay)

@@ -79,3 +79,34 @@ def _check_beside(path, text, **options):
     other = path.with_name(f"{path.stem}_edited.dsc")
     other.write_text(text, "utf-8")
     return dscheck.check(other, **options)
+
+
+def compare_boundaries(path: Path, **limits) -> Counter:
+    """Bisect each integer constant of a spec around its value, and compare with a row for every value.
+
+    The sweep starts from the first check. Returns the number of ranges and of boundaries.
+    """
+    text = path.read_text("utf-8")
+    check = re.search(r"(?m)^check (\w+)", text)
+    counts = Counter()
+    for key, value in re.findall(r"(?m)^const (\w+) = (\d+)(?= |$)", text) if check else ():
+        values = range(max(1, int(value) - 2), int(value) + 3)
+        options = {"check": check[1], "workers": 1, **limits}
+        try:
+            (table,) = dscheck.sweep(path, bisect={key: values}, **options).tables
+        except dscheck.SpecError:  # An end is outside the range of the constant.
+            counts["invalid"] += 1
+            continue
+        counts["ranges"] += 1
+        rows = dscheck.sweep(path, vary={key: values}, **options).rows if table.boundaries else ()
+        for boundary in table.boundaries:
+            assert boundary.stopped or int(boundary.above) == int(boundary.below) + 1
+            assert boundary.result_below != boundary.result_above
+            for end, result in ((boundary.below, boundary.result_below), (boundary.above, boundary.result_above)):
+                (row,) = (row for row in rows if row.settings == {**boundary.settings, key: end})
+                outcome = row.cell(boundary.property).outcome
+                is_violated = result in {"violated", "never reached"}
+                assert outcome == "unknown" or (outcome == "violated") == is_violated, (path, boundary)
+                counts["unknown" if outcome == "unknown" else "ends"] += 1
+            counts["boundaries"] += 1
+    return counts
