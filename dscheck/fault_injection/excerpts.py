@@ -15,7 +15,7 @@ def last_lines(log: RunLog, name: str, count: int = 15, *, prefers_traceback: bo
         return f"  [{name}] has printed nothing"
     traceback = _last_traceback(lines) if prefers_traceback else []
     shown = _shortened(traceback) or lines[-count:]
-    return "\n".join(f"  [{name}] {printable(line.text[:_MAX_WIDTH])}" for line in shown)
+    return "\n".join(f"  [{line.name}] {printable(line.text[:_MAX_WIDTH])}" for line in shown)
 
 
 def _last_traceback(lines: list[Line]) -> list[Line]:

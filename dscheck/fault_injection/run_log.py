@@ -10,6 +10,8 @@ from dscheck.base.record import mutable
 from dscheck.traces.exact_order import EXACT_ORDER
 from dscheck.traces.formats.service_logs.run_logs import RUNNER
 
+UNKNOWN_WRITER = "?"  # a short-lived child that was reaped before its line was read
+
 
 @mutable
 class Line:
@@ -59,8 +61,13 @@ class RunLog:
         return line
 
     def output_of(self, name: str) -> list[Line]:
-        """Return the lines that a process has printed."""
-        return [line for line in self._lines if line.name == name and line.is_output]
+        """Return the lines that a process has printed, and the later ones that a child of it may have printed.
+
+        A shell reaps a child that fails immediately, often before `./server: not found` is read.
+        """
+        own = [line for line in self._lines if line.name == name and line.is_output]
+        last_time = own[-1].time if own else 0
+        return own + [line for line in self._lines if line.name == UNKNOWN_WRITER and line.time > last_time]
 
     def line_numbers(self) -> dict[int, int]:
         """Return the number in the file of each line of the runner, by its `id`."""

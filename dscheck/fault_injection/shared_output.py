@@ -14,11 +14,10 @@ import struct
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from dscheck.fault_injection.run_log import Line
+from dscheck.fault_injection.run_log import UNKNOWN_WRITER, Line
 from dscheck.host import linux
 from dscheck.traces.formats.sources import plain_text
 
-UNKNOWN_WRITER = "?"  # a short-lived child that was reaped before its line was read
 _CREDENTIALS = struct.Struct("iII")  # the process, user and group ids
 _BUFFER_SIZE = 4 << 20  # The kernel reduces it to net.core.wmem_max.
 _READ_SIZE = 1 << 18

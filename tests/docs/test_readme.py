@@ -31,7 +31,7 @@ def readme_commands() -> list[Command]:
     """Return every command except the one that runs the test suite, which `.ci/run` executes."""
     commands = []
     for mark, language, text in BLOCK.findall(README):
-        if language == "sh" and mark != "tests":
+        if language == "sh" and mark != "tests" and (sys.platform == "linux" or "dscheck run" not in text):
             commands += map(Command, text.splitlines())
         elif mark == "output of check":
             commands[0] = Command(commands[0].line, text)
@@ -48,12 +48,13 @@ def type_commands(commands: list[Command], folder: Path, environment: dict[str, 
             ["sh", "-c", command.line], cwd=folder, env={**environment, "PATH": path, "NO_COLOR": "1"},
             capture_output=True, encoding="utf-8", check=False,
         )  # fmt: skip
-        is_rejected_trace = "dscheck verify" in command.line
-        assert run.returncode == (1 if is_rejected_trace else 0), command.line + run.stdout + run.stderr
+        is_run = "dscheck run" in command.line
+        is_rejected = is_run or "dscheck verify" in command.line
+        assert run.returncode == (1 if is_rejected else 0), command.line + run.stdout + run.stderr
         if command.output is not None:  # Standard error has progress lines, which depend on timing.
             assert abridged(run.stdout, command.output) == command.output
-        if "pytest -q" in command.line:
-            assert "2 passed" in run.stdout
+        if is_run:  # The line numbers in its report depend on timing.
+            assert "REJECTED  mutual-exclusion  overlap seen" in run.stdout
 
 
 def without_installation(command: Command) -> Command:
@@ -71,8 +72,8 @@ def test_spec_shown_is_the_shipped_one():
 def test_commands_print_the_output_shown_without_a_clone(tmp_path):
     scripts = tmp_path / ".venv" / "bin"
     scripts.mkdir(parents=True)
-    for name in ("dscheck", "pytest"):
-        (scripts / name).write_text(f'#!/bin/sh\nexec {shlex.quote(sys.executable)} -m {name} "$@"\n', "utf-8")
+    for name, arguments in (("dscheck", "-m dscheck"), ("python3", "")):
+        (scripts / name).write_text(f'#!/bin/sh\nexec {shlex.quote(sys.executable)} {arguments} "$@"\n', "utf-8")
         (scripts / name).chmod(0o755)
     commands = [Command("dscheck examples --all"), *map(without_installation, readme_commands())]
     type_commands(commands, tmp_path, {**os.environ, "PATH": os.defpath, "PYTHONPATH": str(ROOT)})
