@@ -72,7 +72,8 @@ def test_a_record_that_keep_skips_ends_no_leadership(tmp_path, form, flag, rule)
 def test_the_order_of_a_mapping_does_not_reverse_a_log_against_the_option(tmp_path, form):
     log, start = written(form, [("b", "recv", 4, "m"), *(("a", "send", 3 - at, m) for at, m in enumerate("mno"))])
     mapping = f"{start}kind = r\nts = t\nmsg = u\nheader.order = per-node"
-    assert verify({"a.log": log}, tmp_path, mapping=mapping, order="total").outcome == "rejected"
+    (result,) = verify({"a.log": log}, tmp_path, mapping=mapping, order="total").traces
+    assert "false order" in [finding.kind for finding in result.findings]  # a rejection in the order of the lines
 
 
 def test_no_note_calls_a_shiviz_group_ignored_that_is_read():
