@@ -141,6 +141,13 @@ _RUN_OPTIONS = (
 _LIMIT_OPTIONS = (
     timeout_option("Stop after S seconds in total, including reading. Undecided checks are unknown."),
     MAX_MEMORY_OPTION,
+    click.option(
+        "--context",
+        type=click.IntRange(min=0),
+        default=DEFAULT_CONTEXT,
+        metavar="N",
+        help=f"Show at most N lines of the log with a rejection; 0 for none.  [default: {DEFAULT_CONTEXT}]",
+    ),
 )
 _OUTPUT_OPTIONS = (
     *format_options(TRACE_FORMATS),
@@ -149,13 +156,6 @@ _OUTPUT_OPTIONS = (
         type=click.IntRange(min=1),
         metavar="LINE",
         help="First line to draw of a trace that is not rejected. Adds the diagram to JSON output.  [default: 1]",
-    ),
-    click.option(
-        "--context",
-        type=click.IntRange(min=0),
-        default=DEFAULT_CONTEXT,
-        metavar="N",
-        help=f"Show at most N lines of the log with a rejection; 0 for none.  [default: {DEFAULT_CONTEXT}]",
     ),
     click.option("-v", "--verbose", is_flag=True, help="Print full explanations, and why checks were skipped."),
     click.option("-q", "--quiet", is_flag=True, help="Hide accepted results and progress."),
