@@ -35,12 +35,6 @@ def absent_fields(log: Log, claim: Claim) -> Iterator[Omission]:
         yield Omission("absent field", reason, remedy, place=log.event(log.members(over)[0]).place)
 
 
-def may_offend(event: str, claim: Claim) -> bool:
-    """Return whether further events with a name could violate a claim, rather than only excuse a violation."""
-    variables = (claim.variable, *(one.variable for one in _quantifiers(claim.violation, is_negated=False)))
-    return any(variable is not None and variable.over == event for variable in variables)
-
-
 def _quantifiers(violation: Term, *, is_negated: bool) -> Iterator[Quantified]:
     """Yield the quantifiers of a violation, except those whose events can only excuse it."""
     match violation:

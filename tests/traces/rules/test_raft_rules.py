@@ -284,12 +284,12 @@ def test_rejection_shows_only_the_events_that_decide_it(tmp_path, lines, expecte
     assert {witness.text.split()[1] for one in findings for witness in one.core} == expected
 
 
-@pytest.mark.parametrize(("event", "is_noted"), [("applied", True), ("snapshot", False)])
-def test_unmatched_optional_event_is_noted_unless_it_only_excuses(tmp_path, event, is_noted):
+@pytest.mark.parametrize("event", ["applied", "snapshot"])
+def test_unmatched_optional_event_is_named(tmp_path, event):
     (tmp_path / "test.log").write_text(only_test(WIN), "utf-8")
     (tmp_path / "rules.dsc").write_text(with_only("no_skip"), "utf-8")
     report = dscheck.verify(tmp_path / "test.log", rules=tmp_path / "rules.dsc", order="total")
-    assert any(f"`{event}`" in note for note in report.traces[0].assumed) == is_noted
+    assert any(f"`{event}`" in note for note in report.traces[0].assumed)
 
 
 ELECTED = "0 stands in term 1; 1 votes for 0 in term 1; 0 counts the vote of 1 in term 1; 0 wins term 1"
