@@ -24,6 +24,7 @@ from dscheck.model.selected_properties import DEADLOCK
 from dscheck.model.system import Assumption, System
 from dscheck.results.verdict import EXHAUSTIVE, SEARCH_STOPPED, BlockResult, Outcome, PropertyResult
 from dscheck.search.exploration import Exploration
+from dscheck.verdicts.hidden_runs import NEVER_DELAYED
 
 _PRUNED = (
     "the constraint pruned states, so the properties of the whole state graph are unknown; `only` can exclude them"
@@ -188,7 +189,7 @@ def _property(name: str, exploration: Exploration, stop_reason: str, within: int
         note = "no run with a nonzero count attains the bound"
     elif outcome is Outcome.VIOLATED and kind == "assumption" and name not in exploration.violations:
         never = (name, DELAYS) in exploration.unexercised
-        note = "it never delayed the timeout" if never else "a delayed timeout was never released"
+        note = NEVER_DELAYED if never else "a delayed timeout was never released"
     return PropertyResult(name, kind, outcome, note, depth=depth)
 
 

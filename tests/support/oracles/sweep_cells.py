@@ -9,6 +9,7 @@ from pathlib import Path
 import dscheck
 from dscheck.cli.commands import run
 from dscheck.host.terminal import split_command
+from dscheck.verdicts.hidden_runs import NEVER_DELAYED
 
 PASSES = {"holds", "holds_within"}
 
@@ -64,6 +65,8 @@ def _checked_alone(path, check, row, cell, limits):
         assert report.checks, str(report)
         outcomes = {prop.name: prop for prop in report.checks[0].properties}
         violated = {name for name, prop in outcomes.items() if prop.outcome == "violated"} - {f"tight {cell.name}"}
+        # A check rejects an assumption that has no effect, and a sweep only warns.
+        violated = {name for name in violated if outcomes[name].note != NEVER_DELAYED}
         assert not violated, f"{cell.replay}\n{report}"
         if cell.name in outcomes and outcomes[cell.name].outcome in PASSES:
             assert (outcomes[cell.name].greatest is None) == (cell.greatest is None)
