@@ -199,7 +199,7 @@ class Cluster:
             return
         self.end(name)
         if code == 0 and (name in config.clients or (name in config.may_exit and name in self.seen.ready)):
-            self.say(f"{name} has finished")
+            self.say(f"the process of {name} exits with 0")
             return
         problem = f"{self.title_of(name)} {describe_exit(code)}"
         remedy = ""

@@ -52,6 +52,7 @@ class NodeNetworks:
         self._config = config
         self._program = _find_ip()
         self._hosts = {name: host for host, name in enumerate(config.nodes, 1)} | {_HUB: _HUB_HOST}
+        self._had_listener = False
         self._namespaces = {_HUB: linux.open_network()}
         _accept_loopback_packets()
         self._ip(_HUB, ["link add eth0 type bridge"])
@@ -85,6 +86,8 @@ class NodeNetworks:
                 address = _hardware_address(host, is_wrong=name in isolated or peer in isolated)
                 commands.append(f"neigh replace 10.0.0.{host} lladdr {address} dev eth0")
             self._ip(name, commands)
+            with self.entered(name):
+                self._had_listener |= bool(linux.bound_ports() & self._ports_at(name))
 
     def require_declared_ports(self) -> None:
         """Refuse a port that the other namespaces cannot reach, which would look like a bug of the program."""
@@ -97,11 +100,9 @@ class NodeNetworks:
                 raise RunEnded(RunOutcome.INVALID, problem, "Add it there. Partitions need fixed ports.")
 
     def require_used_ports(self) -> None:
-        """Refuse nodes that communicate in another way, since no partition has affected them."""
-        for name in self._config.nodes:
-            with self.entered(name):
-                if linux.bound_ports() & self._ports_at(name):
-                    return
+        """After a partition, refuse nodes that communicate in another way, since it has not affected them."""
+        if self._had_listener:
+            return
         problem = "no node listens on a port that [ports] gives it, so the partitions have separated nothing"
         raise RunEnded(RunOutcome.INVALID, problem, "Partitions affect only TCP and UDP on 127.0.0.1.")
 

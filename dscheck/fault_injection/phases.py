@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from dscheck.fault_injection.channel import Channel
 from dscheck.fault_injection.cluster import STDIN_NAME, Cluster
+from dscheck.fault_injection.config import PARTITION
 from dscheck.fault_injection.excerpts import last_lines
 from dscheck.fault_injection.injector import Injector
 from dscheck.fault_injection.own_lines import STOPPED, own_line
@@ -45,7 +46,7 @@ class Run:
         without_progress = self._await_new_progress()
         if self._cluster.networks:
             self._cluster.networks.require_declared_ports()
-            if all(node in self._cluster.running for node in config.nodes):
+            if any(fault.kind == PARTITION for fault in self._injector.injected()):
                 self._cluster.networks.require_used_ports()
         self._end_clients()
         verdict = self._verify_trace() if config.trace else self._verify_log()
