@@ -62,12 +62,11 @@ Start with the first two commands:
   dscheck generate FILE              {generate}
   dscheck export FILE --to tla       {export}
   dscheck explain DS0201             {explain}
-  dscheck format FILE                {format}
   dscheck convert TRACE --to FORMAT  {convert}
   dscheck report saved.json          {report}
   dscheck compare OLD NEW            {compare}
 
-Also: dscheck show, dscheck resume, dscheck doctor, dscheck lsp, dscheck completion.
+Also: dscheck format, dscheck show, dscheck resume, dscheck doctor, dscheck lsp, dscheck completion.
 """
 
 

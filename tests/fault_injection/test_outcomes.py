@@ -26,6 +26,8 @@ NO_FAULTS = {"count": 0}
 SHORT = {"patience": "2s"}  # It expires in the test, but a shell starts well within it.
 # A stdio buffer, whose last line is cut.
 BLOCK = "yes 'it works' | head -c 4096 > block; cat block"
+# Fills the socket without blocking, as Node.js would, while the worker cannot read.
+FLOOD = "kill -STOP $PPID; yes | dd oflag=nonblock bs=2 2>&-; kill -CONT $PPID; until echo 2>&-; do sleep 0.02; done"
 
 
 def node(command: str) -> dict:
@@ -55,6 +57,7 @@ def client(command: str) -> dict:
             default(client("echo works"), UNKNOWN, "clients ended"),
             default(node(f"echo ready; {IDLE}"), UNKNOWN, "nothing was tested"),
             default(node(f"{BLOCK}; echo ' '; {NODE}"), UNKNOWN, "buffers"),
+            default(node(f"{FLOOD}; {NODE}") | {"faults": NO_FAULTS}, UNKNOWN, "may be missing"),
             default(node(f"echo node 7 starts up; {NODE}"), INVALID, "`7`"),
             default(
                 node("echo works; echo ready") | {"may_exit": [1], "faults": {"kinds": ["pause"], "count": 50}},
