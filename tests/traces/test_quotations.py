@@ -90,7 +90,7 @@ def test_format_has_the_rule_the_line_and_the_run_as_text(tmp_path, render):
 def test_note_of_several_runs_is_printed_once(tmp_path):
     log = "=== RUN A ; job 7 done ; === RUN B ; job 8 done ; === RUN C ; job 1 done"
     report = verified(tmp_path, RULES + 'event done = "link lost {id}"', log, delimiter="^=== RUN")
-    assert str(report).count("link lost") == 1
+    assert str(report).count("another wording of `done`") == 1
 
 
 GOT = 'event got = "{node} got {m} from {q}" as "kind=recv message={m} peer={q}"\n'

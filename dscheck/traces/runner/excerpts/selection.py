@@ -108,7 +108,7 @@ class _Candidates:
     def __init__(self, lines: Sequence[Line], focus: Focus) -> None:
         self._lines = lines
         self._focus = focus
-        self._centres = [line.position for line in focus.proof or lines[-1:]]
+        self._centres = [line.position for line in focus.proof if not _is_start_up(line)] or [len(lines) - 1]
         self._end = len(lines) if focus.to_the_end else max(self._centres)  # Later lines cannot be the cause.
         self._shapes = Counter(line.shape for line in lines)
         self._faults = [line for line in lines if line.is_fault]
@@ -132,7 +132,7 @@ class _Candidates:
         return list(islice((line for line in self._by_writer[writer] if line.position > position), _REACH))
 
     def faults(self) -> list[list[Line]]:
-        """Return the nearest faults, by turns of an affected node and of any.
+        """Return the nearest faults, by turns of an affected node and of any, and the last if the end matters.
 
         Each comes with its end, since a kill without its restart would suggest that the node is dead.
         """
@@ -147,7 +147,8 @@ class _Candidates:
                 groups[line] = pending[victims] = [line]
         nearest = self.by_distance(self._faults)
         own = [line for line in nearest if not set(line.mentions).isdisjoint(self._focus.nodes)]
-        firsts = dict.fromkeys(groups[line][0] for line in _alternating(own, nearest))
+        latest = [line for line in self._faults if line.mentions and self._focus.to_the_end][-1:]
+        firsts = dict.fromkeys(groups[line][0] for line in _alternating(own, nearest, latest))
         return [groups[first] for first in firsts]
 
     def beside_faults(self, faults: Sequence[Sequence[Line]]) -> Iterator[list[Line]]:
