@@ -16,6 +16,7 @@ from dscheck.base.source import Span
 from dscheck.explanations.assertions import involves_times
 from dscheck.explanations.descriptions import Describer
 from dscheck.model.analysis.read_sets import read_by, written_by
+from dscheck.model.expressions import Expression
 from dscheck.model.layout import layout_of
 from dscheck.model.physical_time import holds_times
 from dscheck.model.system import System
@@ -167,9 +168,13 @@ class _Slicer:
         """Return the slots that explain a safety violation. Other runs have none."""
         if self._described.shows or self._described.loop_from is not None:
             return []
-        steps = self._run.steps
-        refuted = self._flow(len(steps) - 1).refuted if steps and steps[-1].failed else None
+        refuted = self._refuted()
         return self._named() + (sorted(slots_read(*refuted)) if refuted else [])
+
+    def _refuted(self) -> tuple[Expression, EvaluationScope] | None:
+        """Return the assertion that the last step refutes, if any."""
+        steps = self._run.steps
+        return self._flow(len(steps) - 1).refuted if steps and steps[-1].failed else None
 
     def unassigned(self) -> list[int]:
         """Return the slots of a safety violation that no step assigns."""
@@ -180,12 +185,16 @@ class _Slicer:
 
         If that left the value as it was, or added only one entry, the assignments that made the value follow.
         """
+        last = len(self._run.steps) - 1
+        refuted = self._refuted()
+        to_locals = [(last, span) for span in self._flow(last).assignments_of_locals(refuted[0])] if refuted else []
         if not (slots := self._offending()):
-            return []
+            return list(dict.fromkeys(to_locals))
         writes = [(step, slot) for slot in slots if (step := self._last_write(slot)) is not None]
         writes += [(step, self._slots[change.variable]) for step, change in blamed_writes(self._described)]
         outputs = ((step, self._flow(step).writes.get(slot)) for step, slot in writes)
-        return list(dict.fromkeys((step, output.statement) for step, output in outputs if output and output.statement))
+        to_variables = [(step, output.statement) for step, output in outputs if output and output.statement]
+        return list(dict.fromkeys(to_variables + to_locals))
 
     def _last_write(self, slot: int) -> int | None:
         variable, _ = layout_of(self._system).slots[slot]

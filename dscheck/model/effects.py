@@ -82,11 +82,16 @@ class Choose:
 
 @record
 class LetIn:
-    """Run the block with `name` bound to the current value of an expression."""
+    """Run the block with `name` bound to the current value of an expression.
+
+    `statement` locates the assignment in the spec, if this stands for one to a local whose cell was eliminated. The
+    names for the values of such a local begin with the same word.
+    """
 
     name: str
     value: Expression
     body: "Effects"
+    statement: Span | None = field(default=None, compare=False, repr=False)
 
 
 @record

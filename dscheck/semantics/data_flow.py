@@ -73,6 +73,7 @@ class Flow:
     Attributes:
         writes: the last assignment to each slot.
         assignments: all assignments in order, each with its slot.
+        local_assignments: the location of the last assignment to each local without a cell.
         sends: the sent messages, by value.
         decisions: all evaluated `if` statements, in order.
         failure: the statement that failed, if any.
@@ -83,12 +84,22 @@ class Flow:
 
     writes: dict[int, Output] = field(default_factory=dict)
     assignments: list[tuple[int, Output]] = field(default_factory=list)
+    local_assignments: dict[str, Span] = field(default_factory=dict)
     sends: dict[Value, Output] = field(default_factory=dict)
     decisions: list[Decision] = field(default_factory=list)
     failure: Output | None = None
     refuted: tuple[Expression, EvaluationScope] | None = None
     unmet: tuple[Expression, EvaluationScope] | None = None
     reads: set[int] = field(default_factory=set)
+
+    def assignments_of_locals(self, expression: Expression) -> list[Span]:
+        """Return the last assignment to each local without a cell that an expression uses."""
+        used = (_local_of(part.name) for part in parts_of(expression) if isinstance(part, Bound))
+        return [self.local_assignments[local] for local in used if local in self.local_assignments]
+
+
+def _local_of(bound_name: str) -> str:
+    return bound_name.partition(" ")[0]
 
 
 class _RecordingState(tuple[Value, ...]):  # noqa: SLOT001  (a tuple cannot have slots of its own)
@@ -199,6 +210,8 @@ class _Tracer:
                 case LetIn(name, value, body):
                     if isinstance(value, Apply) and value.operator == "message":
                         self._send = value.span
+                    if effect.statement is not None:
+                        self.flow.local_assignments[_local_of(name)] = effect.statement
                     self.run(body, block.bind(name, self.value(value, block), self._output(value, block).reads))
                 case Assert(test) if not self.value(test, block):
                     condition = effect.original or test

@@ -4,6 +4,7 @@ from textwrap import indent
 
 import pytest
 
+import dscheck
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import Limits
 from dscheck.engines.strategy import explore_system
@@ -50,6 +51,8 @@ ACCEPTED = [
     "tally[x[q] % 2] = get(tally, x[q] % 2, 0) + 1",
     "if x[q] > 0:\n    a += 2\nelse:\n    a -= 3",
     "a = a + x[q] - 1",
+    "b = b + 1 if x[q] > 0 else b",
+    "if 1 not in tally or x[q] > tally[1]:\n    tally[1] = x[q]",
 ]
 REFUSED = [
     "if x[q] != a:\n    a = x[q]",
@@ -58,6 +61,9 @@ REFUSED = [
     "if x[q] > a and a < 2:\n    a = x[q]",
     "if x[q] > a:\n    a = x[q]\nif x[q] < a:\n    a = x[q]",
     "a = x[q] - a",
+    "a = a + x[q] if a < 2 else a",
+    "a = a + x[q] if x[q] > 0 else 0",
+    "if 2 not in tally or x[q] > tally[1]:\n    tally[1] = x[q]",
     "a = a + a + x[q]",
     "b = b * x[q]",
     "b += x[q]\nb -= 1",
@@ -76,6 +82,8 @@ FAILING_IN_SOME_ORDERS = [
     "if x[q] + 1 > a and 2 // x[q] >= 0:\n    a = x[q] + 1",
     "tally[1] = get(tally, 1, -1) + x[q]",
     "b = b + (x[q] - 2) + 0",
+    "b = b + (x[q] - 2) if x[q] < 9 else b",
+    "if 1 not in tally or x[q] - 1 > tally[1]:\n    tally[1] = x[q] - 1",
 ]
 BOTH_PLACES = pytest.mark.parametrize("in_function", [False, True], ids=["step", "function"])
 
@@ -137,6 +145,23 @@ process Leader:
 {indent(body, "        ")}
 final: true
 """
+
+
+@pytest.mark.parametrize("removing", [1, 2])
+def test_symmetry_hides_no_subtraction_from_a_removed_entry(removing):
+    body = f"""require sum(x[q] for q in Node) == 3
+var m: map[0..1, 0..2] = {{0: 2}}
+for q in Node:
+    if x[q] == {removing}:
+        m -= {{0}}
+    else:
+        m[0] -= 1"""
+    assert violated(system_of(leader(body)), "symmetry") == {"absent"}
+
+
+def test_a_maximum_of_both_a_record_and_its_field_is_refused():
+    body = "var r = R(0, 0)\nfor q in Node:\n    r = max(r, R(x[q], 2))\n    r.a = max(r.a, x[q] + 1)"
+    assert system_or_code(leader(body, top="record R(a: 0..3, b: 0..3) ordered")) == "DS0411"
 
 
 @pytest.mark.parametrize(
@@ -240,8 +265,17 @@ def test_a_local_without_a_cell_is_computed_in_the_order_of_its_statements(body,
     assert violated(system) == failures
 
 
-def test_a_local_keeps_its_cell_where_copies_would_multiply():
-    body = "var u = 0\n" + "if n < 9:\n    n += 1\n    u = n\n" * 12 + "assert u == 9 or u == 0"
+def test_a_refuted_flag_is_explained_by_its_last_assignment(tmp_path):
+    path = tmp_path / "flag.dsc"
+    path.write_text(leader("var ok = true\nif n == 0:\n    ok = false\nif n == 1:\n    ok = true\nassert ok"))
+    text = str(dscheck.check(path, engine="reference"))
+    assert "ok = false" in text
+    assert "ok = true" not in text
+
+
+@pytest.mark.parametrize("branch", ["if n < 9:\n    n += 1\n    u = n\n", "if u < 9:\n    u += 1\n"])
+def test_a_local_keeps_its_cell_where_copies_would_multiply(branch):
+    body = "var u = 0\n" + branch * 12 + "assert u == 9 or u == 0"
     system = system_of(leader(body))
     assert any(variable.role == "local" for variable in system.variables)
     assert violated(system) == set()

@@ -11,6 +11,8 @@ between any two iterations of a loop. Yet each of these leaves the same value in
 The caller must check that the other operands do not read the variable, and that all its writes are of one kind.
 """
 
+from dataclasses import replace
+
 from dscheck.base.record import record
 from dscheck.language import syntax, types
 from dscheck.language.checked import BuiltinMeaning, LocalMeaning, Tables
@@ -31,7 +33,7 @@ class Accumulation:
 
     Attributes:
         kind: "adds", "removes", "min", "max", "and", "or", "*" or "&", or "first or min" and "first or max" for an
-            accumulator that begins as `none`. Updates of one kind commute.
+            accumulator that begins as `none` or as a missing entry. Updates of one kind commute.
         assignment: The assignment, whose target is the accumulator.
         operands: What the statement evaluates, besides the accumulator and its indices.
         default: The value that a missing entry starts from, if the accumulator is read with `get`.
@@ -56,12 +58,15 @@ def accumulation_of(node: syntax.Node, tables: Tables) -> Accumulation | None:
         case syntax.If(((condition, (syntax.Assignments((syntax.Assign(_, "=") as assignment,)),)),), None):
             return _conditional(assignment, condition, assignment.value, tables)
         case syntax.Assign(_, "=", syntax.IfElse(then, condition, otherwise)):
-            if _is_accumulator(otherwise, node, tables) and _default_of(otherwise) is None:
-                return _conditional(node, condition, then, tables)
-            if _is_accumulator(then, node, tables) and _default_of(then) is None:
-                return _conditional(node, _negated(condition), otherwise, tables)
-        case syntax.Assign(_, "="):
-            return _with_operator(node, tables)
+            if then == node.target:
+                condition, then, otherwise = _negated(condition), otherwise, then
+            if otherwise != node.target:
+                return None
+            if update := _with_operator(node, then, tables):  # as in `n = n + 1 if c else n`
+                return replace(update, operands=(condition, *update.operands))
+            return _conditional(node, condition, then, tables)
+        case syntax.Assign(_, "=", value):
+            return _with_operator(node, value, tables)
     return None
 
 
@@ -78,6 +83,11 @@ def indices_of(target: syntax.Expression) -> list[syntax.Expression]:
     return [step.index for step in _steps_to(target) if isinstance(step, syntax.Index)]
 
 
+def path_of(target: syntax.Expression) -> tuple[str, ...]:
+    """Return the fields in the target of an assignment, from left to right, with "[]" for each index."""
+    return tuple("[]" if isinstance(step, syntax.Index) else step.name.name for step in _steps_to(target))
+
+
 def _steps_to(target: syntax.Expression) -> list[syntax.Index | syntax.Attribute]:
     steps: list[syntax.Index | syntax.Attribute] = []
     while isinstance(target, syntax.Index | syntax.Attribute):
@@ -86,21 +96,21 @@ def _steps_to(target: syntax.Expression) -> list[syntax.Index | syntax.Attribute
     return steps
 
 
-def _with_operator(node: syntax.Assign, tables: Tables) -> Accumulation | None:
-    """Recognise `x = x op e`."""
-    changed = _type_of(node.value, tables)
+def _with_operator(node: syntax.Assign, value: syntax.Expression, tables: Tables) -> Accumulation | None:
+    """Recognise an assignment of the value `x op e` to `x`."""
+    changed = _type_of(value, tables)
     kind: str
-    match node.value, tables.call.get(id(node.value)):
+    match value, tables.call.get(id(value)):
         case syntax.Call(_, operands), BuiltinMeaning("min" | "max" as kind) if len(operands) > 1:
             if has_named(operands):  # Of two values with equal keys, the first stays.
                 return None
         case syntax.Binary("and" | "or" | "*" | "&" as kind), _:
-            operands = operands_of(kind, node.value)
+            operands = operands_of(kind, value)
         case syntax.Binary("+" | "-"), _ if has_no_range(node, tables):
-            added, subtracted = _signed_terms(node.value)
+            added, subtracted = _signed_terms(value)
             return _among(added, "adds", node, tables, others=subtracted)
         case syntax.Binary("+"), _ if isinstance(changed, types.Int | types.Set):
-            kind, operands = "adds", operands_of("+", node.value)
+            kind, operands = "adds", operands_of("+", value)
         case syntax.Binary("-", left, right), _ if isinstance(changed, types.Int | types.Set | types.Map):
             return _among((left,), "removes", node, tables, others=(right,))
         case _:
@@ -154,10 +164,10 @@ def _tested_accumulator(
                 return _EXTREMES[sign], right
             if right == value and _is_accumulator(left, node, tables):
                 return _OPPOSITES[_EXTREMES[sign]], left
-        case syntax.Binary("or", syntax.Comparison(operands, ("==",)), syntax.Comparison() as comparison):
+        case syntax.Binary("or", first, syntax.Comparison() as comparison) if _tests_no_value(first, node.target):
             # With `x == none or e > x`, an `e` that is `none` would be stored only if it came first.
             may_be_none = any(_is_optional(part, tables) for part in comparison.operands if part == value)
-            if operands == (node.target, _NONE) and not may_be_none:
+            if not may_be_none:
                 found = _tested_accumulator(comparison, node, value, tables)
                 return found and (f"first or {found[0]}", found[1])
         case syntax.Unary("not", flag) if _is_accumulator(flag, node, tables):
@@ -165,6 +175,14 @@ def _tested_accumulator(
         case _ if _is_accumulator(test, node, tables):
             return "and", test
     return None
+
+
+def _tests_no_value(test: syntax.Expression, target: syntax.Expression) -> bool:
+    """Return whether a test is `x == none` for the target `x`, or `k not in m` for the target `m[k]`."""
+    match test:
+        case syntax.Binary("not in", key, mapping):
+            return target == syntax.Index(mapping, key)
+    return test == syntax.Comparison((target, _NONE), ("==",))
 
 
 def _negated(condition: syntax.Expression) -> syntax.Expression:

@@ -26,7 +26,7 @@ from dscheck.language.checked import (
 )
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
-from dscheck.language.typechecking.accumulations import Accumulation, accumulation_of, has_no_range, indices_of
+from dscheck.language.typechecking.accumulations import Accumulation, accumulation_of, has_no_range, indices_of, path_of
 from dscheck.language.typechecking.type_rules import NO_ORDER, has_order, plain, process_within
 from dscheck.language.types import Difference, Int, List, Map, Set, Time, Type, Unknown
 
@@ -45,6 +45,7 @@ class Write:
     how: str
     span: Span
     value: object = None  # The `Frame.invariant_value` of what is "set", or of an accumulator's default.
+    path: tuple[str, ...] = ()  # The `path_of` the part that is accumulated in.
 
 
 @record
@@ -142,7 +143,8 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
         related.append(Label(declared, f"`{process}` is not declared `ordered`"))
         whose = f"`{process}` IDs"
         advice = (
-            f"only write entries indexed by `{name}`, add to sets and counters, or keep a `min`, `max`, `and` or `or`; "
+            f"only write entries indexed by `{name}`, add to sets and counters (also by `m[k] = get(m, k, 0) + 1`), "
+            "or keep a `min`, `max`, `and` or `or`; "
             f"otherwise use `choose` or `max(…, key = …)` in a body, or declare `process {process}[…] ordered`"
         )
         note = "unordered process IDs must be interchangeable, which symmetry reduction relies on"
@@ -155,8 +157,20 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
 
 
 def _accumulators(effects: Effects) -> frozenset[str]:
-    """Return the variables that a loop without conflicts accumulates in."""
-    return frozenset(name for name, writes in effects.writes.items() if writes[0].how not in _PLAIN_WRITES)
+    """Return the variables that a loop without conflicts accumulates in.
+
+    A map is not among them if the loop both removes entries and subtracts from them, which fails in only some orders.
+    """
+    return frozenset(
+        name
+        for name, writes in effects.writes.items()
+        if writes[0].how not in _PLAIN_WRITES and not _writes_whole_and_part(writes)
+    )
+
+
+def _writes_whole_and_part(writes: list[Write]) -> bool:
+    paths = {write.path for write in writes}
+    return any(path[:length] in paths for path in paths for length in range(len(path)))
 
 
 def first_conflict(effects: Effects, reads: set[str]) -> tuple[Span, str] | None:
@@ -167,7 +181,7 @@ def first_conflict(effects: Effects, reads: set[str]) -> tuple[Span, str] | None
         other = next((write for write in writes if write.how == "other"), None)
         if other is not None:
             return other.span, f"each iteration overwrites `{variable}`"
-        if len(kinds) > 1:
+        if len(kinds) > 1 or (first.how.endswith(("min", "max")) and _writes_whole_and_part(writes)):
             return writes[-1].span, f"`{variable}` is written in several ways"
         if variable in reads:
             return first.span, f"another iteration reads `{variable}`"
@@ -289,13 +303,14 @@ def _collect_assignment(node: syntax.Assign, frame: Frame, effects: Effects) -> 
         written.append(Write("own", node.span))
         return
     changed = plain(frame.tables.type_of.get(id(node.target), Unknown()))
+    path = path_of(node.target)
     match node.operator:
         case "+=" | "-=" if has_no_range(node, frame.tables):
-            written.append(Write("adds", node.span))
+            written.append(Write("adds", node.span, path=path))
         case "+=" if isinstance(changed, Set | Int | Unknown):
-            written.append(Write("adds", node.span))
+            written.append(Write("adds", node.span, path=path))
         case "-=" if isinstance(changed, Set | Map | Int | Unknown):
-            written.append(Write("removes", node.span))
+            written.append(Write("removes", node.span, path=path))
         case "=" if target is node.target:
             written.append(Write("set", node.span, frame.invariant_value(node.value)))
         case _:
@@ -328,7 +343,7 @@ def collect_accumulation(update: Accumulation, frame: Frame, effects: Effects) -
     elif update.default is not None and default is None:
         write = Write("other", assignment.span)
     else:
-        write = Write(update.kind, assignment.span, default)
+        write = Write(update.kind, assignment.span, default, path_of(assignment.target))
     effects.writes.setdefault(assignment.root.name, []).append(write)
 
 

@@ -10,6 +10,7 @@ never be idle, and its messages never dead. Without a cell, the flag is the expr
 
 The conditional is evaluated before the branch. If the branch first does something that the value or its failure could
 depend on, the rest of the block is copied into both sides instead. Copies multiply, so beyond a limit the cell stays.
+So it does for a counter with many `if c: n += 1`: each uses the old value twice, and analyses substitute names.
 """
 
 from collections.abc import Iterator
@@ -23,9 +24,11 @@ from dscheck.model.analysis.traversal import effects_in, parts_of
 from dscheck.model.domains import Domain
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, LetIn, Write
 from dscheck.model.expressions import Bound, Conditional, Expression, Invoke, Let, Narrow, Read
+from dscheck.model.lowering.scope import internal
 from dscheck.model.physical_time import holds_times
 
 _MAX_COPIED_EFFECTS = 100
+_MAX_COPIED_VALUES = 8  # How often the first value can occur in the last, once all names are substituted.
 
 
 class _TooLarge(Exception):
@@ -52,10 +55,11 @@ class _Elimination:
         self._domain = domain
         self._numbers: Iterator[int] = count()
         self._copied = 0
+        self._value_copies = 1
 
     def fresh(self) -> Bound:
         """Return a name for the next value. No spec can write it, so it captures nothing."""
-        return Bound(f"{self._cell.partition('.')[2]}·{next(self._numbers)}", self._domain)
+        return internal(f"{self._cell.partition('.')[2]} {next(self._numbers)}", self._domain)
 
     def block(self, effects: Effects, current: Bound) -> Effects:
         """Rewrite effects that begin with the local's value in `current`."""
@@ -69,16 +73,20 @@ class _Elimination:
         """Rewrite an effect that assigns the local, and the rest of its block."""
         new = self.fresh()
         match effect:
-            case Write(value=value):
-                return (LetIn(new.name, self._with(value, current), self.block(rest, new)),)
-            case LetIn(name, value, body):
-                return (LetIn(name, self._with(value, current), self.block((*body, *rest), current)),)
+            case Write(value=value, statement=statement):
+                return (LetIn(new.name, self._with(value, current), self.block(rest, new), statement),)
+            case LetIn(_, value, body):
+                return (replace(effect, value=self._with(value, current), body=self.block((*body, *rest), current)),)
             case Choose(body=body):
                 head = rewritten_in(replace(effect, body=()), lambda part: self._read(part, current))
                 return (replace(head, body=self.block((*body, *rest), current)),)
         assert isinstance(effect, If), "no loop assigns the local"
         value_after = self._value_after((effect,), current, ()) if rest else None
         if value_after is not None:
+            uses = sum(isinstance(part, Bound) and part.name == current.name for part in parts_of(value_after))
+            self._value_copies *= max(uses, 1)
+            if self._value_copies > _MAX_COPIED_VALUES:
+                raise _TooLarge
             return (LetIn(new.name, value_after, (self._branch(effect, (), current), *self.block(rest, new))),)
         self._copied += len(list(effects_in(rest)))
         if self._copied > _MAX_COPIED_EFFECTS:

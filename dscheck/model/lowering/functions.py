@@ -250,17 +250,19 @@ def _chained(steps: list[Expression], names: list[str]) -> Expression:
 def _checked_amounts(iteration: Expression) -> Iterator[Int]:
     """Yield the interval of the operands of each sum or difference that has a range check."""
     for part in parts_of(iteration):
-        match part:
-            case Narrow(Apply("+" | "-") as total):
-                yield from (as_interval(term.domain) for term in _terms(total))
+        if isinstance(part, Narrow):
+            yield from (as_interval(term.domain) for term in _terms(part.value))
 
 
 def _terms(total: Expression) -> Iterator[Expression]:
-    """Yield the operands of a sum or difference, and those of the sums among them."""
+    """Yield the operands of a sum or difference, and those of the sums among them or in either branch."""
     if isinstance(total, Apply) and total.operator in {"+", "-"}:
         for operand in total.arguments:
             yield operand
             yield from _terms(operand)
+    elif isinstance(total, Conditional):
+        yield from _terms(total.then)
+        yield from _terms(total.otherwise)
 
 
 def _conditional_accumulators(loop: syntax.For, frame: _Frame) -> set[str]:
