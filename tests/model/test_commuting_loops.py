@@ -273,9 +273,12 @@ def test_a_refuted_flag_is_explained_by_its_last_assignment(tmp_path):
     assert "ok = true" not in text
 
 
-@pytest.mark.parametrize("branch", ["if n < 9:\n    n += 1\n    u = n\n", "if u < 9:\n    u += 1\n"])
+@pytest.mark.parametrize(
+    "branch",
+    ["if n < 9:\n    n += 1\n    u = n\n", "if u < 9:\n    u += 1\n", "if n > 0:\n    u = v\nif n > 1:\n    v = u\n"],
+)
 def test_a_local_keeps_its_cell_where_copies_would_multiply(branch):
-    body = "var u = 0\n" + branch * 12 + "assert u == 9 or u == 0"
+    body = "var u = 0\nvar v = 0\n" + branch * 12 + "assert u == 9 or u == 0"
     system = system_of(leader(body))
     assert any(variable.role == "local" for variable in system.variables)
     assert violated(system) == set()

@@ -13,7 +13,7 @@ depend on, the rest of the block is copied into both sides instead. Copies multi
 So it does for a counter with many `if c: n += 1`: each uses the old value twice, and analyses substitute names.
 """
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 from itertools import count
 
@@ -35,14 +35,15 @@ class _TooLarge(Exception):
     """The copies exceed their limit."""
 
 
-def without_cell(effects: Effects, cell: Read, domain: Domain) -> Effects | None:
+def without_cell(effects: Effects, cell: Read, domain: Domain, outer_cells: Collection[str]) -> Effects | None:
     """Return equivalent effects that do not use a cell, or None if it must stay.
 
-    The first effect gives the cell its first value, and `domain` holds all its values.
+    The first effect gives the cell its first value, and `domain` holds all its values. The `outer_cells` are those of
+    the other locals in scope, whose values may be computed from this one.
     """
     if any(isinstance(effect, ForEach) and cell.variable in written_by(effect.body) for effect in effects_in(effects)):
         return None
-    elimination = _Elimination(cell, domain)
+    elimination = _Elimination(cell, domain, outer_cells)
     try:
         return elimination.block(effects, elimination.fresh())
     except _TooLarge:
@@ -50,9 +51,10 @@ def without_cell(effects: Effects, cell: Read, domain: Domain) -> Effects | None
 
 
 class _Elimination:
-    def __init__(self, cell: Read, domain: Domain) -> None:
+    def __init__(self, cell: Read, domain: Domain, outer_cells: Collection[str]) -> None:
         self._cell = cell.variable
         self._domain = domain
+        self._outer_cells = outer_cells
         self._numbers: Iterator[int] = count()
         self._copied = 0
         self._value_copies = 1
@@ -84,6 +86,7 @@ class _Elimination:
         value_after = self._value_after((effect,), current, ()) if rest else None
         if value_after is not None:
             uses = sum(isinstance(part, Bound) and part.name == current.name for part in parts_of(value_after))
+            uses += sum(read.variable in self._outer_cells for read in reads_in(value_after))
             self._value_copies *= max(uses, 1)
             if self._value_copies > _MAX_COPIED_VALUES:
                 raise _TooLarge

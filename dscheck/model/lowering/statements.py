@@ -95,7 +95,7 @@ class _Body:
         # An assignment in a loop may have a wider interval than the cell, but its value is always within.
         inner = replace(scope.with_local(name, value_in(cell, domain)), growing=scope.growing - {name})
         effects = (_write(cell, value), *self.block(rest, inner))
-        plain = without_cell(effects, cell, domain)
+        plain = without_cell(effects, cell, domain, cells_in(scope))
         if plain is None:
             return (*effects, _write(cell, blank_of(cell.domain)))
         if cell.variable not in known:  # Otherwise another copy of this body needs it.
