@@ -159,6 +159,33 @@ for q in Node:
     assert violated(system_of(leader(body)), "symmetry") == {"absent"}
 
 
+def test_an_accumulation_that_skips_comparisons_of_times_is_refused():
+    text = """protocol Times
+process Node[2]:
+    var idle = true
+process Leader:
+    clock monotonic drift 0.01
+    var seen: map[Node, time] = {}
+    var ok = true
+    action run:
+        for q in seen:
+            ok = ok and now < seen[q] + 300
+"""
+    assert system_or_code(text) == "DS0411"
+
+
+@pytest.mark.parametrize(("update", "symmetric"), [("n += x[q]", {"Node"}), ("if x[q] > n:\n        n = x[q]", set())])
+def test_an_accumulation_in_an_abstract_spec_disables_symmetry(update, symmetric, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "abstract.dsc").write_text(leader(f"for q in Node:\n    {update}"))
+    mapping = """refines same "abstract.dsc":
+    Node[p].idle = p.idle
+    Leader.x = Leader.x
+    Leader.n = Leader.n
+"""
+    assert system_of(leader("pass") + mapping).symmetric == symmetric
+
+
 def test_a_maximum_of_both_a_record_and_its_field_is_refused():
     body = "var r = R(0, 0)\nfor q in Node:\n    r = max(r, R(x[q], 2))\n    r.a = max(r.a, x[q] + 1)"
     assert system_or_code(leader(body, top="record R(a: 0..3, b: 0..3) ordered")) == "DS0411"
