@@ -49,6 +49,11 @@ class CheckpointFolder:
     command: Mapping[str, Any]
     written: bool = False
 
+    @property
+    def has_implicit_premises(self) -> bool:
+        """Whether its searches track the implicit premises. Adding them to an older one would restart it."""
+        return bool(self.command.get("implicit_premises"))
+
     def of_check(self, spec: int, check: int, name: str) -> Path:
         """Create and return the subfolder of one check.
 
@@ -212,6 +217,7 @@ def command_of(specs: Sequence[SpecOrError], options: CheckOptions, skipped: Seq
     return {
         "specs": [_spec(entry) for entry in specs],
         "skipped": list(skipped),
+        "implicit_premises": True,
         "checks": list(options.checks),
         **({"file_checks": dict(options.file_checks)} if options.file_checks else {}),
         "constants": dict(options.constants),

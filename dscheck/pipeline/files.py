@@ -45,6 +45,7 @@ from dscheck.verdicts.check_results import skipped_result, with_resume_command
 from dscheck.verdicts.expectations import end_text
 from dscheck.verdicts.one_property import decided_by
 from dscheck.verdicts.vacuity.detection import ambiguous_settings
+from dscheck.verdicts.vacuity.implicit_premises import without_implicit_premises
 from dscheck.verdicts.vacuity.initial_goals import InitialGoals
 from dscheck.verdicts.vacuity.unordered_values import unordered_iterations
 from dscheck.version import version
@@ -53,6 +54,7 @@ if TYPE_CHECKING:
     from dscheck.engines.checkpoints import CheckpointFolder, SpecOrError
 
 MAX_WARNINGS = 20
+_UNTRACKED_PREMISES = "not checked: that each `final:` and `forall` is evaluated, as this checkpoint does not record it"
 SKIPPED = "skipped: interrupted before it started"
 _REPORTED_BY_CALLER = (CheckpointError, GraphTooLarge, PlaceError, UnknownEngine)
 
@@ -169,6 +171,7 @@ def _check_sources(
             observer=observer,
             internal_errors=InternalErrorCollector(_REPORTED_BY_CALLER),
             checkpoint_of=None if folder is None else partial(folder.of_check, number + 1),
+            has_implicit_premises=folder is None or folder.has_implicit_premises,
             blocks_only=blocks_only,
             is_interrupted=stopped.is_set(),
         )
@@ -226,6 +229,7 @@ class _FileRun:
 
     Attributes:
         checkpoint_of: Returns the checkpoint folder of a check, given its number and name.
+        has_implicit_premises: False if the checks resume searches that were saved without them.
         blocks_only: Whether only schedules and timing blocks are evaluated.
         is_interrupted: Whether the user has pressed Ctrl-C, so that whatever has not started is skipped.
     """
@@ -234,6 +238,7 @@ class _FileRun:
     observer: Observer
     internal_errors: InternalErrorCollector
     checkpoint_of: Callable[[int, str], Path] | None = None
+    has_implicit_premises: bool = True
     blocks_only: bool = False
     is_interrupted: bool = False
 
@@ -393,6 +398,9 @@ def _check_all(
         if isinstance(system, CheckResult):
             yield with_resume_command(system, options)
             continue
+        untracked: tuple[str, ...] = ()
+        if not run.has_implicit_premises and (saved := without_implicit_premises(system)) != system:
+            system, untracked = saved, (_UNTRACKED_PREMISES,)
         checkpoint = None if run.checkpoint_of is None else run.checkpoint_of(number, plan.name)
         own_options = replace(options, native=replace(options.native, checkpoint=checkpoint))
         with run.internal_errors.catching(checked.source, plan.line):
@@ -400,7 +408,8 @@ def _check_all(
                 with noting_explanation_errors() as notes:
                     result = run_check(checked, plan, system, blocks, own_options, run.observer, lowered.seconds)
                 trivial_goals = goals.warnings(plan, system, result)
-                result = replace(result, notes=(*result.notes, *notes), warnings=(*trivial_goals, *result.warnings))
+                all_notes = (*result.notes, *notes, *untracked)
+                result = replace(result, notes=all_notes, warnings=(*trivial_goals, *result.warnings))
             except KeyboardInterrupt as interrupt:  # The results of earlier checks are still reported.
                 reason = end_text(end_of(interrupt), options.limits)
                 result = skipped_result(checked, plan, options, reason, interrupt)

@@ -3,6 +3,7 @@
 import pytest
 
 import dscheck
+from dscheck.cli.commands import run
 from dscheck.engines.native.walks import coverage_of_walks
 from dscheck.search.exploration import Coverage
 from dscheck.verdicts.vacuity.implicit_premises import RUN_ENDS, with_implicit_premises
@@ -309,3 +310,19 @@ def test_walks_confirm_an_end_without_a_crash():
     system = with_implicit_premises(system_of(text))
     wanted = Coverage(premises=frozenset({("deadlock", RUN_ENDS)}))
     assert list(coverage_of_walks(system, wanted, 500, 1 << 28)) == [wanted]
+
+
+def test_strict_failure_is_headed_by_the_line_of_its_warning(tmp_path, capsys):
+    text = SETS.format(claim="invariant old_ones: forall x in P.seen: x <= P.n", added="{}")
+    spec = tmp_path / "sets.dsc"
+    spec.write_text(text)
+    assert run(["check", str(spec), "--strict"]) == 1
+    headline = next(line for line in capsys.readouterr().out.splitlines() if line.startswith("NOT MET"))
+    assert headline.endswith("sets.dsc:8")
+
+
+def test_resumed_check_keeps_the_warning(tmp_path):
+    spec, folder = tmp_path / "sets.dsc", str(tmp_path / "saved")
+    spec.write_text(SETS.format(claim="invariant old_ones: forall x in P.seen: x <= P.n", added="{}"))
+    assert run(["check", str(spec), "--checkpoint", folder, "--max-states", "2"]) == 3
+    assert run(["resume", folder, "--strict"]) == 1

@@ -43,6 +43,16 @@ def with_implicit_premises(system: System) -> System:
     return replace(system, properties=tuple(properties))
 
 
+def without_implicit_premises(system: System) -> System:
+    """Undo `with_implicit_premises`."""
+
+    def as_written(prop: Property) -> Property:
+        kept = (one for one in prop.antecedents if prop.kind != "final" and not one[0].startswith(HAS_ELEMENT))
+        return replace(prop, antecedents=tuple(kept))
+
+    return replace(system, properties=tuple(map(as_written, system.properties)))
+
+
 def range_premises(system: System, formula: Expression) -> tuple[tuple[str, Expression], ...]:
     """Return the premise that the body of a formula is evaluated, if that is a `forall` over a set in the state."""
     found = _innermost_range(system, formula)
