@@ -55,9 +55,9 @@ def run(file: str, verify_options: tuple[str, ...], **flags: Any) -> int:
 
     \b
     Examples:
-      dscheck examples replication_run
-      dscheck run replication_run/replication.run.toml
-      dscheck run replication_run/replication.run.toml --runs 20 --jobs 4 -- --set COPIES=3
+      dscheck examples lock_run
+      dscheck run lock_run/lock.run.toml --runs 1 -- --set GRACE=5s
+      BUG=1 dscheck run lock_run/lock.run.toml --keep runs
 
     FILE is a TOML file with the commands that start the nodes, and the options of `dscheck verify`. Options after --
     are added to those. `dscheck docs run` describes the file. This command needs Linux.

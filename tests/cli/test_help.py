@@ -10,6 +10,7 @@ import click
 import pytest
 
 from dscheck.cli import commands
+from tests.support.fixtures.run_files import needs_linux
 
 COMMANDS = {name: commands.dscheck.get_command(None, name) for name in commands.COMMANDS}
 # The exit codes of examples that show a bug or a limit.
@@ -18,7 +19,9 @@ EXIT_CODES = {
     "dscheck check paxos.dsc::two --checkpoint saved --max-depth 5": 3,
     "dscheck verify traces/rules/jobs.log --rules traces/rules/jobs.dsc": 1,
     "dscheck verify traces/logs/states.log --mapping traces/logs/states.map": 1,
+    "BUG=1 dscheck run lock_run/lock.run.toml --keep runs": 1,
 }
+MARKS = {"run": [pytest.mark.slow, needs_linux]}  # Each of its runs takes half a minute.
 
 
 @pytest.mark.parametrize("name", COMMANDS)
@@ -50,7 +53,10 @@ def test_options_are_listed_under_headings(dscheck, name, heading, option):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("command", [commands.dscheck, *COMMANDS.values()], ids=lambda command: command.name)
+@pytest.mark.parametrize(
+    "command",
+    [pytest.param(one, id=one.name, marks=MARKS.get(one.name, ())) for one in (commands.dscheck, *COMMANDS.values())],
+)
 def test_examples_run_in_an_empty_folder(command, tmp_path, monkeypatch):
     if command.name == "lsp":
         pytest.importorskip("pygls")
