@@ -19,7 +19,14 @@ def test_every_spec_is_listed_under_a_topic(capsys):
     assert run(["examples"]) == 0
     lines = capsys.readouterr().out.splitlines()
     assert "Consensus" in lines
-    names = {path.stem for path in SPECS.rglob("*.dsc")} | {"failover", "lease"}
+    names = {path.stem for path in SPECS.rglob("*.dsc")} | {
+        "failover",
+        "lease",
+        "lock_run",
+        "election_run",
+        "replication_run",
+        "ledger_run",
+    }
     assert {line.split()[0] for line in lines if line.startswith("  ")} == names
 
 
