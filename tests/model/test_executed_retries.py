@@ -5,6 +5,7 @@ from collections import Counter
 import pytest
 
 import dscheck
+from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import Limits
 from dscheck.engines.strategy import explore_system
 from dscheck.model.layout import layout_of
@@ -41,7 +42,12 @@ def compare(seed):
         expected = ends_of(text, MAX_STATES)
     except Undecided:
         return ["too large"]
-    system = system_of(text)
+    try:
+        system = system_of(text)
+    except SpecError as error:
+        if str(HUGE_CAPACITY) in text and error.diagnostics[0].code == "DS0505":  # a requirement after such a loop
+            return ["refused"]
+        raise
     has_deadlock = expected.deadlock_steps is not None
     if system.doubts:
         assert str(HUGE_CAPACITY) in text, text
