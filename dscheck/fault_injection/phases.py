@@ -169,6 +169,7 @@ class Run:
             self._report("rejected so far, waiting for late events")
             is_at_rest = self._await_rest(_LONGER_REST * config.rest, self._verified_time)
             silence = time.monotonic() - self._seen.last_event_time
+            earlier_offenders = verdict.offenders
             if self._seen.event_count > self._verified_events:
                 verdict = self._verify(is_at_rest=is_at_rest)
             if verdict.outcome is not RunOutcome.FAILED:
@@ -176,8 +177,11 @@ class Run:
             if is_at_rest:
                 note = f"No event appeared in the last {silence:.1f} s. If the program may be silent for longer"
                 return _with_note(verdict, f"{note} and then go on, raise `rest`.")
-            if not verdict.is_about_end:
-                return _with_note(verdict, "The run did not come to rest: events still appeared at its end.")
+            # A slow program serves its old requests, and is blamed for new ones. Two leaders that make their
+            # followers flap, or a starved request, are blamed again.
+            if not verdict.is_about_end or verdict.offenders & earlier_offenders:
+                note = "Events still appeared at the end, but the violation remained."
+                return _with_note(verdict, f"{note} If the program may need longer, raise `patience`.")
             if time.monotonic() >= deadline:
                 note = (
                     "Only rules about the end are violated, and events still appeared, so the program may just be "

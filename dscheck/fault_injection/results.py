@@ -29,6 +29,7 @@ class Verdict:
         verify: the arguments of `dscheck verify`, if the report is from there.
         is_about_end: each violated rule demands something of the end of the run, so more time may satisfy it.
         is_conclusive: a built-in check has found a violation that no later line can undo, such as two lock holders.
+        offenders: each violated rule, with the line of the event that its report blames.
         warnings: what weakens an acceptance.
         assumptions: what an acceptance rests on.
         notes: advice on any other outcome.
@@ -39,6 +40,7 @@ class Verdict:
     verify: tuple[str, ...] = ()
     is_about_end: bool = False
     is_conclusive: bool = False
+    offenders: frozenset[tuple[str, int]] = frozenset()
     warnings: tuple[str, ...] = ()
     assumptions: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()

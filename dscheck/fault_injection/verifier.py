@@ -86,6 +86,7 @@ class Verifier:
             arguments,
             is_about_end=all(finding.data.get(EXAMINES_END) or finding.kind == STUCK for finding in violated),
             is_conclusive=any(not is_of_rule(one) and one.check not in EXAMINE_THE_END for one in violated),
+            offenders=frozenset((finding.check, finding.core[0].place.line) for finding in violated if finding.core),
             warnings=tuple(caveat.text.removeprefix(WARNING) for caveat in caveats if caveat.is_warning),
             assumptions=tuple(caveat.text for caveat in caveats if not caveat.is_warning),
         )

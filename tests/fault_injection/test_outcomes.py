@@ -118,9 +118,18 @@ def test_slow_program_is_accepted_with_advice(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("line", "outcome"), [("asks for 1", UNKNOWN), ("goes wrong", FAILED)])
-def test_run_without_rest_is_unknown_if_only_its_end_is_violated(tmp_path, line, outcome):
-    run = one_run(tmp_path, **node(f"echo {line}; echo ready; {WORKLOAD}"), rest="2s", faults=NO_FAULTS, **SHORT)
+@pytest.mark.parametrize(
+    ("work", "outcome"),
+    [
+        ("echo asks for 0; for i in $(seq 9999); do echo asks for $i; echo gets $((i - 1)); sleep 0.2; done", UNKNOWN),
+        (f"echo asks for 1; {WORKLOAD}", FAILED),
+        (f"echo goes wrong; {WORKLOAD}", FAILED),
+    ],
+    ids=["slow", "starved", "unsafe"],
+)
+def test_run_without_rest_is_unknown_only_if_the_program_may_be_slow(tmp_path, work, outcome):
+    rules = RULES.replace("cut_short(a, GRACE, stopped)", "cut_short(a, 0ms, stopped)")
+    run = one_run(tmp_path, rules, **node(f"echo ready; {work}"), rest="2s", faults=NO_FAULTS, **SHORT)
     assert run.verdict.outcome is outcome
 
 
