@@ -163,10 +163,10 @@ def test_offenders_are_grouped_and_listed_apart_from_undecided_events(tmp_path: 
 
 
 @pytest.mark.second_tier
-def test_text_lists_ten_offenders_unless_verbose(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_text_lists_a_few_offenders_unless_verbose(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     text = str(checked(tmp_path, LOST, "q id=0" + "".join(f" ; p id=j{number}" for number in range(1, 13))))
-    assert "id=j10" in text
-    assert "id=j11" not in text
+    assert "id=j6" in text
+    assert "id=j7" not in text
     run(["verify", str(tmp_path / "app.log"), "--rules", str(tmp_path / "rules.dsc"), "-v"])
     assert "id=j12" in capsys.readouterr().out
 
