@@ -85,8 +85,10 @@ FINALS = [
     (GOES_ON, COPIED, "constraint not Primary.written", ["remark"]),
     (STOPS, COPIED, "from crashed, faults.crash.Replica = 1", []),
     (GOES_ON, COPIED, "from crashed, faults.crash.Replica = 1", ["vacuity"]),
-    # The left side is true in some states, but at no end.
-    (STOPS, "final: not Primary.written implies Replica.missing", "", ["vacuity"]),
+    # The left side is true in some states, but at no end. That is progress, unless the right side is true there too.
+    (STOPS, "final: not Primary.written implies Replica.missing", "", []),
+    (STOPS, "final: not Primary.written implies not up(Primary)", "", []),
+    (STOPS, "final: not Primary.written implies not Replica.missing", "", ["vacuity"]),
     (STOPS, "final: Primary.written and (not Primary.written implies Replica.missing)", "", []),
     (STOPS, "const BUG = false\nfinal: Primary.written and BUG implies Replica.missing", "", []),
 ]
@@ -206,12 +208,63 @@ check one: expect holds
         ("eventually always old_ones: forall x in P.seen: x <= P.n", "{}", 1),
         ("progress old_ones for k in 1..2: P.n == k ~> forall x in P.seen: x <= P.n", "{}", 1),
         ("progress old_ones for k in 1..2: P.n == k ~> forall x in P.seen: x <= P.n", "{n}", 0),
+        ("final: forall x in P.seen: x <= P.n", "{}", 1),
+        ("final: forall x in P.seen: x <= P.n", "{n}", 0),
+        ("final: forall p in 1..2: P.n == 2 implies forall x in P.seen: x <= p + P.n", "{}", 1),
+        ("final: forall x in {1, 2} - P.seen: x < P.n", "{n}", 0),  # The set has to drain.
+        ("const NEW = false\nfinal: NEW implies forall x in P.seen: x <= P.n", "{}", 0),
         ("step stay: forall x in old(P.seen): x in P.seen", "{}", 1),
         ("step stay: forall x in old(P.seen): x in P.seen", "{n}", 0),
     ],
 )
 def test_forall_over_a_set_that_stays_empty(claim, added, warnings):
-    check = check_of(SETS.format(claim=claim, added=added))
+    text = SETS.format(claim=claim, added=added)
+    check = check_of(text.replace("final: true\n", "") if "final:" in claim else text)
+    assert check.met
+    assert sum(warning.kind == "vacuity" for warning in check.warnings) == warnings
+
+
+REFUSAL = """protocol Refusal
+message Request, Refused
+process Client:
+    var asked = false
+    timer retry
+    action ask when not asked:
+        asked = true
+        send Request to Server
+        {also}
+    on Refused:
+        start retry
+    on timeout retry:
+        send Request to Server
+process Server:
+    var busy = false
+    ghost var refused = false
+    on Request:
+        if {test}:
+            {then}
+        else:
+            {otherwise}
+{claim}
+final: Server.busy
+check one: expect holds
+"""
+REFUSES, ACCEPTS = "refused = true\n            send Refused to Client", "busy = true"
+NEVER_REFUSED = "invariant never_refused: not Server.refused"
+
+
+@pytest.mark.parametrize(
+    ("branches", "claim", "also", "warnings"),
+    [
+        (("busy", REFUSES, ACCEPTS), NEVER_REFUSED, "pass", 0),
+        (("not busy", ACCEPTS, REFUSES), NEVER_REFUSED, "pass", 0),
+        (("busy", REFUSES, ACCEPTS), "", "pass", 3),
+        (("busy", REFUSES, ACCEPTS), NEVER_REFUSED, "if not asked:\n            start retry", 2),
+    ],
+)
+def test_steps_that_only_a_forbidden_branch_causes(branches, claim, also, warnings):
+    test, then, otherwise = branches
+    check = check_of(REFUSAL.format(test=test, then=then, otherwise=otherwise, claim=claim, also=also))
     assert check.met
     assert sum(warning.kind == "vacuity" for warning in check.warnings) == warnings
 

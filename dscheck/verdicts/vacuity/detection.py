@@ -31,7 +31,7 @@ from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.verdicts.vacuity.endless_runs import final_cautions
 from dscheck.verdicts.vacuity.follow_up_searches import MAPPING_CHANGES
 from dscheck.verdicts.vacuity.implicit_premises import HAS_ELEMENT
-from dscheck.verdicts.vacuity.triggers import switched_on, triggers_in
+from dscheck.verdicts.vacuity.triggers import Side, switched_on, triggers_in
 
 if TYPE_CHECKING:
     from dscheck.verdicts.vacuity.near_misses import NearMisses
@@ -53,10 +53,12 @@ def cautions(
         return ()
     if exploration.end is not SearchEnd.EXHAUSTED:
         return tuple(_not_reached(exploration))
+    never_taken = _sides_never_taken(system, exploration)
+    forbidden = {side for side in never_taken if _must_not_run(system, side)}
     warnings = [
         *_without_instances(system),
-        *_unused_rules(system, exploration, near_misses),
-        *_unused_branches(system, exploration, near_misses),
+        *_unused_rules(system, exploration, forbidden, near_misses),
+        *(_unused_branch(side, line, near_misses) for side, line in never_taken.items() if side not in forbidden),
     ]
     properties = {item.name: item for item in system.properties}
     at_ends = {(item.name, text) for item in system.properties if item.kind == "final" for text, _ in item.antecedents}
@@ -137,12 +139,14 @@ def _not_reached(exploration: Exploration) -> list[Caution]:
     return [Caution("remark", f"{name} was not reached in the part explored") for name in reachable]
 
 
-def _unused_rules(system: System, exploration: Exploration, near_misses: _Details) -> list[Caution]:
+def _unused_rules(
+    system: System, exploration: Exploration, forbidden: set[Side], near_misses: _Details
+) -> list[Caution]:
     # One declaration can produce several rules: a handler has one for each process set that sends its message.
     fired: dict[tuple[int, str], int] = {}
     first: dict[tuple[int, str], Rule] = {}
     honestly: set[tuple[int, str]] = set()
-    enabled = set(map(id, switched_on(system)))
+    enabled = set(map(id, switched_on(system, forbidden)))
     for rule, count in zip(system.rules, exploration.fired, strict=True):
         if (
             rule.span is None
@@ -201,9 +205,9 @@ def _never(rule: Rule) -> str:
             return f"action {rule.name} of {rule.process} never runs"
 
 
-def _unused_branches(system: System, exploration: Exploration, near_misses: _Details) -> list[Caution]:
-    """Warn about branches that are never taken although their step runs, unless an invariant forbids them."""
-    warnings = []
+def _sides_never_taken(system: System, exploration: Exploration) -> dict[Side, int]:
+    """Return the line of each branch that is never taken although its step runs."""
+    lines = {}
     for number, places in enumerate(system.branches):
         if places is None:
             continue
@@ -211,16 +215,23 @@ def _unused_branches(system: System, exploration: Exploration, near_misses: _Det
         passed = exploration.branches[2 * number + 1]
         is_else = bool(taken)
         place = places[is_else]
-        if bool(taken) == bool(passed) or place is None:
-            continue
-        from dscheck.verdicts.vacuity.monitor_branches import is_monitor
+        if bool(taken) != bool(passed) and place is not None:
+            lines[number, is_else] = system.source.line_of(place)
+    return lines
 
-        if not is_monitor(system, number, is_else=is_else):
-            text = "this else branch never runs" if is_else else "this branch never runs"
-            detail = near_misses().of_branch(number) if near_misses else ""
-            detail = "\n".join(filter(None, (detail, _MUST_NOT_RUN)))
-            warnings.append(Caution("vacuity", text, system.source.line_of(place), detail))
-    return warnings
+
+def _must_not_run(system: System, side: Side) -> bool:
+    from dscheck.verdicts.vacuity.monitor_branches import is_monitor
+
+    number, is_else = side
+    return is_monitor(system, number, is_else=is_else)
+
+
+def _unused_branch(side: Side, line: int, near_misses: _Details) -> Caution:
+    number, is_else = side
+    text = "this else branch never runs" if is_else else "this branch never runs"
+    detail = near_misses().of_branch(number) if near_misses else ""
+    return Caution("vacuity", text, line, "\n".join(filter(None, (detail, _MUST_NOT_RUN))))
 
 
 def ambiguous_settings(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:

@@ -15,7 +15,7 @@ from dscheck.search.exploration import Exploration
 from dscheck.search.queries import DEADLOCK
 from dscheck.semantics.constant_tables import with_evaluated_tables
 from dscheck.verdicts.running_check import RunningCheck
-from dscheck.verdicts.vacuity.implicit_premises import RUN_ENDS, speaks_of_crashes, with_all_up
+from dscheck.verdicts.vacuity.implicit_premises import HAS_ELEMENT, RUN_ENDS, speaks_of_crashes, with_all_up
 from dscheck.verdicts.vacuity.triggers import unchecked_endless_timers
 
 _NO_END = (DEADLOCK, RUN_ENDS)
@@ -48,8 +48,31 @@ def with_timed_ends(check: RunningCheck, exploration: Exploration) -> Exploratio
     )
 
 
+def with_excluded_ends(check: RunningCheck, exploration: Exploration) -> Exploration:
+    """Excuse a `final:` whose premise is true at no end, if it forbids some reachable state to be an end.
+
+    `final: Client.waiting implies not up(Server)` demands progress, although no healthy run ends with `waiting`.
+    """
+    system = check.system
+    final = _final_of(system)
+    if final is None or exploration.outcomes.get(DEADLOCK) is not Outcome.HOLDS or _NO_END in exploration.unexercised:
+        return exploration
+    premises = {(DEADLOCK, text) for text, _ in final.antecedents}
+    if premises.isdisjoint(exploration.unexercised):
+        return exploration
+    everywhere = Property("final", "invariant", final.condition)
+    outcome = check.inquire(replace(system, properties=(everywhere,)), everywhere.name).outcomes[everywhere.name]
+    if outcome is Outcome.HOLDS:
+        return exploration
+    notes = exploration.notes
+    if outcome is Outcome.UNKNOWN:
+        notes += ("not checked: vacuity, as a limit stopped the search for a state in which `final:` is false",)
+    unexercised = tuple(key for key in exploration.unexercised if key not in premises)
+    return replace(exploration, unexercised=unexercised, notes=notes)
+
+
 def final_cautions(system: System, exploration: Exploration) -> Iterator[Caution]:
-    """Warn if a complete search has never evaluated `final:`, or the right side of the implication that it is."""
+    """Warn if a complete search has never evaluated `final:`, or the body of the implication or `forall` that it is."""
     final = _final_of(system)
     if final is None or exploration.outcomes.get(DEADLOCK) is not Outcome.HOLDS:
         return
@@ -68,8 +91,12 @@ def final_cautions(system: System, exploration: Exploration) -> Iterator[Caution
             "if runs are not meant to end, write `final: false`, or set `deadlock = false` in this check"
         )
     else:
-        text = f"`final:` says nothing, as its left side `{on_one_line(never_true[0])}` is never true where a run ends"
-        detail = ""
+        premise = next(text for text in premises if text in never_true)  # The outermost one is the cause.
+        cause = f"its left side `{on_one_line(premise)}` is never true"
+        if premise.startswith(HAS_ELEMENT):
+            cause = f"`{premise.removeprefix(HAS_ELEMENT)}` is always empty"
+        text = f"`final:` says nothing, as {cause} where a run ends"
+        detail = "state what every run must achieve, or set `deadlock = false` in this check"
     line = system.source.line_of(final.span)
     if exploration.statistics.pruned:  # The ends may lie beyond the constraint.
         yield Caution("remark", f"under the constraint, {text}", line)

@@ -87,13 +87,16 @@ def _premises_of_final(system: System, final: Property) -> tuple[tuple[str, Expr
     condition = final.declared or final.condition
     if constant_truth(condition) is not None:
         return ()
-    ends = ((RUN_ENDS, _counted_end(system, condition)),)
-    if final.declared is not None or not _is_implication(condition):  # Only a step can compare times.
-        return ends
-    (text, left), *_ = antecedents_of(system.source, [condition])
-    # The usual `up(p)` is true at the end that is sought anyway. Constants select the variants of a spec.
-    is_settled = with_all_up(system).truth(left) is True or constant_truth(left) is False
-    return ends if is_settled else (*ends, (text, left))
+    premises = [(RUN_ENDS, _counted_end(system, condition))]
+    if final.declared is None:  # Only a step can compare times.
+        left_sides = antecedents_of(system.source, [condition]) if _is_implication(condition) else ()
+        all_up = with_all_up(system)
+        for text, premise in (*left_sides[:1], *range_premises(system, condition)):
+            if constant_truth(premise) is False:  # Constants select the variants of a spec.
+                break
+            if all_up.truth(premise) is not True:  # The usual `up(p)` is true at the end that is sought anyway.
+                premises.append((text, premise))
+    return tuple(premises)
 
 
 def _is_implication(formula: Expression) -> bool:

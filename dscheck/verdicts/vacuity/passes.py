@@ -6,7 +6,7 @@ from dscheck.base.limits import SearchEnd
 from dscheck.language import syntax
 from dscheck.search.exploration import Exploration
 from dscheck.verdicts.running_check import RunningCheck
-from dscheck.verdicts.vacuity.endless_runs import with_timed_ends
+from dscheck.verdicts.vacuity.endless_runs import with_excluded_ends, with_timed_ends
 from dscheck.verdicts.vacuity.follow_up_searches import (
     with_closest_counts,
     with_hidden_branches,
@@ -36,6 +36,7 @@ _AFTER_A_COMPLETE_SEARCH: tuple[Pass, ...] = (
     with_vacuous_step_properties,
     with_vacuous_premises,
     with_timed_ends,
+    with_excluded_ends,
     with_unseen_faults,
     with_hidden_branches,
 )

@@ -8,7 +8,8 @@ triggers `beat`. If the receiver answers, the timer restarts itself, although it
 """
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
+from functools import partial
 
 from dscheck.base.property_kinds import Claim
 from dscheck.model.analysis.folding import constant_truth, is_empty
@@ -19,6 +20,7 @@ from dscheck.model.system import Rule, System
 from dscheck.model.timer_entries import is_start
 
 Trigger = tuple[str, str]  # The channel, mailbox or timer, and the kind of message or `timer`.
+Side = tuple[int, bool]  # The number of a branch, and whether its `else` is meant.
 
 
 def unchecked_endless_timers(system: System) -> list[str]:
@@ -44,17 +46,18 @@ def _is_on_cycle(start: Trigger, caused: dict[Trigger, set[Trigger]]) -> bool:
     return start in reached
 
 
-def switched_on(system: System) -> list[Rule]:
+def switched_on(system: System, forbidden: Collection[Side] = ()) -> list[Rule]:
     """Return the rules that the constants do not disable.
 
-    A rule also counts as disabled if only disabled rules send its message or start its timer.
+    A rule also counts as disabled if only disabled rules and `forbidden` branches send its message or start its timer.
     """
     enabled = [
         rule for rule in system.rules if constant_truth(rule.guard) is not False and not _has_no_binding(system, rule)
     ]
     every = {cause for rule in system.rules for cause in triggers_in(rule.body, written=True)}
     while True:
-        caused = {cause for body in (system.initial, *(rule.body for rule in enabled)) for cause in triggers_in(body)}
+        bodies = (system.initial, *(rule.body for rule in enabled))
+        caused = {cause for body in bodies for cause in triggers_in(body, without=forbidden)}
         left = [rule for rule in enabled if trigger_of(rule) not in every - caused]
         if len(left) == len(enabled):
             return enabled
@@ -79,21 +82,29 @@ def trigger_of(rule: Rule) -> Trigger:
     return f"{rule.process}.{rule.subject}", "timer" if rule.kind == "timeout" else ""
 
 
-def triggers_in(effects: Effects, message: str = "timer", *, written: bool = False) -> Iterator[Trigger]:
-    """Yield the sends and timer starts in `effects`. With `written`, include those that the constants disable."""
+def triggers_in(
+    effects: Effects, message: str = "timer", *, written: bool = False, without: Collection[Side] = ()
+) -> Iterator[Trigger]:
+    """Yield the sends and timer starts in `effects`, outside the branches `without`.
+
+    With `written`, include those that the constants disable.
+    """
+    inside = partial(triggers_in, written=written, without=without)
     for effect in effects:
         match effect:
             case Write(variable) if message != "timer" or is_start(effect, variable):
                 yield variable, message
             case Note("sent", _, _, receiver) if isinstance(receiver.domain, Id):
                 yield f"kept for {receiver.domain.process}", message
-            case If(test, then, otherwise):
+            case If(test, then, otherwise, branch):
                 truth = None if written else constant_truth(test)
-                yield from triggers_in(then if truth is not False else (), message, written=written)
-                yield from triggers_in(otherwise if truth is not True else (), message, written=written)
+                if truth is not False and (branch, False) not in without:
+                    yield from inside(then, message)
+                if truth is not True and (branch, True) not in without:
+                    yield from inside(otherwise, message)
             case LetIn(_, Apply("message", (Literal(kind), *_)), body):
-                yield from triggers_in(body, kind, written=written)
+                yield from inside(body, kind)
             case LetIn(_, _, body) | ForEach(_, _, body) | Choose(_, _, body):
-                yield from triggers_in(body, message, written=written)
+                yield from inside(body, message)
             case _:
                 pass
