@@ -2,17 +2,23 @@
 
 import signal
 import sys
+import threading
 import time
 import weakref
 from contextlib import suppress
 from time import sleep
+from types import SimpleNamespace
 
 import pytest
 import z3
 
 import dscheck
 from dscheck.base.interruption import is_interrupted
+from dscheck.base.limits import SearchEnd
 from dscheck.cli.interrupts import interrupts
+from dscheck.engines.native import supervisor
+from dscheck.engines.native.ffi import Status
+from dscheck.engines.native.library import NativeSearch
 
 
 class Freed:
@@ -92,3 +98,38 @@ def test_swallowed_ctrl_c_stops_the_next_search(engine):
         report = dscheck.check_text(COUNTER, engine=engine)
     assert [(check.met, check.interrupted) for check in report.checks] == [(None, True)] * 2
     assert not is_interrupted()
+
+
+def test_ctrl_c_as_a_native_search_finishes_is_kept(monkeypatch):
+    wait = NativeSearch.wait
+    statuses = []
+
+    def interrupted_at_the_end(search, milliseconds):
+        status = wait(search, milliseconds)
+        if status not in {Status.RUNNING, Status.AT_LEVEL} and not statuses:
+            statuses.append(status)
+            raise KeyboardInterrupt
+        return status
+
+    monkeypatch.setattr(NativeSearch, "wait", interrupted_at_the_end)
+    report = dscheck.check_text(COUNTER, engine="native", reduce="none", search="bfs")
+    assert statuses
+    assert [check.interrupted for check in report.checks] == [True, True]
+
+
+def test_ctrl_c_is_kept_while_a_call_is_cancelled_for_a_limit(monkeypatch):
+    release = threading.Event()
+    waits = iter([False, KeyboardInterrupt])
+
+    class InterruptedEvent(threading.Event):
+        def wait(self, timeout=None):
+            outcome = next(waits, None)
+            if outcome is KeyboardInterrupt:
+                release.set()
+                raise KeyboardInterrupt
+            return super().wait(timeout) if outcome is None else outcome
+
+    monkeypatch.setattr(supervisor, "threading", SimpleNamespace(Event=InterruptedEvent, Thread=threading.Thread))
+    timed_out = SimpleNamespace(_guide=None, check_limits=lambda _: SearchEnd.TIMEOUT)
+    search = SimpleNamespace(in_use=threading.Lock())
+    assert supervisor.Supervisor.follow(timed_out, search, release.wait, lambda: None) is SearchEnd.INTERRUPTED

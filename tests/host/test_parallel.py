@@ -160,3 +160,31 @@ def test_a_result_cut_short_by_the_cpu_alarm_is_discarded(monkeypatch):
         return "complete"
 
     assert run_in_parallel(2, wait_for_the_worker, catch_the_alarm, 1, Event()) == ["complete"] * 2
+
+
+def test_ctrl_c_while_a_worker_starts_does_not_reach_it(monkeypatch):
+    fork = os.fork
+    begun, begins = os.pipe()
+
+    def interrupted_fork():
+        process = fork()
+        if not process:
+            try:
+                signal.raise_signal(signal.SIGINT)
+            except KeyboardInterrupt:  # Otherwise this copy of pytest would run on.
+                os.write(begins, b"interrupted")
+                os._exit(1)
+        return process
+
+    monkeypatch.setattr(os, "fork", interrupted_fork)
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)
+    queue = module._TaskQueue(1)
+    try:
+        queue.start_worker(lambda _: os.write(begins, b"working"))
+        assert os.read(begun, 100) == b"working"
+        assert signal.SIGINT not in signal.pthread_sigmask(signal.SIG_BLOCK, ())
+    finally:
+        list(queue.end())
+        signal.signal(signal.SIGINT, before)
+        os.close(begun)
+        os.close(begins)

@@ -7,7 +7,7 @@ from dscheck.cli.commands import run
 from dscheck.engines.native.walks import coverage_of_walks
 from dscheck.search.exploration import Coverage
 from dscheck.verdicts.vacuity.implicit_premises import RUN_ENDS, with_implicit_premises
-from tests.support.fixtures.native import system_of
+from tests.support.fixtures.native import machine, system_of
 
 COPY = """protocol Copy
 message Row, Ping, Ack
@@ -115,6 +115,13 @@ def test_final_that_is_never_evaluated(on_ack, final, settings, expected):
 @pytest.mark.parametrize(("on_ack", "final", "settings", "expected"), FINALS[:4])
 def test_engines_agree_on_final(on_ack, final, settings, expected, options):
     assert final_cautions(copy(on_ack, final, settings, **options)) == expected
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("on_ack", "final", "settings", "expected"), FINALS)
+def test_partitions_agree_on_final(on_ack, final, settings, expected, tmp_path):
+    with machine(partitions=3):
+        assert final_cautions(copy(on_ack, final, settings, store="compact", disk=tmp_path)) == expected
 
 
 def test_suggested_liveness_property_finds_the_hang():

@@ -96,7 +96,7 @@ def final_cautions(system: System, exploration: Exploration) -> Iterator[Caution
         if premise.startswith(HAS_ELEMENT):
             cause = f"`{premise.removeprefix(HAS_ELEMENT)}` is always empty"
         text = f"`final:` says nothing, as {cause} where a run ends"
-        detail = "state what every run must achieve, or set `deadlock = false` in this check"
+        detail = "add what every run must achieve to it, with `and`"
     line = system.source.line_of(final.span)
     if exploration.statistics.pruned:  # The ends may lie beyond the constraint.
         yield Caution("remark", f"under the constraint, {text}", line)
