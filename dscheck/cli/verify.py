@@ -161,6 +161,7 @@ _OUTPUT_OPTIONS = (
     click.option("-q", "--quiet", is_flag=True, help="Hide accepted results and progress."),
 )
 _DIAGRAM_FORMATS = ("diagram", "svg", "html", "mermaid")
+_EXCERPT_FORMATS = ("text", "html", None)  # The options in a run file or a sidecar have no format, and yield text.
 _BOUNDS = ("skew", "drift_ppm", "delay_min", "delay_max", "lease")
 
 
@@ -280,7 +281,7 @@ def _verify_options(flags: Mapping[str, Any]) -> VerifyOptions:
         max_memory=flags["max_memory"],
         timeout=flags["timeout"],
         drawn_from=flags["draw_from"] or (1 if flags["form"] in _DIAGRAM_FORMATS else None),
-        context=flags["context"] if flags["form"] in ("text", "html") else 0,
+        context=flags["context"] if flags["form"] in _EXCERPT_FORMATS else 0,
         opens_helpers=flags["verbose"],
         could_precede=flags["could_precede"],
         **{name: flags[name] for name in _BOUNDS},

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from dscheck.cli.verify import parse_options
 from dscheck.report.diagrams.viewer.report_page import report_as_html
 from dscheck.report.exports.github import report_as_github
 from dscheck.report.exports.junit import report_as_junit
@@ -107,6 +108,11 @@ def test_context_limits_each_excerpt(tmp_path, context, sizes):
     log = " ; ".join(f"=== {name} ; node 1 votes for 2 ; {steps} ; node 1 votes for 3" for name in "ABCD")
     report = verified(tmp_path, ONE_VOTE, log, delimiter="^===", context=context)
     assert [len(trace.findings[0].excerpt) for trace in report.traces] == sizes
+
+
+@pytest.mark.parametrize(("arguments", "context"), [([], 24), (["--context", "0"], 0), (["--context", "60"], 60)])
+def test_options_of_a_run_file_or_a_sidecar_keep_the_context(arguments, context):
+    assert parse_options(arguments).context == context
 
 
 def test_negative_context_is_refused(tmp_path):
