@@ -219,7 +219,7 @@ check one: expect holds
         ("final: forall x in P.seen: x <= P.n", "{n}", 0),
         ("final: forall p in 1..2: P.n == 2 implies forall x in P.seen: x <= p + P.n", "{}", 1),
         ("final: forall x in {1, 2} - P.seen: x < P.n", "{n}", 0),  # The set has to drain.
-        ("const NEW = false\nfinal: NEW implies forall x in P.seen: x <= P.n", "{}", 0),
+        ("const NEW = false\nfinal: forall p in 1..2: P.n == p and NEW implies forall x in P.seen: x <= P.n", "{}", 0),
         ("step stay: forall x in old(P.seen): x in P.seen", "{}", 1),
         ("step stay: forall x in old(P.seen): x in P.seen", "{n}", 0),
     ],

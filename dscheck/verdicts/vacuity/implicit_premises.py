@@ -85,15 +85,13 @@ def _premises_of_goals(system: System, liveness: Property) -> tuple[tuple[str, E
 
 def _premises_of_final(system: System, final: Property) -> tuple[tuple[str, Expression], ...]:
     condition = final.declared or final.condition
-    if constant_truth(condition) is not None:
+    if constant_truth(condition) is not None:  # Also if the constants falsify its left side.
         return ()
     premises = [(RUN_ENDS, _counted_end(system, condition))]
     if final.declared is None:  # Only a step can compare times.
         left_sides = antecedents_of(system.source, [condition]) if _is_implication(condition) else ()
         all_up = with_all_up(system)
         for text, premise in (*left_sides[:1], *range_premises(system, condition)):
-            if constant_truth(premise) is False:  # Constants select the variants of a spec.
-                break
             if all_up.truth(premise) is not True:  # The usual `up(p)` is true at the end that is sought anyway.
                 premises.append((text, premise))
     return tuple(premises)
