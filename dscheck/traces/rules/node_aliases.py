@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from dscheck.language.rules.terms import Field, Operation, Term, Value
-from dscheck.traces.rules.node_numbers import numbers_of, possible_meanings
+from dscheck.traces.rules.node_numbers import may_respell, numbers_of, possible_meanings
 
 NODE = "node"
 Column = tuple[str, str]  # the name of an event, and one of its fields
@@ -40,13 +40,13 @@ def aliases_of(terms: Sequence[Term], texts: Texts, declared: Collection[Column]
     """Return, for each declared field that is compared with a node, the nodes that its values stand for.
 
     Fields that are compared with each other are respelled alike, so that equal values stay equal. A value keeps its
-    spelling if a new one would change a comparison with a string.
+    spelling if a rule quotes it in that spelling.
     """
     found: Aliases = {}
     for group in _groups(terms, texts, declared):
         strings = _compared_strings(terms, group.columns)
         respelled = _respelled(group.values, group.nodes).items()
-        if aliases := {value: node for value, node in respelled if strings.isdisjoint((value, node))}:
+        if aliases := {value: node for value, node in respelled if value not in strings}:
             found.update(dict.fromkeys(group.columns, aliases))
     return found
 
@@ -63,33 +63,38 @@ def unclear_values(terms: Sequence[Term], texts: Texts, declared: Collection[Col
 
 
 def relevant_to(terms: Sequence[Term], values: Iterable[UnclearValue]) -> list[UnclearValue]:
-    """Return the values of the fields that some terms compare with other fields, unless they also quote them."""
+    """Return the values whose meaning may matter to some terms, unless these quote them as they were logged."""
     compared = {_column(field) for field, other in _equalities(terms) if isinstance(other, Field)}
-    return [
-        value
-        for value in values
-        if compared & value.columns and _compared_strings(terms, value.columns).isdisjoint((value.text, *value.nodes))
-    ]
+    relevant = []
+    for value in values:
+        strings = _compared_strings(terms, value.columns)
+        if value.text not in strings and (compared & value.columns or strings.intersection(value.nodes)):
+            relevant.append(value)
+    return relevant
+
+
+def _compared_literals(terms: Sequence[Term], columns: Collection[Column]) -> set[Value]:
+    others = (other for field, other in _equalities(terms) if _column(field) in columns)
+    return {other for other in others if isinstance(other, Value)}
 
 
 def _compared_strings(terms: Sequence[Term], columns: Collection[Column]) -> set[str | None]:
-    literals = (other for field, other in _equalities(terms) if _column(field) in columns)
-    return {literal.text for literal in literals if isinstance(literal, Value) and not literal.is_number}
+    return {literal.text for literal in _compared_literals(terms, columns) if not literal.is_number}
 
 
 def _groups(terms: Sequence[Term], texts: Texts, declared: Collection[Column]) -> Iterator[_Group]:
-    """Yield the groups that have a declared field, and are compared with some node."""
+    """Yield the groups that have a declared field, and are compared with a node or its quoted name."""
     if not declared:
         return
     compared_nodes: defaultdict[Column, set[Column]] = defaultdict(set)
     groups: dict[Column, frozenset[Column]] = {}
     for field, other in _equalities(terms):
-        if field.name == NODE or not isinstance(other, Field):
+        if field.name == NODE:
             continue
         columns = [_column(field)]
-        if other.name == NODE:
+        if isinstance(other, Field) and other.name == NODE:
             compared_nodes[_column(field)].add(_column(other))
-        else:
+        elif isinstance(other, Field):
             columns.append(_column(other))
         group = frozenset(columns).union(*(groups.get(column, ()) for column in columns))
         groups.update(dict.fromkeys(group, group))
@@ -99,6 +104,10 @@ def _groups(terms: Sequence[Term], texts: Texts, declared: Collection[Column]) -
         compares_declared_fields = len(group.intersection(declared)) > 1  # `as_node(a.victim) == as_node(b.leader)`
         if not nodes and compares_declared_fields:
             nodes = {value for value in values if not value.isdecimal()}
+        literals = (literal.text for literal in _compared_literals(terms, group))
+        quoted = {text for text in literals if text and may_respell(text, values)}
+        if not nodes or quoted <= numbers_of(nodes | quoted).keys():  # A rule may quote a node that prints nothing.
+            nodes |= quoted
         if nodes:
             yield _Group(group, values, nodes)
 

@@ -10,6 +10,8 @@ from dscheck.traces.events.node_names import NUMBERED
 
 _DIGITS = re.compile(r"([0-9]+)")
 _WORD = re.compile(r"[^\W\d_]+|[0-9]+")
+_CAMEL_CASE = re.compile(r"(?<=[a-z])(?=[A-Z])")
+_HEXADECIMAL_ID = re.compile(r"[0-9a-f]{12,}")  # of a Docker container, or a member of etcd
 _NOBODY = frozenset({"", "-", "-1", "?", "<nil>", "nil", "no", "nobody", "none", "null", "undefined", "unknown"})
 _MAX_GAP = 100  # A number that is further from those of all nodes is of another kind, such as a port or a process id.
 _MAX_DIGITS = 40
@@ -51,12 +53,21 @@ def possible_meanings(values: Collection[str], nodes: Collection[str]) -> dict[s
         if value in nodes or value.lower() in _NOBODY:
             continue
         if series and value.isdecimal():
-            meanings[value] = list(words) if _is_far(value, series) else []
+            meanings[value] = list(words) if _is_far(value, series) else _ending_in(value, series)
             continue
         own = _words(value)
         similar = [node for node in words if _are_similar(own, words[node])]
         meanings[value] = similar or (list(words) if _is_of_another_kind(value, nodes) else [])
     return {value: meant for value, meant in meanings.items() if meant}
+
+
+def may_respell(literal: str, values: Collection[str]) -> bool:
+    """Return whether a literal may name a node in another way than some values do, as `db1` does beside `1`."""
+    if literal in values or literal.lower() in _NOBODY:
+        return False
+    if literal.isdecimal():
+        return not any(map(str.isdecimal, values))
+    return bool(_DIGITS.search(literal)) or any(_are_similar(_words(literal), _words(value)) for value in values)
 
 
 def _is_far(number: str, series: Mapping[str, str]) -> bool:
@@ -66,9 +77,17 @@ def _is_far(number: str, series: Mapping[str, str]) -> bool:
     return all(abs(int(number[:_MAX_DIGITS]) - int(own[:_MAX_DIGITS])) > _MAX_GAP for own in series.values())
 
 
+def _ending_in(number: str, series: Mapping[str, str]) -> list[str]:
+    """Return `10.0.0.11` for `1`, if the numbers of all nodes are longer."""
+    digits = _by_value(number)
+    if any(len(own) <= len(digits) for own in series.values()):
+        return []
+    return sorted(node for node, own in series.items() if own.endswith(digits))
+
+
 def _words(name: str) -> list[str]:
-    """Return `server`, `n` and `1` for `Server-n01`."""
-    return list(map(_by_value, _WORD.findall(name.lower())))
+    """Return `server`, `n` and `1` for `Server-n01`, and for `serverN1`."""
+    return list(map(_by_value, _WORD.findall(_CAMEL_CASE.sub(" ", name).lower())))
 
 
 def _are_similar(one: list[str], other: list[str]) -> bool:
@@ -86,9 +105,11 @@ def _may_abbreviate(one: str, other: str) -> bool:
 
 
 def _is_of_another_kind(value: str, nodes: Collection[str]) -> bool:
-    """Return whether a value is a number, an address or a name, and no node is named in that way."""
+    """Return whether a value is a number, an id, an address or a name, and no node is named in that way."""
     if value.isdecimal():
         return bool(int(value[:_MAX_DIGITS])) and not any(map(_DIGITS.search, nodes))
+    if _HEXADECIMAL_ID.fullmatch(value):
+        return not any(map(_HEXADECIMAL_ID.fullmatch, nodes))
     if NUMBERED.fullmatch(value) and all(map(str.isdecimal, nodes)):  # `node3` beside the nodes 1 and 2
         return False
     return all(_has_letters(node) != _has_letters(value) for node in nodes)

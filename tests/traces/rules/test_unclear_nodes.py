@@ -43,6 +43,12 @@ def outcome(folder, rule, before, victims, after):
         ("beta", "gamma", "alpha", "accepted"),
         ("2", "none", "1", "accepted"),
         ("2", "node3", "1", "accepted"),
+        ("nodeB", "A", "nodeA", "unknown"),
+        ("nodeA", "A", "nodeB", "accepted"),
+        ("db2", "3f2a9c1b7d4e", "db1", "unknown"),
+        ("8e9e05c52164694d", "91bc3c398fb3c146", "fd422379fda50e48", "accepted"),
+        ("10.0.0.12", "1", "10.0.0.11", "unknown"),
+        ("db2", "1", "db11", "accepted"),
         ("a b c d e f", "1 2", "g", "unknown"),
     ],
 )
@@ -67,3 +73,29 @@ def test_two_declared_fields_are_resolved_without_a_node(tmp_path):
     rule = 'event also = "{author} wrote"\n'
     rule += "rule r: forall f in fenced: not exists w in also: as_node(f.victim) == as_node(w.author) and f -> w\n"
     assert outcome(tmp_path, rule, "db2", "1", "db1") == "rejected"
+
+
+@pytest.mark.parametrize(
+    ("victims", "condition", "expected"),
+    [
+        ("1", 'as_node(f.victim) != "db1"', "rejected"),
+        ("2", 'as_node(f.victim) != "db1"', "accepted"),
+        ("2 1", 'as_node(f.victim) in {"db1", "db2"}', "accepted"),
+        ("2 1", 'as_node(f.victim) not in {"db1", "db3"}', "rejected"),
+        ("1", 'as_node(f.victim) != "1"', "rejected"),
+        ("1", 'as_node(f.victim) != "nobody"', "accepted"),
+        ("1", 'as_node(f.victim) != "all"', "accepted"),
+        ("1", 'as_node(f.victim) != "-1"', "accepted"),
+        ("7001", "as_node(f.victim) != 0", "accepted"),
+        ("all 1", 'as_node(f.victim) == "all" or f.victim != "db1"', "rejected"),
+        ("a", 'as_node(f.victim) != "node-a"', "unknown"),
+        ("3", 'as_node(f.victim) != "db3" or exists w in wrote: w.node == f.victim', "rejected"),
+        ("db2 db1", "as_node(f.victim) != 1", "rejected"),
+        ("db1.local", 'as_node(f.victim) != "db1"', "unknown"),
+        ("1", 'as_node(f.victim) != "k8s-db-1"', "unknown"),
+        ("1", 'as_node(f.victim) != "db1" or not exists w in wrote: w.node == f.victim and f -> w', "rejected"),
+    ],
+)
+def test_literal_names_a_node(tmp_path, victims, condition, expected):
+    rule = f"rule r: forall f in fenced: {condition}\nrule some: wrote != {{}}\n"
+    assert outcome(tmp_path, rule, "db2", victims, "db1") == expected
