@@ -14,9 +14,10 @@ from dataclasses import replace
 from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.known_order import is_declared_total
-from dscheck.traces.causality.line_order_conflicts import Conflict, largest_conflict
+from dscheck.traces.causality.line_order_conflicts import largest_conflict
+from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.exact_order import declares_exact_order
 from dscheck.traces.finding import OVERLAP_LINES, TraceFinding, TraceOutcome, advised, assuming, unconfirmed
 from dscheck.traces.formats.sources import can_read_again, open_source
@@ -29,9 +30,6 @@ from dscheck.traces.verdict import TraceResult
 
 FALSE_ORDER = "false order"
 _PIPES = "a tool such as Compose or honcho has merged one pipe for each node"
-_REMEDY = (
-    f"If {_PIPES}, omit --order total. If a clock is slow instead, a larger --skew makes the order of the lines count."
-)
 _BY_TIMESTAMPS = Assumption(
     AssumptionKind.ORDER, "The timestamps contradict the order of the lines. It is violated in both, and shown by them."
 )
@@ -41,14 +39,14 @@ def unless_order_is_false(result: TraceResult, case: RunCase) -> TraceResult:
     """Decide the rejections again by the timestamps, if these contradict the declared order of the lines."""
     if result.outcome is not TraceOutcome.REJECTED or not _is_stated_total(case.trace, case.options):
         return result
-    conflict = largest_conflict(trace := with_clock_options(case.trace, case.options))
-    has_overlap = any(OVERLAP_LINES in finding.data for finding in result.findings)
-    if not (conflict or has_overlap) or _has_exact_order(case.file):
+    head = _head_of(case.file)
+    if declares_exact_order(head.partition("\n")[0]):
         return result
-    if conflict is None:
+    trace = with_clock_options(case.trace, case.options)
+    doubt = _doubt_about_events(trace) or _doubt_about_honcho(result, trace, case, head)
+    if doubt is None:
         return replace(result, findings=tuple(map(_with_advice_on_pipes, result.findings)))
     by_timestamps = {finding.check: finding for finding in case.decide_by_timestamps().findings}
-    doubt = _doubt(conflict, trace)
     findings = (_reviewed(finding, by_timestamps.get(finding.check), doubt) for finding in result.findings)
     return replace(result, findings=tuple(findings))
 
@@ -61,23 +59,47 @@ def _is_stated_total(trace: Trace, options: VerifyOptions) -> bool:
     return reading.order == "total" or any(rule.name == "order" for rule in mapping_of(reading).header_rules)
 
 
-def _has_exact_order(file: str) -> bool:
+def _head_of(file: str) -> str:
     if not can_read_again(file):
-        return False
+        return ""
     try:
-        head = open_source(file).head
+        return open_source(file).head
     except TraceError:  # The trace may be in memory, and only named like a file.
-        return False
-    return declares_exact_order(head.partition("\n")[0])
+        return ""
 
 
-def _doubt(conflict: Conflict, trace: Trace) -> Doubt:
+def _doubt_about_events(trace: Trace) -> Doubt | None:
+    if (conflict := largest_conflict(trace)) is None:
+        return None
     amount = format_duration((conflict.upper.time or 0) - (conflict.lower.time or 0), trace.header.unit)
+    return _doubt(conflict.upper.place, conflict.lower.place, amount, f"If {_PIPES}, omit --order total.")
+
+
+def _doubt_about_honcho(result: TraceResult, trace: Trace, case: RunCase, head: str) -> Doubt | None:
+    from dscheck.traces.runner.honcho_times import HONCHO_PREFIX, largest_inversion
+    from dscheck.traces.runner.quotations import formats_of
+
+    if not HONCHO_PREFIX.search(head):
+        return None
+    rejections = (finding for finding in result.findings if finding.outcome is TraceOutcome.REJECTED)
+    lines = {witness.place.line for finding in rejections for witness in (*finding.core, *finding.events)}
+    inversion = largest_inversion(case.file, lines, formats_of(result), case.options.reading)
+    if inversion is None or inversion.nanoseconds <= (trace.header.skew or 0) * NANOSECONDS[trace.header.unit]:
+        return None
+    remedy = "honcho merges one pipe for each node: remove its times with `cut -d ' ' -f 2-`, and omit --order total."
+    return _doubt(inversion.upper, inversion.lower, format_duration(inversion.nanoseconds, "ns"), remedy)
+
+
+def _doubt(upper: Place, lower: Place, amount: str, remedy_for_pipes: str) -> Doubt:
     problem = (
         "It is violated in the order of the lines, but the timestamps contradict that order: "
-        f"{conflict.lower.place} is dated {amount} before {conflict.upper.place}."
+        f"{lower} is dated {amount} before {upper}."
     )
-    return Doubt(Cause.ORDER, problem, _REMEDY)
+    remedy = (
+        f"{remedy_for_pipes} If a clock is slow instead, or threads read it before their turn to print, "
+        f"a --skew above {amount} makes the order of the lines count."
+    )
+    return Doubt(Cause.ORDER, problem, remedy)
 
 
 def _reviewed(finding: TraceFinding, by_timestamps: TraceFinding | None, doubt: Doubt) -> TraceFinding:

@@ -15,6 +15,7 @@ LATE_PIPE = "@.305 b uses 1 ; @.105 a grants 1"
 HANDOVER = "@.105 a holds true ; @.305 b holds true ; @.205 a holds false ; @.405 b holds false"
 OVERLAP = "@.105 a holds true ; @.205 b holds true ; @.305 a holds false ; @.405 b holds false"
 UNTIMED_OVERLAP = "a holds true ; b holds true ; b works ; a holds false ; b holds false"
+HONCHO = "08:00:01 b.1 | %s b uses 1 ; 08:00:01 a.1 | %s a grants %d"
 EXACT = f"@.001 [dscheck] {EXACT_ORDER} ; "
 
 
@@ -47,6 +48,11 @@ CASES = {
     "violated only by the timestamps": ("@.305 a grants 1 ; @.105 b uses 1", RULE, {}, "accepted"),
     "exact order": (EXACT + "@.305 [b] b uses 1 ; @.105 [a] a grants 1", RULE, {}, "rejected"),
     "exact order, not on the first line": (f"{LATE_PIPE} ; @.405 a {EXACT_ORDER}", RULE, {}, "unknown"),
+    "honcho": (HONCHO % ("@.305", "@.105", 1), RULE, {}, "unknown"),
+    "honcho, consistent timestamps": (HONCHO % ("@.105", "@.305", 1), RULE, {}, "rejected"),
+    "honcho, coarser timestamp": (HONCHO % ("@.305", "@", 1), RULE, {}, "rejected"),
+    "honcho, within the skew": (HONCHO % ("@.305", "@.105", 1), RULE, {"skew": "250ms"}, "rejected"),
+    "honcho, violated in any order": (HONCHO % ("@.305", "@.105", 2), RULE, {}, "rejected"),
     "declared lock": (HANDOVER, LOCK, {}, "unknown"),
     "true overlap": (OVERLAP, LOCK, {}, "rejected"),
     "lock in fields": (as_fields(HANDOVER), "", {}, "unknown"),
