@@ -50,6 +50,12 @@ func (c *cluster) mustCommit(t *testing.T, id int, command string, unreachable .
 	}
 }
 
+// settle lets the followers learn of the last commit, so that the run comes to rest.
+func (c *cluster) settle(id int) {
+	c.servers[id].heartbeat()
+	c.deliver()
+}
+
 func TestElection(t *testing.T) {
 	c := newCluster(7)
 	c.campaign(4)
@@ -66,6 +72,7 @@ func TestRestart(t *testing.T) {
 	c.servers[0].propose("x=1")
 	c.deliver(2, 3, 4)
 	c.mustCommit(t, 0, "x=2")
+	c.settle(0)
 }
 
 func TestRejoin(t *testing.T) {
@@ -84,4 +91,5 @@ func TestRejoin(t *testing.T) {
 	c.servers[1].heartbeat()
 	c.deliver(2)
 	c.mustCommit(t, 1, "x=4")
+	c.settle(1)
 }

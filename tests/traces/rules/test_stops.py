@@ -291,3 +291,19 @@ def test_mistyped_template_gets_a_warning_only_if_its_rule_is_demanded(tmp_path,
         EVENTS + 'optional event down = "killed node {n}"\nrule r: has_ended(stopped) implies len(down) < len(ask)\n'
     )
     assert bool(finding(tmp_path, "a asks ; killing node 4", rules, finished=is_finished).warnings) == warns
+
+
+@pytest.mark.parametrize(
+    ("log", "premise", "warns"),
+    [
+        ("a asks ; killed node a", "down == {}", True),
+        ("a asks ; a gets it", "down == {}", False),
+        ("a asks", "down != {}", False),
+    ],
+)
+def test_end_of_a_run_that_a_crash_exempts_gets_a_warning(tmp_path, log, premise, warns):
+    rules = EVENTS + 'optional event down = "killed node {n}"\n'
+    rules += f"rule r: has_ended(stopped) implies forall q in ask: {premise} implies next(q, reply, node) != {{}}\n"
+    found = finding(tmp_path, log, rules, finished=True)
+    assert found.outcome == "accepted"
+    assert [warning.kind for warning in found.warnings] == ["all exempt"] * warns
