@@ -26,7 +26,7 @@ from dscheck.model.run_settings import plan_of
 from dscheck.model.system import Instance, Monitor, Property, Refinement, System, TimeLimit
 from dscheck.report.text.counterexample_as_text import effects_text
 from dscheck.results.counterexample import Counterexample, Reason, Step
-from dscheck.results.links import FORMAT_2, MAX_STEPS, Move, RunLink, spec_checksum
+from dscheck.results.links import FORMAT_2, FORMAT_3, MAX_STEPS, Move, RunLink, spec_checksum
 from dscheck.results.times_with_units import with_unit
 from dscheck.search.exploration import Loop
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
@@ -131,7 +131,8 @@ class Position:
             SpecError: the spec, check or settings are invalid.
             UserError: the spec does not allow this run.
         """
-        if address.steps and address.spec.removesuffix(FORMAT_2) not in {"", spec_checksum(source)}:
+        checksum = address.spec.removesuffix(FORMAT_2).removesuffix(FORMAT_3)
+        if address.steps and checksum not in {"", spec_checksum(source)}:
             raise UserError(
                 "this run was taken in another version of the spec", "restore that version, or start a new run"
             )
@@ -142,8 +143,8 @@ class Position:
         model = _cached_model(source, address.check, address.settings, is_drift_free=address.is_drift_free)
         if address.start >= len(model.initial):
             raise UserError(f"there are only {len(model.initial)} initial states")
-        has_format_1 = bool(address.steps or address.start) and not address.spec.endswith(FORMAT_2)
-        if has_format_1 and model.formats.checksum.endswith(FORMAT_2):
+        has_format_1 = bool(address.steps or address.start) and address.spec == checksum
+        if has_format_1 and model.formats.checksum.endswith((FORMAT_2, FORMAT_3)):
             start, moves = model.formats.migrated(address.start, address.steps)
             address = replace(address, start=start, steps=moves)
         state: State | None = model.initial[address.start]
@@ -151,8 +152,8 @@ class Position:
         followed = []
         for number, saved in enumerate(address.steps, start=1):
             move = saved
-            if state is not None and model.taken(state, *move) is None:
-                move = model.formats.reclassified(saved)
+            if state is not None and address.spec.endswith(FORMAT_2):
+                move = model.formats.reclassified(saved, state)
             taken = None if state is None else model.taken(state, *move)
             followed.append(move)
             if taken is None:

@@ -77,6 +77,7 @@ def lower(
     probe: int | None = None,
     *,
     link_format_1: bool = False,
+    link_format_2: bool = False,
     for_traces: bool = False,
     expired: dict[str, Variable] | None = None,
     final: Expression | None = None,
@@ -88,6 +89,7 @@ def lower(
         configuration: The settings of one check.
         probe: A branch outcome to replace by a failing assertion, in order to test whether it is reachable.
         link_format_1: Number the steps as format 1 of explorer links does. The result is unfit for verdicts.
+        link_format_2: Likewise for format 2.
         for_traces: Keep the steps that a recorded trace may need although others have the same effect.
         expired: See `Lowering`. The caller adds the steps that set these flags.
         final: A condition that replaces that of `final:`, in order to test which ends are reachable.
@@ -96,7 +98,14 @@ def lower(
         SpecError: The spec is invalid under this configuration, for example because a range is empty.
     """
     lowering = Lowering(
-        checked, configuration, probe, link_format_1, for_traces, expired or {}, function_body=lower_function_body
+        checked,
+        configuration,
+        probe,
+        link_format_1,
+        for_traces,
+        expired or {},
+        link_format_2,
+        function_body=lower_function_body,
     )
     traffic = [pair for pairs in checked.senders.values() for pair in pairs]
     lowering.tracking = tracking_of(comparisons_of(lowering), traffic)

@@ -10,6 +10,7 @@ from dscheck.base.source import SourceFile
 
 MAX_STEPS = 2_000
 FORMAT_2 = "-2"
+FORMAT_3 = "-3"
 _STEPS = re.compile(r"([0-9]{1,6}-[0-9]{1,9}(\.(?!$)|$))*")
 Move = tuple[int, int]  # A rule index, and the index of one of its transitions in `semantics/moves.py`.
 
@@ -23,7 +24,7 @@ class RunLink:
         settings: the `--set` overrides.
         start: the index of the initial state.
         steps: the moves taken from that state.
-        spec: the checksum of the spec in which the run was made, followed by `FORMAT_2` if the moves have that format.
+        spec: the checksum of the spec in which the run was made, and `FORMAT_2` or `FORMAT_3` if the moves have it.
         loop: for a lasso, the number of steps before its cycle. It is ignored unless the others are a fair cycle.
         is_drift_free: whether the run is taken at drift 0. A `--set` could not override the drift of a check.
     """

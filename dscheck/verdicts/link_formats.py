@@ -1,9 +1,10 @@
-"""The two formats of the moves in an explorer link, and the migration from the first to the second.
+"""The formats of the moves in an explorer link, and the migrations to the last one.
 
-A move is a position among the rules and their transitions. Format 2 uses the rules of the search. Format 1 divides the
-same steps into other rules: it has no variants for Byzantine signatures or stopped timers, and simpler tests for
-retries and for repeated quorums. It also lacks the faults that `down` and `linked` imply, and a recovery keeps the
-votes on failed links. A link is marked as format 2 only if the two differ for its check.
+A move is a position among the rules and their transitions. Format 3 uses the rules of the search. Format 2 has the same
+rules, but its test for futile retries follows only short chains and loops. Format 1 divides the same steps into other
+rules: it has no variants for Byzantine signatures or stopped timers, and simpler tests for retries and for repeated
+quorums. It also lacks the faults that `down` and `linked` imply, and a recovery keeps the votes on failed links. A link
+is marked with the earliest format whose rules are those of its check.
 """
 
 from collections.abc import Iterator, Sequence
@@ -19,7 +20,8 @@ from dscheck.model.lower import lower
 from dscheck.model.plans import Plan
 from dscheck.model.settings import configure
 from dscheck.model.system import Rule, System
-from dscheck.results.links import FORMAT_2, Move, spec_checksum
+from dscheck.results.links import FORMAT_2, FORMAT_3, Move, spec_checksum
+from dscheck.semantics.moves import numbered_transitions
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
 
 _BOOKKEEPING = frozenset({"kept", "due", "receipts"})  # The roles of the variables whose values depend on the format.
@@ -42,13 +44,24 @@ class LinkFormats:
         return lower(self._checked, configuration, link_format_1=True)
 
     @cached_property
+    def _second(self) -> System | None:
+        """The system of format 2, or None if that has the rules of the search."""
+        if not any(rule.fault_variant == "retry" for rule in self._system.rules):
+            return None
+        with suppress(SpecError):
+            second = lower(self._checked, self._plan.configuration, link_format_2=True)
+            if second.rules != self._system.rules:
+                return second
+        return None
+
+    @cached_property
     def checksum(self) -> str:
         """The `spec` field of a link whose moves refer to the rules of the system."""
         checksum = spec_checksum(self._checked.source)
         with suppress(SpecError):
             if self._first.rules == self._system.rules:
                 return checksum
-        return checksum + FORMAT_2
+        return checksum + (FORMAT_2 if self._second is None else FORMAT_3)
 
     def migrated(self, start: int, moves: Sequence[Move]) -> tuple[int, tuple[Move, ...]]:
         """Translate the index of the initial state and the moves of a run from format 1.
@@ -83,20 +96,20 @@ class LinkFormats:
                 raise refusal
         return start, tuple(result)
 
-    def reclassified(self, move: Move) -> Move:
-        """Return the same move in the other variant of an action that may be a futile retry, or else the move itself.
-
-        A link of format 2 may come from a release that took a futile retry for a useful step, or the reverse.
-        """
+    def reclassified(self, move: Move, state: State) -> Move:
+        """Translate a move from format 2, in which it may belong to the other variant of an action that can retry."""
         number, index = move
-        rules = self._system.rules
-        if number >= len(rules):
+        second = self._second
+        if second is None or number >= len(second.rules) or second.rules[number].kind != "action":
             return move
-        saved = rules[number]
-        for other, rule in enumerate(rules):
-            is_other_variant = {rule.fault_variant, saved.fault_variant} == {"", "retry"}
-            if is_other_variant and _origin(rule) == _origin(saved) and rule.body == saved.body:
-                return other, index
+        step = next(islice(numbered_transitions(second, number, state), index, None), None)
+        if step is None:
+            return move
+        for variant, rule in enumerate(self._system.rules):
+            if _origin(rule) == _origin(second.rules[number]):
+                for position, other in enumerate(numbered_transitions(self._system, variant, state)):
+                    if replace(other, rule=number) == step:
+                        return variant, position
         return move
 
     def _counterparts(self, step: Transition, state: State) -> Iterator[tuple[Move, Transition]]:

@@ -8,7 +8,7 @@ import dscheck
 from dscheck.base.source import SourceFile
 from dscheck.explorer.position import Position
 from dscheck.model.analysis.traversal import parts_of
-from dscheck.results.links import FORMAT_2, RunLink, spec_checksum
+from dscheck.results.links import parse_link
 from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.oracles.agreement import system_of
 
@@ -50,9 +50,9 @@ def chain(tail, **settings):
     return protocol(relay + indent(tail, " " * 4), **settings)
 
 
-def ring(tail, size):
+def ring(tail, size, **settings):
     at_tail = "if self == Replica.last:\n" + indent(tail, " " * 4)
-    return protocol(f"{at_tail}\nsend Write(v) to (self + 1) % {size}", size=size)
+    return protocol(f"{at_tail}\nsend Write(v) to (self + 1) % {size}", size=size, **settings)
 
 
 def quiet_after(tail, claim):
@@ -83,7 +83,9 @@ CASES = {
     "long chain that repeats its reply": (chain(AGAIN, size=10), "holds"),
     "queued chain": (chain(ONCE, size=4, order="fifo"), "deadlock"),
     "queued chain that repeats its reply": (chain(AGAIN, size=4, order="fifo"), "holds"),
-    "queued chain of large messages": (chain(ONCE, size=4, order="fifo", largest=99), "unknown"),
+    "queued chain of large messages": (chain(ONCE, size=4, order="fifo", largest=99), "deadlock"),
+    "queued chain of large messages and replies": (chain(AGAIN, size=4, order="fifo", largest=99), "holds"),
+    "queued ring of large messages": (ring("stored = true", 3, order="fifo", largest=99), "unknown"),
     "short queued chain of large messages": (chain(AGAIN, size=2, order="fifo", largest=99), "holds"),
     "ring": (ring("stored = true", 4), "deadlock"),
     "ring with a reply": (ring(AGAIN, 4), "holds"),
@@ -120,7 +122,8 @@ CASES = {
 QUICK = (
     "chain",
     "chain that repeats its reply",
-    "queued chain of large messages",
+    "queued chain of large messages and replies",
+    "queued ring of large messages",
     "loop",
     "loop that may send nothing",
     "huge loop",
@@ -162,16 +165,42 @@ def test_the_formula_of_a_broadcast_hardly_grows_with_its_size():
     assert nodes(64) < 3 * nodes(4)
 
 
-@pytest.mark.second_tier
-def test_a_saved_link_may_take_a_futile_retry_as_a_useful_step():
-    text = protocol("pass")
-    source = SourceFile.of_bytes("retries.dsc", text.encode())
-    rules = system_of(text).rules
-    write, retry, deliver = (
-        rule
-        for rule in range(len(rules))
-        if rules[rule].fault_variant != "repeat" and rules[rule].name in {"write", "on Write"}
-    )
-    saved = ((write, 0), (deliver, 0), (write, 0))
-    position = Position(source, RunLink(spec=spec_checksum(source) + FORMAT_2, steps=saved))
-    assert position.address.steps[-1] == (retry, 0)
+TWO_WRITERS = """protocol Writers
+message Write(hops: 0..4) kept
+process Client[2] ordered:
+    ghost var has_written = false
+    action write:
+        has_written = true
+        if self == Client.first:
+            send Write(4) to Relay
+        else:
+            send Write(0) to Relay
+process Relay:
+    var writes: 0..1 = 0
+    on Write(hops) from client in Client:
+        if hops == 0:
+            writes = 1 - writes
+        else:
+            send Write(hops) to Relay
+    on Write(hops) from relay in Relay:
+        if hops > 1:
+            send Write(hops - 1) to Relay
+"""
+
+
+def test_a_link_of_format_2_keeps_the_writer_whose_retry_is_futile():
+    source = SourceFile.of_bytes("writers.dsc", TWO_WRITERS.encode())
+    saved = parse_link("check=everything&spec=af2ed68d-2&steps=0-0.2-0.4-0.4-0.4-0.4-0.0-0")
+    position = Position(source, saved)
+    first, *_, last = position.run.steps
+    assert last.bindings == first.bindings
+    assert position.system.rules[last.rule].fault_variant == "retry"
+    assert Position(source, position.address).run == position.run
+
+
+def test_a_link_of_format_3_is_not_translated():
+    source = SourceFile.of_bytes("writers.dsc", TWO_WRITERS.encode())
+    position = Position(source, parse_link("check=everything&spec=af2ed68d-3&steps=0-0.2-0.4-0.4-0.4-0.4-0.0-0"))
+    first, *_, last = position.run.steps
+    assert last.bindings != first.bindings
+    assert Position(source, position.address).run == position.run

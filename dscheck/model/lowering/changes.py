@@ -48,7 +48,8 @@ _MAX_INLINED_DELIVERIES = 6  # of a chain that is inlined as a whole
 _MAX_INLINED_NODES = 30_000  # of the formula for such a chain
 _BOUNDING_DELIVERIES = 3  # Of any other chain, this many are inlined to spare most evaluations of the fixed point,
 _MAX_BOUNDING_NODES = 1_000  # but none after their formula has this size.
-_DELIVERIES_OF_LINKS = 3  # Where no verdict depends on retries, saved explorer links depend on this limit.
+_MAX_UNDECIDED_DELIVERIES = 16  # that are inlined where the fixed point is too large
+_DELIVERIES_OF_LINKS = 3  # of formats 1 and 2 of explorer links, and where no verdict depends on retries
 _ASSIGNABLE = frozenset({"variable", "shared", "local", "timer"})  # The roles of variables that a step can set back.
 _COPY = "copy of "
 _SHORTER_LOOPS = "give the collections that it loops over a smaller capacity"
@@ -212,7 +213,8 @@ class _EffectAnalysis:
 
     @property
     def _affects_verdict(self) -> bool:
-        return self._lowering.checks_deadlock or self._lowering.uses_quiescence
+        lowering = self._lowering
+        return (lowering.checks_deadlock or lowering.uses_quiescence) and not lowering.link_format_2
 
     def _has_effect_by_relays(self, action: Rule) -> Expression:
         """Return the formula that some path of an action has an effect, of its own or after any number of replies."""
@@ -226,23 +228,33 @@ class _EffectAnalysis:
         if not keys:
             with suppress(GuardTooLarge):
                 return self._inlined(action, _MAX_INLINED_DELIVERIES, TRUE, max_nodes=_MAX_INLINED_NODES)
+        graph = RelayGraph(self._lowering, {key: self._mailboxes[key] for key in self._all_keys_after(action)})
+        if graph.is_too_large:
+            claim = "has an effect through a long chain of replies"
+            remedy = "give the messages smaller fields, or use an unordered network"
+            return self._longest_inlined(action, FALSE if self._doubts(action, claim, remedy) else TRUE)
         depth = 0
         possibly = self._inlined(action, depth, TRUE)
         while depth < _BOUNDING_DELIVERIES and len(parts_of(possibly)) <= _MAX_BOUNDING_NODES:
             depth += 1
             possibly = self._inlined(action, depth, TRUE)
         certainly = self._inlined(action, depth, FALSE)
-        graph = RelayGraph(self._lowering, {key: self._mailboxes[key] for key in self._all_keys_after(action)})
-        if graph.is_too_large:
-            claim = "has an effect through a long chain of replies"
-            remedy = "give the messages smaller fields, or use an unordered network"
-            return certainly if self._doubts(action, claim, remedy) else possibly
 
         def reacts(key: str, delivery: Delivery) -> Expression:
             return self._reaction(key, delivery, 0, lambda handler: self._has_effect(handler, graph.is_next))
 
         exactly = graph.solved(reacts, self._has_effect(action, graph.leads_to_effect))
         return conjunction(possibly, disjunction(certainly, exactly))
+
+    def _longest_inlined(self, action: Rule, beyond: Expression) -> Expression:
+        """Inline enough deliveries for each process to receive each kind of reply, or as many as fit."""
+        receivers = (self._mailboxes[key].pair[1] for key in self._all_keys_after(action))
+        deliveries = min(sum(self._lowering.sizes[process] for process in receivers), _MAX_UNDECIDED_DELIVERIES)
+        while deliveries > 0:
+            with suppress(GuardTooLarge):
+                return self._inlined(action, deliveries, beyond, max_nodes=_MAX_INLINED_NODES)
+            deliveries = deliveries * 2 // 3
+        return self._inlined(action, 0, beyond)
 
     def _inlined(
         self,

@@ -15,7 +15,6 @@ or it is due over an intact link.
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import combinations, islice
-from typing import Literal as OneOf
 
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
@@ -90,6 +89,7 @@ class Quorum:
         # A threshold that fails needs no vote. It is reported where the handler would otherwise run.
         self.fails = failure_condition(self.threshold, lowering.unordered) if can_fail(self.threshold) else FALSE
         self.fails_unguarded = False  # Whether it is reported even where the handler would not run.
+        self.counts_fewest = False  # Whether a step counts only the votes that stay certain whichever senders it takes.
         least = as_interval(wanted.domain).low
         self._list_ignored_sets(least)
         self.parameters = [self_parameter(lowering, info.name)]
@@ -185,8 +185,10 @@ class Quorum:
             return None
         if size > MAX_SENDERS and not is_read:
             question = f"a quorum of `{self.kind}` has received every vote that was sent"
-            affects: OneOf["all", "progress"] = "all" if self.lowering.uses_quiescence else "progress"
-            self.lowering.doubt(Doubt(question, f"use at most {MAX_SENDERS} senders", affects, has_other_answer=False))
+            doubt = Doubt(question, f"use at most {MAX_SENDERS} senders", "progress")
+            if self.lowering.uses_quiescence:  # The two extremes bound the fair steps, but not what `quiet` enables.
+                doubt = replace(doubt, affects="all", has_other_answer=False)
+            self.counts_fewest = self.lowering.doubt(doubt)
             return None
         if size > MAX_SENDERS:
             text = f"this quorum would enumerate every subset of {size} senders"
@@ -290,6 +292,10 @@ class Quorum:
 class _PersistentQuorum(Quorum):
     """Lowers one quorum handler of persistent messages."""
 
+    @property
+    def _may_be_cut(self) -> bool:
+        return cut_variable(self.lowering, *self.mail.pair) is not None
+
     # These formulas and effects are about the message `said` of the current voter.
 
     def _can_arrive(self) -> Expression:
@@ -309,10 +315,16 @@ class _PersistentQuorum(Quorum):
     def _hearing(self, counts: Expression) -> Effects:
         """Use the votes that satisfy `counts`."""
         ends, vote = self.ends, self.vote
+        heard = Note("heard", vote, *ends)
+        taken = self.receipts.due.take(ends, vote)
         counted = self.mail.counted.put(ends, vote)
+        if self.counts_fewest:
+            # A due vote stays certain even if the step leaves it out, unless its link can fail.
+            counted = () if self._may_be_cut else (If(self._is_new(), counted, ()),)
+            return self._for_voters(counts, (heard, *counted, *taken))
         if counted and self.may_be_byzantine:
             counted = (If(self._has_sent(), counted, ()),)
-        return self._for_voters(counts, (Note("heard", vote, *ends), *self.receipts.due.take(ends, vote), *counted))
+        return self._for_voters(counts, (heard, *taken, *counted))
 
     def _can_repeat(self) -> Expression:
         """Return the formula that honest votes form a quorum, and that the network can redeliver one of them."""
@@ -376,7 +388,7 @@ class _PersistentQuorum(Quorum):
             self._enough(self._is_certain()),
         )
         yield replace(rule, guard=conjunction(is_used, rule.guard))
-        if self.mail.counted.stored:
+        if self.mail.counted.stored and not (self.counts_fewest and self._may_be_cut):
             arrives = conjunction(self.lowering.is_up(self.info.name, self.own), of_sender(self._can_arrive()))
             yield replace(rule, parameters=(), guard=arrives, body=self.mail.counted.put((sender, self.own), message))
 

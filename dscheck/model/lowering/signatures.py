@@ -6,11 +6,12 @@ paths on which a `when` or `require` needs more. It is a fault, like a quorum th
 records a minimal set of the signatures that it needs.
 
 That step is not fair and hides no deadlock. If a guard may need over `MAX_BYZANTINE_CHOICES` different sets, none is
-recorded, and the result lists that assumption.
+recorded. That is a doubt, whose other answer records every Byzantine signature of that kind.
 """
 
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
 from itertools import combinations, product
 from math import comb, prod
 
@@ -70,8 +71,9 @@ def forging_paths(lowering: Lowering, when: Expression, body: Effects) -> Effect
     def with_fallback(effect: Effect) -> Effects | None:
         if not isinstance(effect, Require) or not needs_signatures(effect.test, ()):
             return None
-        forgeries.append(_forgery(lowering, effect.test, len(forgeries)))
-        return (If(honestly_signed(effect.test), (), (forgeries[-1],)),)
+        forgery = _forgery(lowering, effect.test, len(forgeries))
+        forgeries.append(forgery[0])
+        return (If(honestly_signed(effect.test), (), forgery),)
 
     guarded = (Require(when), *body) if needs_signatures(when, ()) else body
     return reaching(map_effects(guarded, with_fallback), lambda effect: effect in forgeries)
@@ -106,8 +108,8 @@ def _signatures(test: Expression, varying: _Iterations) -> Iterator[tuple[Signat
         yield from _signatures(child, inner)
 
 
-def _forgery(lowering: Lowering, test: Expression, serial: int) -> Effect:
-    """Return the effect that requires `test` with Byzantine signatures, and records them if the check needs that."""
+def _forgery(lowering: Lowering, test: Expression, serial: int) -> Effects:
+    """Return the effects that require `test` with Byzantine signatures, and record them if the check needs that."""
     recorded = Counter[Tuple]()
     for signature, messages in _signatures(test, {}):
         if signature.kind in lowering.accountable:
@@ -132,32 +134,55 @@ def _forgery(lowering: Lowering, test: Expression, serial: int) -> Effect:
     for of, forged in chosen.items():
         one = Bound(f"each of {forged.name}", of)
         signer, message = fields_of(one)
-        assert isinstance(message.domain, Message)
-        record = record_byzantine_message(lowering, message.domain.kinds[0].name, message, signer)
+        record = record_byzantine_message(lowering, _kind_of(of), message, signer)
         body += (ForEach(one.name, forged, record),)
+    for of in recorded:
+        if of not in candidates and _doubts_record(lowering, _kind_of(of)):
+            body += (_signing_everything(lowering, of),)
     for of, forged in chosen.items():
         body = (Choose(forged.name, candidates[of], body, Failure("choice", "nothing to choose from")),)
-    return body[0]
+    return body
+
+
+def _kind_of(pairs: Tuple) -> str:
+    """Return the kind of the messages in a domain of (signer, message) pairs."""
+    _, messages = pairs.items
+    assert isinstance(messages, Message)
+    return messages.kinds[0].name
+
+
+def _doubts_record(lowering: Lowering, kind: str) -> bool:
+    """Note that a guard has too many sets of signatures to record the one it needs. Return whether to record all."""
+    question = f"a Byzantine `{kind}` signature that a guard has verified is `said` and available to later steps"
+    remedy = f"verify fewer signatures in one guard, or give the fields of `{kind}` smaller ranges"
+    doubt = Doubt(question, remedy, "progress")
+    if kind in lowering.said or lowering.uses_quiescence:  # The two extremes bound only the fair steps.
+        doubt = replace(doubt, affects="all", has_other_answer=False)
+    return lowering.doubt(doubt)
+
+
+def _signing_everything(lowering: Lowering, of: Tuple) -> Effect:
+    """Return the effect that records every (signer, message) pair of a domain whose signer is Byzantine."""
+    ids, messages = of.items
+    assert isinstance(ids, Id)
+    signer, message = Bound("any signer!", ids), Bound("any message!", messages)
+    record = record_byzantine_message(lowering, _kind_of(of), message, signer)
+    signs_all = ForEach(message.name, every_message(lowering, _kind_of(of)), record)
+    return ForEach(signer.name, lowering.all_ids(ids.process), (If(lowering.is_honest(signer), (), (signs_all,)),))
 
 
 def _candidates(lowering: Lowering, of: Tuple, per_signer: int) -> Literal | None:
     """Return the sets of (signer, message) pairs within the Byzantine budget, with a limit on each signer's messages.
 
-    If there are too many, return None, and note the doubt. The guard then runs without a record.
+    Return None if there are too many.
     """
-    ids, messages = of.items
+    ids, _ = of.items
     assert isinstance(ids, Id)
-    assert isinstance(messages, Message)
-    kind = messages.kinds[0].name
-    claims = every_message(lowering, kind).value
+    claims = every_message(lowering, _kind_of(of)).value
     sizes = range(1, min(len(claims), per_signer) + 1)
     crowds = range(min(ids.size, lowering.configuration.byzantine[ids.process]) + 1)
     options = sum(comb(len(claims), size) for size in sizes[: MAX_BYZANTINE_CHOICES.bit_length()])
     if sum(comb(ids.size, crowd) * options**crowd for crowd in crowds) > MAX_BYZANTINE_CHOICES:
-        question = f"a Byzantine `{kind}` signature that a guard has verified is `said` and available to later steps"
-        remedy = f"verify fewer signatures in one guard, or give the fields of `{kind}` smaller ranges"
-        is_observed = kind in lowering.said or lowering.uses_quiescence
-        lowering.doubt(Doubt(question, remedy, "all" if is_observed else "progress", has_other_answer=False))
         return None
     signable = [subset for size in sizes for subset in combinations(claims, size)]
     every = (
