@@ -26,7 +26,7 @@ def excerpt_rows(trace: TraceResult, finding: TraceFinding, width: int, style: S
         indent = 2 + display_width(place + time + writer)
         room = max(width - indent, _MIN_TEXT_WIDTH)
         texts = _wrapped(line.text, room)
-        if line.is_in_core and len(texts) > 1:
+        if line.is_quoted and len(texts) > 1:
             texts = [f"{_wrapped(line.text, room - 2)[0]} …"]
         if remark := _remark(line):
             if display_width(f"{texts[-1]}  {remark}") <= room:

@@ -1,10 +1,10 @@
 """Reads a few entries of a log again, by their line numbers."""
 
 import json
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
-from itertools import chain
+from itertools import chain, islice
 
 from dscheck.traces.errors import PipeNotKept, TraceError
 from dscheck.traces.formats.json_text import object_or_none, starts_array_of_objects
@@ -51,6 +51,29 @@ def line_count(file: str) -> int:
         return sum(block.line_count for block in open_source(file).line_blocks("backslashreplace", limit_length=False))
     except (TraceError, PipeNotKept):
         return 0
+
+
+def last_lines_with(file: str, texts: Collection[str], stop: int, count: int) -> dict[str, list[int]]:
+    """Return for each text the numbers of the last `count` lines before line `stop` that contain it."""
+    found: dict[str, deque[int]] = {text: deque(maxlen=count) for text in texts}
+    with suppress(TraceError, PipeNotKept):  # The file is no longer readable.
+        for block in open_source(file).line_blocks("backslashreplace", limit_length=False):
+            if block.first_line >= stop:
+                break
+            wanted = block if block.numbers.stop <= stop else block.split(stop - block.first_line)[0]
+            for text, numbers in found.items():
+                numbers.extend(sorted(islice(_lines_backwards(wanted, text.encode()), count)))
+    return {text: list(numbers) for text, numbers in found.items()}
+
+
+def _lines_backwards(block: LineBlock, text: bytes) -> Iterator[int]:
+    """Yield the numbers of the lines that contain a text, beginning with the last."""
+    number = block.numbers.stop
+    end = len(block.data)
+    while (at := block.data.rfind(text, 0, end)) >= 0:
+        number -= block.data.count(b"\n", at, end)
+        end = block.data.rfind(b"\n", 0, at) + 1
+        yield number
 
 
 def _is_document(source: Source, form: str) -> bool:

@@ -1,5 +1,6 @@
 """Adds the user's own lines to the events that explain a failure. The logs are read again, each at most once."""
 
+import json
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
@@ -184,10 +185,15 @@ def whole_message(entry: LogEntry) -> str:
             message = message.removeprefix(f"[{name}] ")
     if not entry.is_prose or (entry.layout.messages and not entry.record.get(TEXT)):  # The latter: `[n1] {"msg": "x"}`
         pairs = _pairs(entry, "", ())
-        message = " ".join((message, *(f"{key}={value}" for key, value in pairs.items()))).strip()
+        message = " ".join((message, *(f"{key}={_delimited(value)}" for key, value in pairs.items()))).strip()
     level = str(entry.level() or "")
     is_notable = _NOTABLE_LEVEL.match(level) and not message.lower().startswith(level.lower())
     return f"{level} {message}" if is_notable else message or _without_time(entry)
+
+
+def _delimited(value: str) -> str:
+    """Quote a value that has several words, as logfmt does, so that a secret is masked to its end."""
+    return json.dumps(value, ensure_ascii=False) if re.search(r"[\s,;&]", value) else value
 
 
 def _pairs(entry: LogEntry, node: str, read: Collection[str]) -> dict[str, str]:

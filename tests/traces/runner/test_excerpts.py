@@ -1,6 +1,7 @@
 """A rejection shows the lines of its run that probably explain it."""
 
 import json
+from itertools import chain
 
 import pytest
 
@@ -11,6 +12,7 @@ from dscheck.report.exports.junit import report_as_junit
 from dscheck.report.exports.sarif import report_as_sarif
 from dscheck.report.serialization.reports import report_as_json
 from dscheck.traces.checks.definition import WrongQuestion
+from dscheck.traces.exact_order import EXACT_ORDER
 from dscheck.traces.runner.excerpts import lines, rejections
 from dscheck.traces.runner.excerpts.masking import masked
 from tests.support.rule_logs import verified, verified_files
@@ -68,6 +70,43 @@ def test_last_line_needs_a_known_writer(tmp_path, label):
     shown = excerpt(verified(tmp_path, SERVED, log))
     assert shown[-1].text == "node 1 waits"
     assert not any(line.is_last or line.writer for line in shown)
+
+
+def run_log(*lines):
+    """Return a log of `dscheck run`. A number stands for so many heartbeats of the nodes 2 and 3."""
+    parts = ([f"[{2 + at % 2}] heartbeat {at}" for at in range(one)] if type(one) is int else [one] for one in lines)
+    return " ; ".join(f"2025-04-02T08:00:00.000000Z {one}" for one in chain([f"[dscheck] {EXACT_ORDER}"], *parts))
+
+
+def test_last_line_of_a_node_is_found_far_from_the_core_and_the_end(tmp_path):
+    log = run_log("[2] node 2 asks", "[2] node 2 enters", "[1] node 1 asks", "[1] waits", 350, "[1] KeyError", 350)
+    shown = excerpt(verified(tmp_path, SERVED, log))
+    assert [line.text for line in shown if line.is_last and line.writer == "1"] == ["KeyError"]
+
+
+def test_line_before_unread_ones_is_not_called_the_last(tmp_path):
+    log = run_log("[2] node 2 asks", "[2] node 2 enters", "[1] node 1 asks", "[db] waits", 350, "[db] ends", 350)
+    assert [line.is_last for line in excerpt(verified(tmp_path, SERVED, log)) if line.text == "waits"] == [False]
+
+
+def test_fault_of_a_run_is_found_far_from_the_core(tmp_path):
+    faults = ["[dscheck] wipe of 1 begins", "[dscheck] wipe of 1 ends"]
+    log = run_log("[2] node 2 votes for 2", "[1] node 1 votes for 2", 350, *faults, 350, "[1] node 1 votes for 3")
+    shown = excerpt(verified(tmp_path, ONE_VOTE, log))
+    assert [f"[dscheck] {line.text}" for line in shown if line.writer == "dscheck"] == faults
+
+
+def test_node_that_reconnects_is_no_test_script(tmp_path):
+    log = "@1 [2] node 2 asks ; @1 [2] node 2 enters ; @2 [1] node 1 asks ; @3 [1] reconnects ; @4 [1] gives up"
+    assert excerpt(verified(tmp_path, SERVED, log))[-1].is_last
+
+
+def test_fields_that_the_core_omits_are_not_cut_off(tmp_path):
+    fields = {"peers": "n2 n3 " * 12, "password": "a hunter2", "reason": "stale"}
+    records = ({"msg": "node 1 votes for 2"}, {"msg": "reset"}, {"msg": "node 1 votes for 3", **fields})
+    text = str(verified(tmp_path, ONE_VOTE, " ; ".join(map(json.dumps, records))))
+    assert "reason=stale" in text
+    assert "hunter2" not in text
 
 
 def test_built_in_check_has_an_excerpt(tmp_path):
@@ -142,6 +181,8 @@ def test_only_text_and_html_have_the_excerpt(tmp_path):
         "sent Bearer abchunter2",
         "/v1?api_key=hunter2&x=1",
         "token=hunter2",
+        "app:hunter2@tcp(db:3306)/shop",
+        "SECRET_KEY_BASE=hunter2",
         "got ghp_hunter2hunter2hunter2",
     ],
 )
@@ -150,7 +191,8 @@ def test_secret_is_masked(text):
 
 
 @pytest.mark.parametrize(
-    "text", ["token=17", "has_token=False", "passes the token to 2", "http://db:5432/a", "--- PASS: TestA"]
+    "text",
+    ["token=17", 'token="17"', "has_token=False", "passes the token to 2", "http://db:5432/a", "--- PASS: TestA"],
 )
 def test_protocol_value_is_not_masked(text):
     assert masked(text) == text

@@ -5,9 +5,11 @@ from collections.abc import Collection, Iterable, Sequence
 from math import inf
 
 from dscheck.traces.events.event import Place
+from dscheck.traces.exact_order import declares_exact_order
+from dscheck.traces.formats.service_logs.run_logs import RUNNER
 from dscheck.traces.formats.timestamps import parse_time
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.readers.excerpts import entries_at, line_count
+from dscheck.traces.readers.excerpts import entries_at, last_lines_with, line_count
 from dscheck.traces.readers.go_cache import has_replay_time
 from dscheck.traces.reading.entries import LogEntry
 from dscheck.traces.runner.excerpts.outline import Outline, OutlinedEvent
@@ -15,6 +17,7 @@ from dscheck.traces.runner.quotations import whole_message
 
 _WIDE = 300  # lines on each side of the core, and before the end of the run
 _NARROW = 20  # lines on each side of a landmark
+_MAX_FAULTS = 8  # lines of `dscheck run` that are sought before the core
 _MAX_SHAPE = 200  # characters
 _VALUES = re.compile(r"(?<![\w.:-])[\w.:-]*?\d[\w.:-]*+")
 _LISTS = re.compile(r"#(?:\W++#)++")
@@ -59,6 +62,25 @@ def ends_of(files: Iterable[str], outline: Outline) -> list[Place]:
     return [Place(file, own.extent.stop - 1 if own else line_count(file)) for file in files]
 
 
+def last_lines_of(nodes: Collection[str], ends: Iterable[Place]) -> list[Place]:
+    """Return the last line with the label of each node, such as `[n1]`. Others may print much more after one hangs."""
+    labels = [f"[{node}] " for node in nodes]
+    places: list[Place] = []
+    for end in ends:
+        found = last_lines_with(end.file, labels, end.line + 1, 1)
+        places += (Place(end.file, number) for numbers in found.values() for number in numbers)
+    return places
+
+
+def faults_before(place: Place) -> list[Place]:
+    """Return the last lines that `dscheck run` itself has logged before a place. A pause is no event."""
+    label = f"Z [{RUNNER}] "
+    if not last_lines_with(place.file, [label], 2, 1)[label]:  # Its logs begin with such a line.
+        return []
+    numbers = last_lines_with(place.file, [label], place.line, _MAX_FAULTS)[label]
+    return [Place(place.file, number) for number in numbers]
+
+
 def lines_around(
     centres: Collection[Place],
     landmarks: Collection[Place],
@@ -75,10 +97,13 @@ def lines_around(
             continue
         own = {number for number in numbers if not outline.line_numbers or number in outline.line_numbers}
         events = outline.events_at(file, own)
+        previous = 0
         for number, entry in sorted(entries_at(file, own, formats, options.reading).items()):
             line = Line(Place(file, number), entry, events.get(number))
-            line.follows_gap = number - 1 not in numbers
-            lines.append(line)
+            line.follows_gap = not numbers.issuperset(range(previous + 1, number))
+            previous = number
+            if not declares_exact_order(line.text):
+                lines.append(line)
     if len(files) > 1:
         lines = _by_time(lines, options)
     for position, line in enumerate(lines):

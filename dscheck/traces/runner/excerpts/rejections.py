@@ -1,8 +1,9 @@
 """Gives the first rejections of a report their excerpts."""
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from operator import attrgetter
 
 from dscheck.traces.checks import CONFORMANCE
 from dscheck.traces.events.event import Place
@@ -18,7 +19,7 @@ from dscheck.traces.finding import (
 )
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.readers.go_cache import has_replay_time
-from dscheck.traces.runner.excerpts.lines import Line, ends_of, instant_of, lines_around
+from dscheck.traces.runner.excerpts.lines import Line, ends_of, faults_before, instant_of, last_lines_of, lines_around
 from dscheck.traces.runner.excerpts.masking import masked
 from dscheck.traces.runner.excerpts.outline import Outline
 from dscheck.traces.runner.excerpts.selection import MAX_LENGTH, Focus, repetitions, selected
@@ -79,12 +80,16 @@ def _excerpt(
     proof = _proof(finding)
     nodes = _affected_nodes(finding, outline)
     to_the_end = not proof or any(map(finding.data.get, (EXAMINES_END, AWAITS_EVENT)))
-    centres = [*proof, *(ends_of(files, outline) if to_the_end else ())]
+    ends = ends_of(files, outline) if to_the_end else []
+    centres = [*proof, *ends]
+    last_lines = last_lines_of(nodes, ends)
     landmarks: list[Place] = []
+    faults: list[Place] = []
     if proof:
         centres += outline.places_beside(proof[0]) if len(files) > 1 else ()
         landmarks += outline.landmarks(nodes, proof[0], to_the_end=to_the_end)
-    lines = lines_around(centres, [*landmarks, *core], files, outline, formats_of(trace), options)
+        faults += faults_before(max(proof, key=attrgetter("line"))) if len(files) == 1 else ()
+    lines = lines_around(centres, [*landmarks, *last_lines, *faults, *core], files, outline, formats_of(trace), options)
     by_place = {line.place: line for line in lines}
     if not lines or any(place not in by_place for place in proof):
         return
@@ -96,9 +101,12 @@ def _excerpt(
 
     values = {value for witness in finding.core for value in VALUE.findall(witness.text)}.difference(outline.nodes)
     nodes = list(dict.fromkeys((*(line.writer for line in lines_at(proof) if not line.is_fault), *nodes)))
-    focus = Focus(lines_at(core), lines_at(proof), lines_at(landmarks), nodes, values, to_the_end)
+    quotes = {witness.place: witness.quote for witness in finding.core}
+    quoted = [line for line in lines_at(quotes) if line.text in quotes[line.place]]
+    focus = Focus(lines_at(core), quoted, lines_at(proof), lines_at(landmarks), nodes, values, to_the_end)
     chosen = selected(lines, focus, budget)
-    yield from _described(chosen, lines, focus, _times(chosen, finding, options))
+    final = _final_lines(lines, last_lines) if to_the_end else ()
+    yield from _described(chosen, lines, focus, _times(chosen, finding, options), final)
 
 
 def _proof(finding: TraceFinding) -> list[Place]:
@@ -123,11 +131,21 @@ def _affected_nodes(finding: TraceFinding, outline: Outline) -> list[str]:
     return [node for node in dict.fromkeys(nodes) if node in outline.nodes][:_MAX_NODES]
 
 
+def _final_lines(lines: Sequence[Line], last_lines: Collection[Place]) -> list[Line]:
+    """Return the last line of each writer, unless lines that were not read may have a later one.
+
+    Args:
+        last_lines: places after which the label of a writer does not occur.
+    """
+    last_gaps = {line.place.file: line.place.line for line in lines if line.follows_gap}
+    latest = {line.writer: line for line in lines if line.label and not line.is_fault}.values()
+    return [one for one in latest if one.place in last_lines or one.place.line >= last_gaps.get(one.place.file, 0)]
+
+
 def _described(
-    chosen: Sequence[Line], lines: Sequence[Line], focus: Focus, times: Mapping[Place, str]
+    chosen: Sequence[Line], lines: Sequence[Line], focus: Focus, times: Mapping[Place, str], final: Collection[Line]
 ) -> Iterator[ExcerptLine]:
     similar = repetitions(lines, set(chosen), focus.core)
-    last_lines = {line.writer: line for line in lines if line.label and not line.is_fault}
     for line in chosen:
         yield ExcerptLine(
             line.place,
@@ -136,7 +154,8 @@ def _described(
             line.label,
             is_in_core=line in focus.core,
             similar=similar[line],
-            is_last=focus.to_the_end and last_lines.get(line.writer) is line,
+            is_last=line in final,
+            is_quoted=line in focus.quoted,
         )
 
 

@@ -28,6 +28,7 @@ class Focus(NamedTuple):
     """What a rejection is about.
 
     Attributes:
+        quoted: the lines of the core that it quotes in full. It omits the unread fields of a record.
         proof: the part of the core that makes up the violation, beginning with the offending line. It may be empty.
         nodes: the affected nodes, the most important first.
         values: those that the check has read in the core.
@@ -35,6 +36,7 @@ class Focus(NamedTuple):
     """
 
     core: Sequence[Line]
+    quoted: Sequence[Line]
     proof: Sequence[Line]
     landmarks: Sequence[Line]
     nodes: Sequence[str]
@@ -53,7 +55,7 @@ def selected(lines: Sequence[Line], focus: Focus, budget: int) -> list[Line]:
     turns.append(faults[len(urgent) : budget // 6])
     chosen: set[Line] = set()
     for group in chain(([line] for line in (*focus.proof, *focus.core)), urgent, _in_turns(turns, chosen)):
-        cost = sum(1 if line in focus.core else _rows(line) for line in group if line not in chosen)
+        cost = sum(1 if line in focus.quoted else _rows(line) for line in group if line not in chosen)
         if cost <= budget:
             chosen.update(group)
             budget -= cost

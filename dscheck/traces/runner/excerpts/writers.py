@@ -10,6 +10,7 @@ from collections.abc import Collection, Sequence
 
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER
+from dscheck.traces.formats.service_logs.run_logs import RUNNER
 from dscheck.traces.reading.detection.writers import FIRST_WORD
 from dscheck.traces.runner.excerpts.lines import Line
 from dscheck.traces.runner.excerpts.outline import STARTS
@@ -20,7 +21,6 @@ _FAULT = re.compile(
     r"|(?:dis|re)connect|sig(?:kill|term|stop|cont))"
 )
 _ACTIONS_OF_FAULTS = ("crash", "down", *STARTS)
-_RUNNER = "dscheck"  # labels the lines of `dscheck run`
 _MAX_SEARCHED = 300  # characters of a line
 
 
@@ -46,10 +46,8 @@ def assign_writers(lines: Sequence[Line], nodes: Collection[str], files: tuple[s
 
 
 def mark_faults(lines: Sequence[Line]) -> None:
-    """Set `is_fault` of each line. A writer is the test script if a good part of its lines speak of faults."""
-    totals = Counter(line.writer for line in lines if line.label)
-    of_faults = Counter(line.writer for line in lines if line.label and _FAULT.search(line.shape))
-    scripts = {_RUNNER, *(writer for writer, count in of_faults.items() if 3 * count >= totals[writer])}
+    """Set `is_fault` of each line."""
+    scripts = _scripts(lines)
     for line in lines:
         if line.event and line.event.action in _ACTIONS_OF_FAULTS:
             line.is_fault = not line.event.is_start_up
@@ -57,6 +55,23 @@ def mark_faults(lines: Sequence[Line]) -> None:
             line.is_fault = line.writer in scripts
         else:
             line.is_fault = bool(_FAULT.search(line.shape))
+
+
+def _scripts(lines: Sequence[Line]) -> set[str]:
+    """Return `dscheck run`, or else the writers of which a good part of the lines speak of faults.
+
+    A node may keep printing `reconnecting`, but unlike a script, it has the same events as another writer.
+    """
+    totals = Counter(line.writer for line in lines if line.label)
+    if RUNNER in totals:
+        return {RUNNER}
+    writers_of: defaultdict[str, set[str]] = defaultdict(set)
+    for line in lines:
+        if line.event and line.event.action not in _ACTIONS_OF_FAULTS:
+            writers_of[line.event.action].add(line.writer)
+    replicas = {writer for writers in writers_of.values() if len(writers) > 1 for writer in writers}
+    of_faults = Counter(line.writer for line in lines if line.label and _FAULT.search(line.shape))
+    return {writer for writer, count in of_faults.items() if 3 * count >= totals[writer]} - replicas
 
 
 def _labels(line: Line, files: tuple[str, ...]) -> dict[str, str]:
