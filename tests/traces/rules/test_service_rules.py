@@ -184,6 +184,10 @@ def test_lock_rules_without_their_fields_do_not_pass(tmp_path):
         ("1 w1; C ack 1; 2 keeps 1; 2 w1", "copied_first"),
         ("1 keeps 1; 1 w1; C ack 1; 2 w1", "copied_first"),
         ("1 w1; 2 keeps 1; C ack 1", "everywhere"),
+        ("1 w1; T kill 2; 2 up; 2 loads 1; C ack 1", ""),
+        ("1 w1; T kill 2; 2 up; 2 loads 0; C ack 1; 2 w1", "copied_first"),
+        ("1 w1; T kill 2; 2 up; C ack 1; 2 loads 1", "copied_first"),
+        ("1 w1; 1 loads 1; C ack 1; 2 w1", "copied_first"),
     ],
 )
 def test_stored_write_counts_as_a_copy_but_not_as_applied(tmp_path, run, expected):
