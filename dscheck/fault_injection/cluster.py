@@ -210,6 +210,8 @@ class Cluster:
             if name not in self.restarted:
                 remedy = "Each command starts in an empty folder, so name your files as in $HERE/node.py."
                 remedy += " It must stay in the foreground."
+                if " " in str(config.folder):
+                    remedy += """ $HERE contains a space, so quote it: 'python3 "$HERE/node.py"'."""
         elif code == 0 and name in config.nodes:
             remedy = f'If it may do so, write may_exit = ["{name}"].'
         outcome = RunOutcome.INVALID if self._is_in_setup(name) else RunOutcome.FAILED

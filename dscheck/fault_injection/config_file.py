@@ -20,7 +20,7 @@ from dscheck.fault_injection.config import (
     RunConfig,
     Service,
 )
-from dscheck.fault_injection.own_lines import DOWN, OWN_EVENTS, own_line_problem
+from dscheck.fault_injection.own_lines import DOWN, OWN_EVENTS, STOPPED, own_line_problem
 from dscheck.fault_injection.toml_table import Table
 from dscheck.fault_injection.verifier import Verifier
 from dscheck.language.rules.templates import problem_of, template_of
@@ -102,9 +102,10 @@ def _top_level(file: str) -> Table:
         raise UserError(f"cannot read {file}: {(error.strerror or str(error)).lower()}", remedy) from None
     except (UnicodeDecodeError, tomllib.TOMLDecodeError) as error:
         raise UserError(f"{file}: {error}", remedy) from None
-    for key in top.values:
-        if key in _FAULT_KEYS:
-            raise top.error(key, "belongs to the table [faults]", "move it below a line [faults]")
+    for table in (top, *map(top.table, _PROCESS_TABLES)):
+        for key in table.values:
+            if key in _FAULT_KEYS:
+                raise table.error(key, "belongs to the table [faults]", "move it below a line [faults]")
     top.allow_only((*_VALUE_KEYS, *_TABLES))
     # A key that is appended to the file lands in its last table, where it would be taken for a process.
     for table in map(top.table, _TABLES):
@@ -183,6 +184,8 @@ def _optional_pattern(table: Table, key: str, example: str, events: Events) -> L
 def _pattern(table: Table, key: str, text: str, events: Events) -> LinePattern:
     """Return the event of that name, or else compile the text as a template."""
     if text in events:
+        if text in (DOWN, STOPPED):
+            raise table.error(key, f"has `{text}`, which only dscheck prints", "name a line of your program")
         return events[text]
     if problem := problem_of(text):
         raise table.error(key, f"is neither an event nor a template: {problem[0]}", problem[1])

@@ -12,6 +12,14 @@ from pathlib import Path
 
 _SCRIPT = """newline='
 '
+end_session() {
+    kill -s KILL -- "-$1"
+    for file in /proc/[0-9]*/stat; do
+        read -r fields < "$file" || continue
+        set -- "$1" ${fields##*) }  # Then come the state, the parent, the group and the session.
+        [ "$5" = "$1" ] && kill -s KILL -- "-$4"
+    done
+}
 while IFS= read -r line; do commands=$line; done
 eval "$commands"
 """
@@ -21,7 +29,7 @@ class Guard:
     """The shell, and what it would have to do."""
 
     def __init__(self) -> None:
-        self._groups: set[int] = set()
+        self._sessions: set[int] = set()
         self._commands: dict[str, str] = {}
         self._shell = subprocess.Popen(  # noqa: S603 - a constant script
             ["/bin/sh", "-c", _SCRIPT],
@@ -32,14 +40,14 @@ class Guard:
             bufsize=0,
         )
 
-    def watch_group(self, group: int) -> None:
-        """Have a process group killed."""
-        self._groups.add(group)
+    def watch_session(self, session: int) -> None:
+        """Have all processes of a session killed."""
+        self._sessions.add(session)
         self._send()
 
-    def forget_group(self, group: int) -> None:
-        """Spare a group that is gone, since its number may be reused."""
-        self._groups.discard(group)
+    def forget_session(self, session: int) -> None:
+        """Spare a session that is gone, since its number may be reused."""
+        self._sessions.discard(session)
         self._send()
 
     def watch_fault(self, victim: str, command: str, folder: Path, variables: Mapping[str, str]) -> None:
@@ -60,7 +68,7 @@ class Guard:
 
     def _send(self) -> None:
         # The processes come first, in case a command hangs.
-        kills = [f"kill -s KILL -- -{group}" for group in self._groups]
+        kills = [f"end_session {session}" for session in self._sessions]
         line = "; ".join([*kills, *self._commands.values()]) + "\n"
         assert self._shell.stdin is not None
         with suppress(BrokenPipeError):  # Somebody has killed the shell. The worker still cleans up.

@@ -157,7 +157,7 @@ class Injector:
         else:
             begin, end = self._settings.commands[kind]
             cluster.guard.watch_fault(victim, end, cluster.folder_of(victim), cluster.variables_of(victim))
-            self._run_command(begin, f"begins the fault `{kind}`", victim)
+            self._run_command(begin, f"begins the fault `{kind}`", victim, is_abortable=True)
         return cluster.say(f"{kind} of {victim} begins")
 
     def _end(self, kind: str, victim: str) -> None:
@@ -187,8 +187,8 @@ class Injector:
         finally:
             self._cluster.guard.forget_fault(victim)
 
-    def _run_command(self, command: str, purpose: str, victim: str) -> None:
-        """Run a command of a user's fault to its end, even if the run is abandoned meanwhile."""
+    def _run_command(self, command: str, purpose: str, victim: str, *, is_abortable: bool = False) -> None:
+        """Run a command of a user's fault. Unless it `is_abortable`, it goes on if the run is abandoned meanwhile."""
         cluster = self._cluster
         patience = self._config.patience
         folder = cluster.folder_of(victim)
@@ -198,8 +198,14 @@ class Injector:
             session = Session(command, folder, variables, subprocess.PIPE, output.fileno(), cluster.guard)
             self._command_sessions.append(session)
             deadline = time.monotonic() + patience
-            while (code := session.exit_code()) is None and time.monotonic() < deadline:
-                cluster.read_for(_COMMAND_POLL_SECONDS)
+            try:
+                while (code := session.exit_code()) is None and time.monotonic() < deadline:
+                    cluster.read_for(_COMMAND_POLL_SECONDS)
+                    if is_abortable:
+                        cluster.wait(lambda: True, checks_processes=False)
+            except RunEnded:
+                session.send(signal.SIGKILL)  # It must not go on while the fault is undone.
+                raise
             if code == 0:
                 if not session.has_descendants():  # What it leaves in the background may be the fault.
                     self._command_sessions.pop().end(lambda: None)

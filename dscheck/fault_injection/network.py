@@ -94,8 +94,12 @@ class NodeNetworks:
         for place in self._hosts:
             with self.entered(place):
                 undeclared = linux.listening_ports() - self._ports_at(place)
+                unreachable = linux.ports_beside_loopback() & self._ports_at(place)
+            owner = f"node {place}" if place else "a client or service"
+            if unreachable:
+                problem = f"{owner} listens on port {min(unreachable)}, but not at 127.0.0.1"
+                raise RunEnded(RunOutcome.INVALID, problem, "Partitions need that address; `localhost` may mean ::1.")
             if undeclared:
-                owner = f"node {place}" if place else "a client or service"
                 problem = f"{owner} listens on port {min(undeclared)}, which [ports] does not give it"
                 raise RunEnded(RunOutcome.INVALID, problem, "Add it there. Partitions need fixed ports.")
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from functools import lru_cache
 
 from dscheck.fault_injection.config import LinePattern, RunConfig
-from dscheck.fault_injection.own_lines import DOWN, STARTED
+from dscheck.fault_injection.own_lines import DOWN, OWN_EVENTS, STARTED
 from dscheck.fault_injection.run_log import Line
 from dscheck.language.rules.templates import Template
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
@@ -22,6 +22,7 @@ class Observations:
         progress_count: the lines that match `progress`.
         event_count: the lines that are events or match `progress`.
         last_event_time: when the latest of those was read, by `time.monotonic`.
+        has_worked: a process has printed `progress`, or an event other than `started`, `down` and `stopped`.
         failed: the first process that has printed `fail_on`.
         triggers: the entries of `after` that lines have matched, with the printers. The injector empties it.
     """
@@ -34,6 +35,7 @@ class Observations:
         self.ready: set[str] = set()
         self.progress_count = 0
         self.event_count = 0
+        self.has_worked = False
         self.last_event_time = time.monotonic()
         self.failed: str | None = None
         self.triggers: defaultdict[str, list[str]] = defaultdict(list)
@@ -59,6 +61,7 @@ class Observations:
             self.ready.add(name)
         is_progress = _matches(config.progress, line.text)
         self.progress_count += is_progress
+        self.has_worked |= is_progress
         if self._add_events(line) or is_progress:
             self.event_count += 1
             self.last_event_time = time.monotonic()
@@ -68,7 +71,10 @@ class Observations:
 
     def other_name_of(self, node: str) -> str | None:
         """Return how a node calls itself in its events, if it never uses the name of its process."""
-        names = self._captured_nodes[node]
+        config = self._config
+        names = self._captured_nodes[node] - config.clients.keys()
+        if len(names) > 1 and names <= config.nodes.keys():  # It reports on the others, as a coordinator does.
+            return None
         return min(names) if names and node not in names else None
 
     def _add_events(self, line: Line) -> bool:
@@ -76,6 +82,7 @@ class Observations:
         for event, pattern in self._config.events.items():
             for template, captures in _captures(pattern, line.text):
                 is_event = True
+                self.has_worked |= event not in OWN_EVENTS
                 is_renamed = any(field.key == "node" for field in template.fields)  # as "node=client{node}"
                 if "node" in captures and event != DOWN and not is_renamed:
                     self._captured_nodes[line.name].add(captures["node"])

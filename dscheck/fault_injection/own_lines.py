@@ -15,6 +15,7 @@ STARTED = "started"
 DOWN = "down"
 STOPPED = "stopped"
 _DEFAULT_TEMPLATES = {STARTED: "node {node} starts up", DOWN: "killed node {victim}", STOPPED: "the test is over"}
+WORKLOAD_ENDS = "the workload ends"  # is logged when the clients have been killed
 OWN_EVENTS = tuple(_DEFAULT_TEMPLATES)
 _NODE_HOLES = ("{node}", "{victim}")
 

@@ -3,12 +3,13 @@
 import time
 from dataclasses import replace
 
+from dscheck.fault_injection.advice import FLUSH, notes_on_log, notes_on_restarts
 from dscheck.fault_injection.channel import Channel
-from dscheck.fault_injection.cluster import STDIN_NAME, Cluster
+from dscheck.fault_injection.cluster import Cluster
 from dscheck.fault_injection.config import PARTITION
 from dscheck.fault_injection.excerpts import last_lines
 from dscheck.fault_injection.injector import Injector
-from dscheck.fault_injection.own_lines import STOPPED, own_line
+from dscheck.fault_injection.own_lines import STOPPED, WORKLOAD_ENDS, own_line
 from dscheck.fault_injection.results import Job, RunEnded, RunOutcome, Status, Verdict, VerifyRequest
 from dscheck.fault_injection.schedule import plan_faults
 
@@ -16,7 +17,6 @@ _SILENT_SERVICE_SECONDS = 1.0  # after which a service without its own `ready` c
 _LONGER_REST = 4  # times `rest`, before a rejection is believed
 _MAX_EXTENSION = 6  # times `patience`, for a rejected run in which events still appear
 _LINES_PER_PROCESS = 4
-_FLUSH = "flush each line, or put `stdbuf -oL` before a C or C++ program"
 
 
 class Run:
@@ -49,7 +49,7 @@ class Run:
             if any(fault.kind == PARTITION for fault in self._injector.injected()):
                 self._cluster.networks.require_used_ports()
         self._end_clients()
-        verdict = self._verify_trace() if config.trace else self._verify_log()
+        verdict = self._verify_trace() if config.trace else self._verify_log(is_lost=_has_stalled(without_progress))
         return self._reviewed(verdict, without_progress)
 
     def _report(self, text: str) -> None:
@@ -88,14 +88,14 @@ class Run:
             return
         name = next(name for name in names if name not in self._seen.ready)
         problem = f"{self._cluster.title_of(name)} did not print `{ready}` within {patience:g} s"
-        remedy = f"Correct `ready`, or raise `patience`. If the program buffers its output, {_FLUSH}."
+        remedy = f"Correct `ready`, or raise `patience`. If the program buffers its output, {FLUSH}."
         raise RunEnded(RunOutcome.INVALID, problem, remedy, last_lines(self._cluster.log, name))
 
     def _await_first_progress(self) -> None:
         config = self._config
         if config.progress and not self._cluster.wait(lambda: self._seen.progress_count, config.patience):
             problem = f"nothing was tested: no line matched `{config.progress.text}` within {config.patience:g} s"
-            remedy = f"Correct `progress` or the clients, or raise `patience`. If output is buffered, {_FLUSH}."
+            remedy = f"Correct `progress` or the clients, or raise `patience`. If output is buffered, {FLUSH}."
             raise RunEnded(RunOutcome.UNKNOWN, problem, remedy, self._last_lines_of_all())
 
     # --- After the faults ---
@@ -134,7 +134,7 @@ class Run:
         for name in clients:
             self._cluster.end(name)
         if clients:
-            self._cluster.say("the workload ends")
+            self._cluster.say(WORKLOAD_ENDS)
 
     def _await_rest(self, seconds: float, start_time: float) -> bool:
         """Wait until no event has appeared for `seconds`, after `start_time`. Give up after `patience` more."""
@@ -157,37 +157,40 @@ class Run:
             raise RunEnded(RunOutcome.INVALID, f"no process has written the trace {self._config.trace}", remedy)
         return self._verify(is_at_rest=is_at_rest)
 
-    def _verify_log(self) -> Verdict:
-        """Verify the log. After a rejection, give the nodes more time, since a slow program is not a faulty one."""
+    def _verify_log(self, *, is_lost: bool = False) -> Verdict:
+        """Verify the log. After a rejection, give the nodes more time, since a slow program is not a faulty one.
+
+        Args:
+            is_lost: the run fails anyway, so more time would change nothing.
+        """
         config = self._config
         self._report("coming to rest")
         is_at_rest = self._await_rest(config.rest, time.monotonic())
         verdict = self._verify(is_at_rest=is_at_rest)
         was_rejected = verdict.outcome is RunOutcome.FAILED
         deadline = time.monotonic() + _MAX_EXTENSION * config.patience
-        while verdict.outcome is RunOutcome.FAILED and not verdict.is_conclusive:
+        while verdict.outcome is RunOutcome.FAILED and not (verdict.is_conclusive or is_lost):
             self._report("rejected so far, waiting for late events")
             is_at_rest = self._await_rest(_LONGER_REST * config.rest, self._verified_time)
             silence = time.monotonic() - self._seen.last_event_time
-            earlier_offenders = verdict.offenders
+            earlier = verdict
             if self._seen.event_count > self._verified_events:
                 verdict = self._verify(is_at_rest=is_at_rest)
             if verdict.outcome is not RunOutcome.FAILED:
                 break
             if is_at_rest:
-                note = f"No event appeared in the last {silence:.1f} s. If the program may be silent for longer"
-                return _with_note(verdict, f"{note} and then go on, raise `rest`.")
-            # A slow program serves its old requests, and is blamed for new ones. Two leaders that make their
-            # followers flap, or a starved request, are blamed again.
-            if not verdict.is_about_end or verdict.offenders & earlier_offenders:
+                note = f"No event appeared in the last {silence:.1f} s."
+                return _with_notes(verdict, f"{note} If a line is missing that may come later, raise `rest`.")
+            if not verdict.is_about_end or verdict.is_stuck_since(earlier):
                 note = "Events still appeared at the end, but the violation remained."
-                return _with_note(verdict, f"{note} If the program may need longer, raise `patience`.")
+                return _with_notes(verdict, f"{note} If a missing line may yet come, raise `patience`.")
             if time.monotonic() >= deadline:
                 note = (
                     "Only rules about the end are violated, and events still appeared, so the program may just be "
                     "slow. Let the work end when the clients do, or raise the rule file's GRACE with --set."
                 )
-                return _with_note(replace(verdict, outcome=RunOutcome.UNKNOWN), note)
+                verdict = replace(verdict, outcome=RunOutcome.UNKNOWN, reason="the run never came to rest")
+                return _with_notes(verdict, note)
         if was_rejected and verdict.outcome is RunOutcome.ACCEPTED:
             advice = "raise `rest`" if is_at_rest else "raise `rest`, or the rule file's GRACE"
             verdict = replace(verdict, warnings=(*verdict.warnings, f"Accepted only after a longer wait; {advice}."))
@@ -220,22 +223,25 @@ class Run:
             raise RunEnded(RunOutcome.UNKNOWN, problem, "Print less.")
         if buffering := output.buffering_processes():
             problem = f"{self._cluster.title_of(buffering[0])} buffers its output, so the order of lines is unknown"
-            raise RunEnded(RunOutcome.UNKNOWN, problem, f"Let it {_FLUSH}.")
+            raise RunEnded(RunOutcome.UNKNOWN, problem, f"Let it {FLUSH}.")
 
     # --- Reviewing ---
 
     def _reviewed(self, verdict: Verdict, without_progress: Verdict | None) -> Verdict:
         """Combine the verdict on the log with what else the run has shown."""
         config = self._config
-        has_stalled = without_progress is not None and without_progress.outcome is RunOutcome.FAILED
         if verdict.outcome is RunOutcome.FAILED:
-            if without_progress and has_stalled:
+            if without_progress and _has_stalled(without_progress):
                 verdict = replace(verdict, report=f"{verdict.report}\n\n{without_progress.report}")
             if not config.trace:
-                verdict = _with_note(verdict, f"The order is right only if no output is held back: {_FLUSH}.")
-            return self._with_advice_on_restarts(verdict)
-        if without_progress and has_stalled and verdict.outcome in (RunOutcome.ACCEPTED, RunOutcome.UNKNOWN):
-            return self._with_advice_on_restarts(without_progress)
+                verdict = _with_notes(verdict, *notes_on_log(config, self._cluster, verdict))
+            return _with_notes(verdict, *notes_on_restarts(self._cluster))
+        is_open = verdict.outcome in (RunOutcome.ACCEPTED, RunOutcome.UNKNOWN)
+        if without_progress and _has_stalled(without_progress) and is_open:
+            return _with_notes(without_progress, *notes_on_restarts(self._cluster))
+        untested = self._untested()
+        if untested and verdict.outcome is RunOutcome.UNKNOWN:  # The report of `verify` names the nearest templates.
+            return _with_notes(replace(verdict, reason=untested.reason), *untested.notes)
         if verdict.outcome is not RunOutcome.ACCEPTED:
             return verdict
         if without_progress:
@@ -244,22 +250,21 @@ class Run:
         if injected < config.faults.count:
             problem = f"only {injected} of {config.faults.count} faults were injected, since the victims had exited"
             return RunEnded(RunOutcome.UNKNOWN, problem, "Let them run for longer, or lower `count`.").verdict
-        if config.events and not config.trace and not self._verified_events:
-            problem = "nothing was tested: no process has printed an event of the rule file"
-            return RunEnded(RunOutcome.UNKNOWN, problem, "Correct its templates.", self._last_lines_of_all()).verdict
-        return verdict
+        return untested or verdict
 
-    def _with_advice_on_restarts(self, verdict: Verdict) -> Verdict:
-        """Name `kinds` if a program without stable storage was restarted, since that failure hides all others."""
-        folders = [self._cluster.folder_of(node) for node in self._cluster.restarted]
-        if not folders or any(path.name != STDIN_NAME for folder in folders for path in folder.glob("*")):
-            return verdict
-        note = (
-            "The restarted nodes keep nothing in their folders. If they are not meant to survive a restart, "
-            'write kinds = ["pause", "kill"] in [faults].'
-        )
-        return _with_note(verdict, note)
+    def _untested(self) -> Verdict | None:
+        """Return the verdict for a log in which the program has done nothing that the rules are about."""
+        config = self._config
+        if config.trace or self._seen.has_worked or not config.events:
+            return None
+        problem = "nothing was tested: no process has printed an event of the rule file"
+        remedy = f"Correct its templates. If output is buffered, {FLUSH}."
+        return RunEnded(RunOutcome.UNKNOWN, problem, remedy, self._last_lines_of_all()).verdict
 
 
-def _with_note(verdict: Verdict, note: str) -> Verdict:
-    return replace(verdict, notes=(*verdict.notes, note))
+def _has_stalled(without_progress: Verdict | None) -> bool:
+    return without_progress is not None and without_progress.outcome is RunOutcome.FAILED
+
+
+def _with_notes(verdict: Verdict, *notes: str) -> Verdict:
+    return replace(verdict, notes=(*verdict.notes, *notes))

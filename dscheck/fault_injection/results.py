@@ -1,6 +1,7 @@
 """What a run comes to, and the messages between the command and the worker that performs it."""
 
 from enum import IntEnum
+from math import inf
 from pathlib import Path
 
 from dscheck.base.record import record
@@ -21,6 +22,15 @@ class RunOutcome(IntEnum):
 
 
 @record
+class Offender:
+    """A violated rule, the line of the event that its report blames, and how many events violate it."""
+
+    rule: str
+    line: int
+    count: int
+
+
+@record
 class Verdict:
     """An outcome with its explanation.
 
@@ -29,7 +39,8 @@ class Verdict:
         verify: the arguments of `dscheck verify`, if the report is from there.
         is_about_end: each violated rule demands something of the end of the run, so more time may satisfy it.
         is_conclusive: a built-in check has found a violation that no later line can undo, such as two lock holders.
-        offenders: each violated rule, with the line of the event that its report blames.
+        offenders: the violations that blame an event.
+        reason: for an unknown outcome, the gist of `report` in one line.
         warnings: what weakens an acceptance.
         assumptions: what an acceptance rests on.
         notes: advice on any other outcome.
@@ -40,10 +51,20 @@ class Verdict:
     verify: tuple[str, ...] = ()
     is_about_end: bool = False
     is_conclusive: bool = False
-    offenders: frozenset[tuple[str, int]] = frozenset()
+    offenders: tuple[Offender, ...] = ()
+    reason: str = ""
     warnings: tuple[str, ...] = ()
     assumptions: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
+
+    def is_stuck_since(self, earlier: "Verdict") -> bool:
+        """Return whether a rule blames the same event as before, and no fewer events.
+
+        A slow program serves its oldest request, or at least shortens its backlog. Two leaders that make their
+        followers flap, or a starved request, do neither.
+        """
+        counts = {(one.rule, one.line): one.count for one in earlier.offenders}
+        return any(one.count >= counts.get((one.rule, one.line), inf) for one in self.offenders)
 
 
 class RunEnded(Exception):
@@ -52,7 +73,7 @@ class RunEnded(Exception):
     def __init__(self, outcome: RunOutcome, problem: str, remedy: str = "", lines: str = "") -> None:
         super().__init__(problem)
         report = "\n".join(filter(None, (problem, lines)))
-        self.verdict = Verdict(outcome, report, notes=(remedy,) if remedy else ())
+        self.verdict = Verdict(outcome, report, reason=problem, notes=(remedy,) if remedy else ())
 
 
 @record

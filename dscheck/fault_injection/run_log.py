@@ -69,15 +69,18 @@ class RunLog:
         last_time = own[-1].time if own else 0
         return own + [line for line in self._lines if line.name == UNKNOWN_WRITER and line.time > last_time]
 
+    def lines(self) -> list[Line]:
+        """Return the lines in the order of the file."""
+        return [line for line in self._lines if not line.is_withdrawn]
+
     def line_numbers(self) -> dict[int, int]:
         """Return the number in the file of each line of the runner, by its `id`."""
-        lines = (line for line in self._lines if not line.is_withdrawn)
-        return {id(line): number for number, line in enumerate(lines, 1) if not line.is_output}
+        return {id(line): number for number, line in enumerate(self.lines(), 1) if not line.is_output}
 
     def save(self, last_text: str | None = None) -> None:
         """Replace the file. `last_text` ends only this version of it, since the run may continue."""
         self._draft.close()
-        lines = [line for line in self._lines if not line.is_withdrawn]
+        lines = self.lines()
         if last_text is not None:
             lines.append(Line(self.now(), RUNNER, last_text))
         new = self._path.with_name(f".{self._path.name}")

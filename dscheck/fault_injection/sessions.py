@@ -42,7 +42,7 @@ class Session:
             start_new_session=True,
         )
         self.id = self._leader.pid
-        guard.watch_group(self.id)
+        guard.watch_session(self.id)
 
     def exit_code(self) -> int | None:
         """Return the exit code of the command, the negated signal that has killed it, or None while it runs.
@@ -85,7 +85,7 @@ class Session:
                     os.waitpid(pid, 0)
             if not dead:
                 time.sleep(_REAPING_INTERVAL)
-        self._guard.forget_group(self.id)
+        self._guard.forget_session(self.id)
         if self._leader.stdin:
             self._leader.stdin.close()
 

@@ -29,7 +29,7 @@ _TOTALS = {
 
 
 def run_as_text(run: FinishedRun, style: Style = plain) -> str:
-    """Render the line of a run, followed by the warnings of an acceptance."""
+    """Render the line of a run, followed by the warnings of an acceptance, or by why it is unknown."""
     label, role = _LABELS[run.verdict.outcome]
     kinds = Counter(fault.kind for fault in run.faults)
     faults = ", ".join(f"{count} {kind}" for kind, count in sorted(kinds.items())) or "no faults"
@@ -38,6 +38,8 @@ def run_as_text(run: FinishedRun, style: Style = plain) -> str:
     lines = [f"{style(role, pad(label, _LEFT))}run {run.number}, seed {run.seed}, {run.seconds:.0f} s: {faults}"]
     if run.verdict.outcome is RunOutcome.ACCEPTED:
         lines += _remarks("warning", run.verdict.warnings, style)
+    elif run.verdict.outcome is RunOutcome.UNKNOWN and run.verdict.reason:  # The full report awaits the other runs.
+        lines += _remarks("reason", [run.verdict.reason], style)
     return "\n".join(lines) + "\n"
 
 

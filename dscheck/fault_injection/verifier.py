@@ -7,14 +7,14 @@ from tempfile import TemporaryDirectory
 
 from dscheck.base.diagnostics import UserError
 from dscheck.fault_injection.config import RunConfig
-from dscheck.fault_injection.results import LOG_NAME, RunOutcome, Verdict
+from dscheck.fault_injection.results import LOG_NAME, Offender, RunOutcome, Verdict
 from dscheck.language.rules.templates import Template
 from dscheck.report.text.assumptions import WARNING, caveats_of_passes
 from dscheck.report.text.status import TextOptions
 from dscheck.report.text.style import Style, plain
 from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
 from dscheck.traces.exact_order import EXACT_ORDER
-from dscheck.traces.finding import EXAMINES_END, STUCK, TraceFinding, TraceOutcome, is_of_rule
+from dscheck.traces.finding import EXAMINES_END, OFFENDERS, STUCK, TraceFinding, TraceOutcome, is_of_rule
 from dscheck.traces.formats.service_logs.run_logs import RUNNER
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.rule_runs import rule_run_for
@@ -23,6 +23,7 @@ from dscheck.traces.runner.verification import verify
 from dscheck.traces.verdict import TraceReport
 
 _ORDER_OPTIONS = ("--order", "total", "--skew", "0")  # One socket orders the lines, and one clock dates them.
+_FINISHED_ADVICE = "pass --finished"  # advice of `verify` that a run file must not follow
 
 
 class Verifier:
@@ -80,15 +81,18 @@ class Verifier:
         text = traces_as_text(report, TextOptions(quiet=True), style=self._style)
         violated = [finding for finding in _findings(report) if finding.outcome is TraceOutcome.REJECTED]
         caveats = caveats_of_passes(report) if report.ok else ()
+        warnings = [caveat.text.removeprefix(WARNING) for caveat in caveats if caveat.is_warning]
+        assumptions = [caveat.text for caveat in caveats if not caveat.is_warning]
         return Verdict(
             RunOutcome(report.exit_code()),
             text.rstrip().removesuffix(summary_of_traces(report, style=self._style)).rstrip(),
             arguments,
             is_about_end=all(finding.data.get(EXAMINES_END) or finding.kind == STUCK for finding in violated),
             is_conclusive=any(not is_of_rule(one) and one.check not in EXAMINE_THE_END for one in violated),
-            offenders=frozenset((finding.check, finding.core[0].place.line) for finding in violated if finding.core),
-            warnings=tuple(caveat.text.removeprefix(WARNING) for caveat in caveats if caveat.is_warning),
-            assumptions=tuple(caveat.text for caveat in caveats if not caveat.is_warning),
+            offenders=tuple(_offender(finding) for finding in violated if finding.events),
+            reason=_reason_of_unknown(report),
+            warnings=tuple(text.replace(f", or {_FINISHED_ADVICE}", "") for text in warnings),
+            assumptions=tuple(text for text in assumptions if config.trace or _FINISHED_ADVICE not in text),
         )
 
     def _report(self, arguments: Sequence[str], seconds: float | None) -> TraceReport:
@@ -99,6 +103,16 @@ class Verifier:
         if report.interrupted:
             raise KeyboardInterrupt
         return report
+
+
+def _offender(finding: TraceFinding) -> Offender:
+    count = sum(group["count"] for group in finding.data.get(OFFENDERS, ()))
+    return Offender(finding.check, finding.events[0].place.line, count)
+
+
+def _reason_of_unknown(report: TraceReport) -> str:
+    finding = next((one for one in _findings(report) if one.outcome is TraceOutcome.UNKNOWN), None)
+    return f"{finding.check}: {finding.reason}".partition("\n")[0] if finding else ""
 
 
 def _findings(report: TraceReport) -> list[TraceFinding]:

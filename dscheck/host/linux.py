@@ -8,6 +8,7 @@ import struct
 import termios
 from collections.abc import Iterator
 from contextlib import suppress
+from ipaddress import IPv4Address, IPv6Address, ip_address
 from pathlib import Path
 
 _CLONE_NEWUSER = 0x1000_0000
@@ -17,6 +18,7 @@ _SIOCSIFFLAGS = 0x8914
 _IFF_UP = 0x1
 _TCP_LISTEN = "0A"  # the states in /proc/net/tcp and /proc/net/udp
 _UDP_UNCONNECTED = "07"
+_REACHED_BY_LOOPBACK = frozenset(map(ip_address, ("127.0.0.1", "0.0.0.0", "::", "::ffff:127.0.0.1")))  # noqa: S104
 
 
 def _call(function: str, *arguments: int) -> None:
@@ -121,11 +123,24 @@ def bound_ports() -> set[int]:
     return {*_ports_in("tcp", _TCP_LISTEN), *_ports_in("udp", _UDP_UNCONNECTED)}
 
 
+def ports_beside_loopback() -> set[int]:
+    """Return those `bound_ports` that are bound only to addresses such as ::1, which 127.0.0.1 does not reach."""
+    sockets = [*_sockets_in("tcp", _TCP_LISTEN), *_sockets_in("udp", _UDP_UNCONNECTED)]
+    reachable = {port for address, port in sockets if address in _REACHED_BY_LOOPBACK}
+    return {port for _, port in sockets} - reachable
+
+
 def _ports_in(protocol: str, wanted_state: str) -> Iterator[int]:
+    return (port for _, port in _sockets_in(protocol, wanted_state))
+
+
+def _sockets_in(protocol: str, wanted_state: str) -> Iterator[tuple[IPv4Address | IPv6Address, int]]:
     for table in (Path("/proc/self/net", protocol), Path("/proc/self/net", f"{protocol}6")):
         if not table.exists():  # IPv6 is disabled.
             continue
         for row in table.read_text("ascii").splitlines()[1:]:
             _, local_address, _, state, *_ = row.split()
             if state == wanted_state:
-                yield int(local_address.rpartition(":")[2], 16)
+                digits, _, port = local_address.partition(":")
+                words = (int(digits[at : at + 8], 16) for at in range(0, len(digits), 8))  # in the host's byte order
+                yield ip_address(b"".join(struct.pack("I", word) for word in words)), int(port, 16)

@@ -12,7 +12,8 @@ from tests.support.fixtures.run_files import NODE, eventually, needs_linux, one_
 
 pytestmark = [pytest.mark.second_tier, needs_linux]
 
-PARENT = f"sleep 600 & echo $! > $HERE/child; echo $PPID > $HERE/worker; {NODE}"
+# `timeout` leaves the process group of the node.
+PARENT = f"timeout 600 sleep 600 & echo $! > $HERE/child; echo $PPID > $HERE/worker; {NODE}"
 # Quotes and a line break must survive on their way to the guard.
 COMMANDS = {"cut": ["touch $HERE/cut", "echo 'it'\\''s over'\nrm \"$HERE/cut\""]}
 
@@ -29,7 +30,7 @@ def is_gone(pid: int) -> bool:
 
 
 def start_command(folder: Path, **faults) -> subprocess.Popen:
-    file = write_run_file(folder, nodes={"1": PARENT}, faults=faults)
+    file = write_run_file(folder, nodes={"1": PARENT}, patience="10min", faults=faults)
     return subprocess.Popen(
         [sys.executable, "-m", "dscheck", "run", file, "--runs", "2", "--keep", folder / "runs"],
         stdout=subprocess.PIPE,
@@ -69,6 +70,19 @@ def test_signal_leaves_the_log_and_no_process_or_fault(tmp_path, kind, target, n
 
     assert is_clean() if code == 130 else eventually(is_clean)
     assert "begins" in log.read_text("utf-8")
+
+
+@pytest.mark.parametrize(("number", "code"), [("SIGINT", 130), ("SIGKILL", -9)])
+def test_signal_aborts_the_command_that_begins_a_fault(tmp_path, number, code):
+    commands = {"cut": ["touch $HERE/cut; sleep 600", "rm $HERE/cut"]}
+    with start_command(tmp_path, kinds=["cut"], commands=commands) as command:
+        try:
+            assert eventually((tmp_path / "cut").exists)
+            command.send_signal(signal.Signals[number])
+            assert command.wait(120) == code
+        finally:
+            command.kill()
+    assert eventually(lambda: is_gone(pid_in(tmp_path / "worker")) and not (tmp_path / "cut").exists())
 
 
 def test_closed_pipe_leaves_no_process(tmp_path):

@@ -34,6 +34,8 @@ def config_of(folder, rules=RULES, **keys):
         ({"ready": "{port}"}, "`ready`"),
         ({"redy": "x"}, "`redy`"),
         ({"count": 3}, "[faults]"),
+        ({"nodes": {"1": NODE, "gap": "1s"}}, "[faults]"),
+        ({"faults": {"after": ["down"]}}, "`down`"),
         ({"rest": 2}, "`rest`"),
         ({"rest": "0s"}, "`rest`"),
         ({"patience": "soon"}, "`patience`"),

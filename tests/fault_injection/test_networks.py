@@ -73,14 +73,14 @@ def test_partition_separates_a_node_from_the_others_but_not_from_clients(tmp_pat
     assert {"[1] udp from 2", "[3] udp from 1"} <= set(lines[end:])
 
 
-def test_undeclared_port_is_an_error(tmp_path):
+@pytest.mark.parametrize(("host", "port", "shown"), [("127.0.0.1", 5009, "5009"), ("127.0.0.2", 5002, "not at 127")])
+def test_unreachable_port_is_an_error(tmp_path, host, port, shown):
     require_namespaces(for_partitions=True)
-    listener = (
-        f"{sys.executable} -c \"import socket; s = socket.create_server(('127.0.0.1', 5009)); print('ready'); input()\""
-    )
+    program = f"import socket; s = socket.create_server(('{host}', {port})); print('ready'); input()"
+    listener = f'{sys.executable} -c "{program}"'
     run = one_run(tmp_path, nodes={"1": NODE, "2": listener}, ports={"2": [5002]}, faults={"kinds": ["partition"]})
     assert run.verdict.outcome is RunOutcome.INVALID
-    assert "5009" in run.verdict.report
+    assert shown in run.verdict.report
 
 
 def test_partition_of_nodes_without_sockets_is_no_pass(tmp_path):
