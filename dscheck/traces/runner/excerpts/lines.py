@@ -18,6 +18,7 @@ from dscheck.traces.runner.quotations import whole_message
 _WIDE = 300  # lines on each side of the core, and before the end of the run
 _NARROW = 20  # lines on each side of a landmark
 _MAX_FAULTS = 8  # lines of `dscheck run` that are sought before the core
+_MAX_PROBED = 8  # nodes whose labels are sought at the start of a file
 _MAX_SHAPE = 200  # characters
 _VALUES = re.compile(r"(?<![\w.:-])[\w.:-]*?\d[\w.:-]*+")
 _LISTS = re.compile(r"#(?:\W++#)++")
@@ -62,14 +63,20 @@ def ends_of(files: Iterable[str], outline: Outline) -> list[Place]:
     return [Place(file, own.extent.stop - 1 if own else line_count(file)) for file in files]
 
 
-def last_lines_of(nodes: Collection[str], ends: Iterable[Place]) -> list[Place]:
+def last_lines_of(nodes: Collection[str], ends: Iterable[Place], outline: Outline) -> list[Place]:
     """Return the last line with the label of each node, such as `[n1]`. Others may print much more after one hangs."""
-    labels = [f"[{node}] " for node in nodes]
     places: list[Place] = []
     for end in ends:
-        found = last_lines_with(end.file, labels, end.line + 1, 1)
+        at_start = last_lines_with(end.file, _labels([*nodes, *outline.nodes[:_MAX_PROBED]]), _WIDE, 1)
+        if not any(at_start.values()):  # A log without such labels is not searched in vain.
+            continue
+        found = last_lines_with(end.file, _labels(nodes), end.line + 1, 1)
         places += (Place(end.file, number) for numbers in found.values() for number in numbers)
     return places
+
+
+def _labels(nodes: Iterable[str]) -> list[str]:
+    return [f"[{node}] " for node in nodes]
 
 
 def faults_before(place: Place) -> list[Place]:

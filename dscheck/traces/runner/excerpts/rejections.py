@@ -82,7 +82,7 @@ def _excerpt(
     to_the_end = not proof or any(map(finding.data.get, (EXAMINES_END, AWAITS_EVENT)))
     ends = ends_of(files, outline) if to_the_end else []
     centres = [*proof, *ends]
-    last_lines = last_lines_of(nodes, ends)
+    last_lines = last_lines_of(nodes, ends, outline)
     landmarks: list[Place] = []
     faults: list[Place] = []
     if proof:
