@@ -16,6 +16,7 @@ from dscheck.base.options import CheckOptions
 from dscheck.base.progress import Observer, Progress
 from dscheck.base.property_kinds import KINDS
 from dscheck.base.record import record
+from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.plans import Plan
 from dscheck.model.selected_properties import built_in_names, narrowed, selected_kinds
@@ -89,7 +90,7 @@ def decide_row(check: RowCheck, heading: SweepRow) -> SweepRow:
     cells = tuple(_cell(check, prop, runs.get(prop.name)) for prop in decided if prop.name not in not_applicable)
     if system := searches[0].system:  # Only the first has every property.
         restarts = restart_effects(check.checked, system)
-        cells = tuple(_with_restart_marks(cell, restarts) for cell in cells)
+        cells = tuple(_with_restart_marks(check.checked, cell, restarts) for cell in cells)
         heading = replace(heading, endless_timers=tuple(unchecked_endless_timers(system)))
     row = replace(heading, properties=cells, not_applicable=not_applicable, interrupted=last.interrupted)
     held = {cell.name for cell in cells if cell.outcome in _PASSES and not cell.is_goal}
@@ -200,8 +201,15 @@ def _cell(check: RowCheck, prop: PropertyResult, run: Counterexample | None) -> 
     )
 
 
-def _with_restart_marks(cell: SweepCell, restarts: RestartEffects) -> SweepCell:
+def accepts_any_end(checked: CheckedSpec) -> bool:
+    """Return whether the spec has `final: true`, so that it cannot deadlock."""
+    return checked.final is not None and checked.final.condition == syntax.Name("true")
+
+
+def _with_restart_marks(checked: CheckedSpec, cell: SweepCell, restarts: RestartEffects) -> SweepCell:
     if cell.outcome not in _PASSES or cell.is_goal or cell.kind in {"failure", "assumption"}:
+        return cell
+    if cell.kind == "deadlock" and accepts_any_end(checked):
         return cell
     return replace(cell, reset_by_restart=restarts.resets.get(cell.name, ()), idle_after_restart=restarts.idle)
 

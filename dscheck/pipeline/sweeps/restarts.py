@@ -8,10 +8,12 @@ restart also resets the counter that the invariant reads:
     invariant charged_once: Bank.charges <= 1
 
 A variable that the protocol itself sets back, such as a phase that returns to `idle`, is no record of the past, so its
-reset hides nothing. The analysis is syntactic, and its findings change no outcome.
+reset hides nothing. A counter can also hide a violation elsewhere, as when a lock issues the same token twice, so its
+value is followed through messages and other variables. The analysis is syntactic, and its findings change no outcome.
 """
 
-from collections.abc import Iterator, Mapping
+from collections import defaultdict
+from collections.abc import Container, Iterator, Mapping
 from typing import NamedTuple
 
 from dscheck.language.checked import CheckedSpec
@@ -33,7 +35,7 @@ class RestartEffects(NamedTuple):
     """What the restarts of one system do to its properties.
 
     Attributes:
-        resets: By property, the variables that it reads, and that only a restart sets back.
+        resets: By property, the variables that it depends on, and that only a restart sets back.
         idle: The process sets that send or start timers in `on start`, but have no `on recover`.
     """
 
@@ -47,7 +49,7 @@ def restart_effects(checked: CheckedSpec, system: System) -> RestartEffects:
     if not restarting:
         return RestartEffects({}, ())
     erased = [name for process in restarting for name in _erased_variables(checked, system, process)]
-    sources = _GhostSources(system)
+    sources = _DataFlow(system)
     read: dict[str, set[str]] = {}
     for prop in system.properties:
         if prop.kind not in {"assumption", "release"}:
@@ -161,36 +163,49 @@ def _stays_idle(checked: CheckedSpec, system: System, process: str) -> bool:
     return False
 
 
-class _GhostSources:
-    """The variables from which each ghost variable is computed. Locals are followed in the same way.
+class _DataFlow:
+    """The variables and kinds of message from which each variable and each kind of message is computed.
 
-    A condition counts only if it decides nothing but ghost assignments. Otherwise it is part of the protocol, and the
-    ghost records what the protocol did.
+    A condition counts only if it decides nothing but assignments to ghosts and locals. Otherwise it is part of the
+    protocol, and a ghost records what the protocol did.
     """
 
     def __init__(self, system: System) -> None:
         self._system = system
-        self._sources: dict[str, set[str]] = {
-            variable.name: set()
+        self._sources: defaultdict[str, set[str]] = defaultdict(set)
+        self._channels = {variable.name for variable in system.variables if variable.role == "channel"}
+        self._ghosts_and_locals = {
+            variable.name
             for variable in system.variables
             if variable.role == "local" or (variable.ghost and not variable.hidden)
         }
         for rule in _protocol_steps(system):
             is_observer = rule.kind == "action" and self._only_records(rule.body)
-            self._collect(rule.body, {}, self._read(rule.guard, {}) if is_observer else frozenset())
+            fields = (one.name for one in rule.parameters if one.name not in {"self", "sender", rule.sender_name})
+            bound = dict.fromkeys(fields, frozenset({rule.about})) if rule.kind in {"arrival", "quorum"} else {}
+            self._collect(rule.body, bound, self._read(rule.guard, {}) if is_observer else frozenset())
 
     def behind(self, formulas: Tree) -> set[str]:
-        """Return the variables that the formulas read, directly or through ghosts."""
-        reached = list(self._read(formulas, {}))
+        """Return the variables that the formulas read, also through ghosts, and the counters that flow into them."""
+        read = self._read(formulas, {})
+        counters = {name for name in self._reached(read, self._sources) if name in self._sources.get(name, ())}
+        return self._reached(read, self._ghosts_and_locals) | counters
+
+    def _reached(self, start: _Variables, followed: Container[str]) -> set[str]:
+        reached = list(start)
         for name in reached:  # The list grows during iteration.
-            reached += self._sources.get(name, set()).difference(reached)
+            if name in followed:
+                reached += self._sources[name].difference(reached)
         return set(reached)
 
     def _collect(self, effects: Effects, bound: Mapping[str, _Variables], deciding: _Variables) -> None:
         for effect in effects:
             match effect:
-                case Write(name, _, value) if name in self._sources:
+                case Write(name, _, value) if name not in self._channels:  # Those mix all kinds of message.
                     self._sources[name] |= self._read(value, bound) | deciding
+                case LetIn(name, Apply("message", (Literal(kind), *_)) as message, body):
+                    self._sources[str(kind)] |= self._read(message, bound)
+                    self._collect(body, {**bound, name: frozenset({str(kind)})}, deciding)
                 case If(test, then, otherwise):
                     tested = self._read((test, effect.original), bound)
                     inner = deciding | tested if self._only_records((effect,)) else deciding
@@ -208,4 +223,4 @@ class _GhostSources:
 
     def _only_records(self, effects: Effects) -> bool:
         sends = any(isinstance(effect, Note) for effect in effects_in(effects))
-        return not sends and all(write.variable in self._sources for write in writes_in(effects))
+        return not sends and all(write.variable in self._ghosts_and_locals for write in writes_in(effects))

@@ -15,6 +15,7 @@ from dscheck.model.plans import Plan, is_addressed_to, overlaps
 from dscheck.model.settings import full_key
 from dscheck.model.varied_values import with_sweep_advice
 from dscheck.pipeline.sweeps.bisection import Bisection, plan_bisection
+from dscheck.pipeline.sweeps.cells import accepts_any_end
 from dscheck.pipeline.sweeps.regression_check import regression_check
 from dscheck.pipeline.sweeps.rows import Origin, PlannedRow, origin_of, plan_rows
 from dscheck.results.sweep import AS_WRITTEN, SweepRow, SweepTable, suggested_violation
@@ -94,8 +95,8 @@ def table_with_rows(table: PlannedTable, rows: Sequence[PlannedRow]) -> PlannedT
     checked = origin.checked
     bases = [row for row in rows if row.heading.fault in {"", AS_WRITTEN}]
     keys = tuple(dict.fromkeys(key for row in bases for key in row.heading.settings))
-    accepts_any_end = checked.final is not None and checked.final.condition == syntax.Name("true")
-    heading = replace(heading, keys=keys, diagnostics=checked.warnings[:_MAX_WARNINGS], accepts_any_end=accepts_any_end)
+    warnings = checked.warnings[:_MAX_WARNINGS]
+    heading = replace(heading, keys=keys, diagnostics=warnings, accepts_any_end=accepts_any_end(checked))
     valid = [row for row in bases if not row.errors]
     if valid:
         heading = _described(heading, origin, valid, rows)

@@ -12,7 +12,7 @@ from tests.support.fixtures.sweep_specs import ADD, swept
 RESTART = {"faults.crash.Node": "1", "faults.recover.Node": "1"}
 SPEC = """protocol Restart
 const FIXED = false
-message Ping
+message Ping, Total(n: 0..3), Other(n: 0..3)
 process Node:
     {declaration}
     ghost var record: 0..9 = 0
@@ -27,7 +27,12 @@ process Node:
         pass
     {hooks}
 process Peer:
+    var seen: 0..3 = 0
     on Ping:
+        pass
+    on Total(n):
+        seen = n
+    on Other(n):
         pass
 {claim}
 """
@@ -39,6 +44,7 @@ DEFAULTS = {
     "claim": "invariant p: Node.x <= 1",
 }
 GHOST = "invariant p: Node.record <= 1"
+PEER = "invariant p: Peer.seen <= 1"
 SET = {"declaration": "var x: set[bool] = {}", "first": "x += {true}", "claim": "invariant p: len(Node.x) < 2"}
 LIST = {**SET, "declaration": "var x: list[bool, 3] = []", "first": "x += [true]"}
 FLAG = {"declaration": "var x: bool = false", "first": "x = true", "claim": "invariant p: not Node.x"}
@@ -56,6 +62,8 @@ ERASED = {
     "assigned to a ghost": {"second": "record = x", "claim": GHOST},
     "through a let": {"second": "let y = x\n        record = y", "claim": GHOST},
     "deciding only a ghost": {"second": "if x == 2:\n            record = 2", "claim": GHOST},
+    "a counter in a message": {"second": "send Total(x) to Peer", "claim": PEER},
+    "a counter in a durable copy": {"second": "saved = x", "claim": "invariant p: Node.saved <= 3"},
 }
 KEPT = {
     "durable": {"declaration": "durable var x: 0..3 = 0"},
@@ -70,6 +78,8 @@ KEPT = {
     "a queue": {**LIST, "second": "x = tail(x)"},
     "restored": {"hooks": "on recover:\n        x = saved"},
     "a ghost counts the steps": {"first": "if x == 0:\n            x = 1, record += 1", "claim": GHOST},
+    "a counter in another message": {"second": "send Other(x) to Peer\n        send Total(1) to Peer", "claim": PEER},
+    "a plain value in a message": {"first": "x = 1", "second": "send Total(x) to Peer", "claim": PEER},
     "only quiet reads it": {"first": "if x == 0:\n            x = 1", "claim": "invariant p: quiet or Node.saved < 9"},
 }
 
@@ -96,6 +106,17 @@ def test_a_variable_is_named_if_only_a_restart_sets_it_back(name):
 )
 def test_a_process_is_named_if_a_restart_leaves_it_idle(hooks, idle):
     assert effects(hooks=hooks).idle == idle
+
+
+def test_the_default_final_does_not_depend_on_what_messages_contain():
+    assert not effects(second="send Total(x) to Peer").resets["deadlock"]
+
+
+@pytest.mark.parametrize(("final", "idle"), [("true", ()), ("Node.saved <= 3", ("Node",))])
+def test_a_deadlock_is_marked_only_if_it_could_occur(tmp_path, final, idle):
+    text = SPEC.format(**DEFAULTS | {"hooks": "on start:\n        send Ping to Peer", "claim": f"final: {final}"})
+    (row,) = swept(tmp_path, text, vary={"faults.recover.Node": [1]}, constants={"faults.crash.Node": 1}).rows
+    assert row.cell("deadlock").idle_after_restart == idle
 
 
 def test_a_crash_without_recovery_hides_nothing():
