@@ -44,8 +44,8 @@ class SweepCell:
         subject: for a run-time error, the variable or expression that fails.
         reads_crashed: the crashed processes whose variables the violation reads without testing `up`.
         counterexample: the run that violates the property, if runs were kept.
-        reset_by_restart: for a pass, the variables that the property reads, and that only a restart sets back. The
-            restart may have erased the evidence of a violation.
+        reset_by_restart: for a pass, the variables that the property depends on, and that only a restart sets back.
+            The restart may have erased the evidence of a violation.
         idle_after_restart: for a pass, the restarting processes that send or start timers in `on start`, but have no
             `on recover` to do so again.
         value: for a query, its exact value, such as `614/99`, `unbounded` or `possible`.
@@ -145,6 +145,13 @@ def result_word(row: SweepRow, name: str) -> str:
     return "none" if cell.kind in {"deadlock", "failure"} else "holds"
 
 
+def result_text(row: SweepRow, name: str) -> str:
+    """Return the `result_word` of a decided property, with the depth if it holds only to one."""
+    cell = row.cell(name)
+    word = result_word(row, name)
+    return f"{word} to depth {cell.depth}" if cell.outcome is Outcome.HOLDS_WITHIN else word
+
+
 @record
 class SweepBoundary:
     """Two checked rows between which a property changes. It may also change elsewhere.
@@ -156,7 +163,7 @@ class SweepBoundary:
         below: the lesser value of the key.
         above: the greater value, which is the next one unless the search has `stopped`.
         result_below: `holds` or `violated`. A deadlock or run-time error that does not occur is `none`, a goal is
-            `reached` or `never reached`, and a query has its value.
+            `reached` or `never reached`, and a query has its value. A bounded pass is like `holds to depth 12`.
         result_above: the other result.
         stopped: why the two values are not neighbours, if they are not: a row between them had no result.
     """

@@ -47,12 +47,23 @@ process P:
         rung = true
 progress soon: not P.rung ~> P.rung within 2500ms
 """
+COUNT = """protocol Count
+const MAX = 3
+const TOP = 9
+process P:
+    var n: 0..TOP = 0
+    action add when n < MAX:
+        n += 1
+invariant small: P.n < 5
+check short: expect holds within 3 steps
+"""
 
 
 @pytest.fixture(autouse=True)
 def specs(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("fill.dsc").write_text(FILL, "utf-8")
+    Path("count.dsc").write_text(COUNT, "utf-8")
     Path("alarm.dsc").write_text(ALARM, "utf-8")
 
 
@@ -160,6 +171,8 @@ def test_an_interrupt_keeps_the_interval_so_far(monkeypatch):
         ("fill.dsc --bisect SIZE=1..5 --vary SIZE=1,2", "also sets"),
         ("fill.dsc --bisect SIZE=1..5 --set SIZE=1", "also sets"),
         ("alarm.dsc --bisect WAIT=1..5", "unit"),
+        ("alarm.dsc --bisect WAIT=1x..5x", "--bisect: in `WAIT`"),
+        ("count.dsc --bisect TOP=-1..5", "-1 cannot be checked"),
     ],
 )
 def test_a_bad_range_is_reported_before_any_search(dscheck, monkeypatch, arguments, word):
@@ -190,6 +203,18 @@ def test_equal_ends_claim_nothing_about_the_values_between():
     text = str(package.sweep("fill.dsc::c", bisect={"SIZE": (1, 3)}, constants={"only": "not_two"}, workers=1))
     assert "not_two: holds at both 1 and 3" in text
     assert "every" not in text
+
+
+@pytest.mark.parametrize(
+    ("target", "constants", "ends", "line"),
+    [
+        ("count.dsc::short", {}, (2, 6), "small: holds at 2, holds to depth 3 at 6"),
+        ("count.dsc", {}, (0, 1), "small: holds! at 0, holds at 1"),
+        ("count.dsc", {"faults.crash": 1, "faults.recover": 1}, (4, 5), "small: holds~ at 4, violated at 5"),
+    ],
+)
+def test_a_pass_keeps_its_depth_and_marks(target, constants, ends, line):
+    assert line in str(package.sweep(target, bisect={"MAX": ends}, constants=constants, workers=1))
 
 
 @pytest.mark.slow

@@ -9,15 +9,21 @@ share their rows, and the boundary of one does not depend on which others are ch
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.limits import LimitReached, guarded
+from dscheck.base.options import Limits
 from dscheck.base.record import mutable, record
 from dscheck.model.plans import MAX_SWEEP_CHECKS
 from dscheck.model.settings import full_key
 from dscheck.model.varied_values import BisectedRange, bisected_range
-from dscheck.pipeline.sweeps.rows import Origin, PlannedRow, Settings, plan_row, plan_rows, too_many_rows
-from dscheck.results.sweep import SweepBoundary, SweepRow, result_word
+from dscheck.pipeline.lowering import lower_plan
+from dscheck.pipeline.sweeps.rows import Origin, PlannedRow, Settings, plan_row, plan_rows, refused, too_many_rows
+from dscheck.results.sweep import SweepBoundary, SweepRow, result_text, result_word
+
+_LOWERING_LIMITS = Limits(timeout=2.0)  # An end that takes longer is left to its row.
 
 Place = tuple[int, int]
 """The index of a combination of the other varied values, and that of a value in the range."""
@@ -82,16 +88,30 @@ def plan_bisection(origin: Origin, varied: Settings, key: str, text: str) -> Bis
     if len(bisection.combinations) * (values.last.bit_length() + 2) > MAX_SWEEP_CHECKS:
         raise too_many_rows(checked)
     for end in (values.text(0), values.text(values.last)):
-        reasons = [row.heading.refused or row.heading.no_effect for row in rows if row.varied[key] == end]
-        if all(reasons):
-            message = f"--bisect {key}={text}: {end} cannot be checked: {reasons[0]}"
+        at_end = [row for row in rows if row.varied[key] == end]
+        if all(_why_not_runnable(origin, row) for row in at_end):
+            message = f"--bisect {key}={text}: {end} cannot be checked: {_why_not_runnable(origin, at_end[0])}"
             raise SpecError(checked.source, (Diagnostic("DS0503", message, help="narrow the range"),))
     return bisection
+
+
+def _why_not_runnable(origin: Origin, row: PlannedRow) -> str:
+    """Return why a row is refused or has no effect. Some errors, such as an empty type, show only in its lowering."""
+    reason = row.heading.refused or row.heading.no_effect
+    if reason or origin.block is not None:
+        return reason
+    try:
+        with suppress(LimitReached), guarded(_LOWERING_LIMITS):
+            lower_plan(origin.checked, origin.plan(row.varied))
+    except SpecError as error:
+        return refused(row, error).heading.refused
+    return ""
 
 
 def _about_bisect(key: str, error: Diagnostic) -> Diagnostic:
     message = error.message.replace(f"--vary {key}=", f"--bisect {key}=", 1)
     message = message.replace(f"--set {key}=", f"--bisect {key}=", 1)
+    message = message.replace(f"--set: in `{key}`", f"--bisect: in `{key}`", 1)
     if message == error.message:
         return error
     return replace(error, message=message, help=error.help or "--bisect takes integers; list other values with --vary")
@@ -148,7 +168,7 @@ def _boundary(bisection: Bisection, interval: _Interval, rows: Mapping[Place, Sw
         settings={other: value for other, value in below.settings.items() if other != key},
         below=below.settings[key],
         above=above.settings[key],
-        result_below=result_word(below, interval.name),
-        result_above=result_word(above, interval.name),
+        result_below=result_text(below, interval.name),
+        result_above=result_text(above, interval.name),
         stopped=interval.stopped,
     )

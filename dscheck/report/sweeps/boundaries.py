@@ -3,15 +3,16 @@
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 
-from dscheck.report.sweeps.grids import Column
-from dscheck.results.sweep import SweepBoundary, SweepRow, SweepTable, result_word
+from dscheck.report.sweeps.grids import Column, pass_marks
+from dscheck.results.sweep import SweepBoundary, SweepRow, SweepTable, boundary_side, result_text, result_word
+from dscheck.results.verdict import Outcome
 
 
 def boundary_sentences(table: SweepTable, columns: Sequence[Column]) -> Iterator[str]:
     """Yield the boundaries, and then for each combination of the other values the columns that have none."""
     if not table.bisected:
         return
-    yield from (f"{one.property}{_where(one.settings)}: {_change(one)}" for one in table.boundaries)
+    yield from (f"{one.property}{_where(one.settings)}: {_change(table, one)}" for one in table.boundaries)
     if not table.boundaries and (numeric := [column.name for column in columns if column.has_values]):
         yield f"{', '.join(numeric)}: a value is not bisected; --vary shows how it changes"
     for settings, group in groupby(table.rows, lambda row: _other_settings(table, row)):
@@ -32,8 +33,11 @@ def _where(settings: Mapping[str, str]) -> str:
     return " with " + " ".join(f"{key}={value}" for key, value in settings.items()) if settings else ""
 
 
-def _change(boundary: SweepBoundary) -> str:
-    text = f"{boundary.result_below} at {boundary.below}, {boundary.result_above} at {boundary.above}"
+def _change(table: SweepTable, boundary: SweepBoundary) -> str:
+    name = boundary.property
+    own = (row for row in table.rows if _other_settings(table, row) == boundary.settings)
+    below, above = (row for row in own if boundary_side(table, row, name))
+    text = _results(table, name, below, above)
     return f"{text}; stopped, since {boundary.stopped}" if boundary.stopped else text
 
 
@@ -41,4 +45,18 @@ def _ends(table: SweepTable, name: str, low: SweepRow, high: SweepRow) -> str:
     undecided = [row.settings[table.bisected] for row in (low, high) if not result_word(row, name)]
     if undecided:
         return f"not bisected, since there is no result at {' and '.join(undecided)}"
-    return f"{result_word(low, name)} at both {low.settings[table.bisected]} and {high.settings[table.bisected]}"
+    return _results(table, name, low, high)
+
+
+def _results(table: SweepTable, name: str, low: SweepRow, high: SweepRow) -> str:
+    low_value, high_value = low.settings[table.bisected], high.settings[table.bisected]
+    low_result, high_result = _marked_result(low, name), _marked_result(high, name)
+    if low_result == high_result:
+        return f"{low_result} at both {low_value} and {high_value}"
+    return f"{low_result} at {low_value}, {high_result} at {high_value}"
+
+
+def _marked_result(row: SweepRow, name: str) -> str:
+    cell = row.cell(name)
+    is_pass = cell.outcome is not Outcome.VIOLATED and not cell.is_goal
+    return result_text(row, name) + (pass_marks(row, cell) if is_pass else "")

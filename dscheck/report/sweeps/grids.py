@@ -225,10 +225,12 @@ def entry_of(row: SweepRow, name: str, cell: SweepCell | None) -> Entry:
         return Entry("reached" if cell.outcome is Outcome.HOLDS else "never", None, cell, row)
     if cell.outcome is Outcome.VIOLATED:
         return Entry(_violation_text(cell), "bad", cell, row)
-    text = _pass_text(cell) + (RESTART_MARK if has_restart_mark(cell) else "")
-    if has_warning(row):
-        return Entry(text + WARNING_MARK, "unsure", cell, row)
-    return Entry(text, None, cell, row)
+    return Entry(_pass_text(cell) + pass_marks(row, cell), "unsure" if has_warning(row) else None, cell, row)
+
+
+def pass_marks(row: SweepRow, cell: SweepCell) -> str:
+    """Return the marks of a cell that holds."""
+    return (RESTART_MARK if has_restart_mark(cell) else "") + (WARNING_MARK if has_warning(row) else "")
 
 
 def _violation_text(cell: SweepCell) -> str:

@@ -92,12 +92,13 @@ def compare_boundaries(path: Path, **limits) -> Counter:
     text = path.read_text("utf-8")
     check = re.search(r"(?m)^check (\w+)", text)
     counts = Counter()
-    for key, value in re.findall(r"(?m)^const (\w+) = (\d+)(?= |$)", text) if check else ():
-        values = range(max(1, int(value) - 2), int(value) + 3)
+    constants = re.findall(r"(?m)^const (\w+) = (\d+)(?: in (\d+)\.\.(\d+))?(?= |$)", text)
+    for key, value, least, greatest in constants if check else ():
+        values = range(max(int(least or 1), int(value) - 2), min(int(value) + 2, int(greatest or 10**9)) + 1)
         options = {"check": check[1], "workers": 1, **limits}
         try:
             (table,) = dscheck.sweep(path, bisect={key: values}, **options).tables
-        except dscheck.SpecError:  # An end is outside the range of the constant.
+        except dscheck.SpecError:  # A declared range that depends on another constant excludes an end.
             counts["invalid"] += 1
             continue
         counts["ranges"] += 1
