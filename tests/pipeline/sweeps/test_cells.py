@@ -80,6 +80,24 @@ def test_a_violated_assumption_leaves_the_other_cells_unknown(tmp_path, text):
     assert outcomes(lossy) == {"single": "unknown", "deadlock": "unknown", "takeover": "violated"}
 
 
+def test_an_assumption_that_delays_but_never_releases_is_not_idle(tmp_path):
+    text = """protocol Cancelled
+process P:
+    var rung: bool = false
+    timer alarm
+    on start:
+        start alarm
+    action cancel when running(alarm):
+        stop alarm
+    on timeout alarm:
+        rung = true
+assume alarm waits until P.rung
+invariant silent: not P.rung
+"""
+    row = only_row(tmp_path, text, "faults.crash", 0)
+    assert outcomes(row) == {"silent": "unknown", "deadlock": "unknown", "alarm": "violated"}
+
+
 @pytest.mark.second_tier
 def test_a_timing_block_is_proved_for_each_row(tmp_path):
     short, long = swept(tmp_path, PROVED_HANDOVER, vary={"wait": [10, 20]}).rows
