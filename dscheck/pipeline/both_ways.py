@@ -17,6 +17,7 @@ from dscheck.verdicts.expectations import expected_property, expected_steps
 from dscheck.verdicts.running_check import RunningCheck
 
 _PASSES = frozenset({Outcome.HOLDS, Outcome.HOLDS_WITHIN})
+_TOO_COMPLEX = "a step is too complex to analyse"
 
 _Decide = Callable[[RunningCheck], CheckResult]
 
@@ -105,11 +106,10 @@ def _dependence(doubts: Sequence[Doubt]) -> str:
     return f"the result may depend on whether {questions}, which is too complex to determine; {remedies}"
 
 
-def _without(check: RunningCheck, result: CheckResult, names: set[str], reason: str) -> CheckResult:
-    """Make some properties unknown, and also the check unless the others decide it."""
+def _without(check: RunningCheck, result: CheckResult, names: set[str], note: str) -> CheckResult:
+    """Make some properties unknown, and also the check unless the others decide it. Sweeps show only the `note`."""
     if not names:
         return result
-    note = "it may depend on a step that is too complex to analyse"
     properties = tuple(
         PropertyResult(prop.name, prop.kind, Outcome.UNKNOWN, note) if prop.name in names else prop
         for prop in result.properties
@@ -124,10 +124,10 @@ def _without(check: RunningCheck, result: CheckResult, names: set[str], reason: 
     if result.met is None:
         return result
     if expected := expected_property(check.plan.expectation):
-        return _as_unknown(result, reason) if expected in names else result
+        return _as_unknown(result, _TOO_COMPLEX) if expected in names else result
     violated = [prop.name for prop in properties if prop.outcome is Outcome.VIOLATED]
     if not violated:
-        return _as_unknown(result, reason)
+        return _as_unknown(result, _TOO_COMPLEX)
     is_named = any(result.reason.startswith(f"{name} ") for name in violated)
     return result if is_named else replace(result, reason=f"{violated[0]} is violated")
 

@@ -204,3 +204,10 @@ def test_a_link_of_format_3_is_not_translated():
     first, *_, last = position.run.steps
     assert last.bindings != first.bindings
     assert Position(source, position.address).run == position.run
+
+
+def test_an_unknown_property_names_the_step_and_the_remedy():
+    (result,) = dscheck.check_text(CASES["huge loop"][0]).checks
+    (note,) = (prop.note for prop in result.properties if prop.name == "deadlock")
+    assert "`on Write` in line 14" in note
+    assert "smaller capacity" in note
