@@ -64,6 +64,12 @@ def test_busy_run_is_rejected_only_without_headway(tmp_path, monkeypatch, stages
     assert ScriptedRun(tmp_path, monkeypatch, stages, **keys).run._verify_log().outcome is outcome
 
 
+def test_latest_work_is_not_excused_at_rest(tmp_path, monkeypatch):
+    scripted = ScriptedRun(tmp_path, monkeypatch, [["works", "asks for 1"]], RULES.replace("1ms", "1500ms"))
+    monkeypatch.setattr(scripted.run, "_await_rest", lambda *_: True)
+    assert scripted.run._verify_log(is_lost=True).outcome is RunOutcome.FAILED
+
+
 def test_acceptance_does_not_advise_a_refused_option(tmp_path, monkeypatch):
     rules = RULES.replace("1ms", "1500ms")
     verdict = ScriptedRun(tmp_path, monkeypatch, [["works", "asks for 1"]], rules).run._verify_log()
