@@ -68,7 +68,10 @@ class _Misses:
         run = self._part.run
         if not len(events):
             return np.zeros(0, bool)
-        return ~run.truth(test, extended(run, self._part.bindings, self._variable, events), len(events)).possible
+        may_hold: Marks = run.truth(
+            test, extended(run, self._part.bindings, self._variable, events), len(events)
+        ).possible
+        return ~may_hold
 
     def size(self, *roles: _Role) -> int:
         """Return the number of conjuncts with some roles."""
@@ -76,8 +79,11 @@ class _Misses:
 
     def failed(self, *roles: _Role) -> Numbers:
         """Return for each event the number of its false conjuncts with some roles, or with any."""
-        own = (fails for fails, role in zip(self._failing, self._roles, strict=True) if role in roles or not roles)
-        return sum(own, np.zeros(len(self.events), np.int64))
+        counts = np.zeros(len(self.events), np.int64)
+        for fails, role in zip(self._failing, self._roles, strict=True):
+            if role in roles or not roles:
+                counts += fails
+        return counts
 
     def failing_only_one(self) -> Iterator[Marks]:
         """Yield the events that fail just one conjunct, the most telling ones first."""
@@ -92,16 +98,18 @@ class _Misses:
     def failing_only_a_key(self) -> Marks:
         """Return the events such as the right vote of an earlier term. With few conditions, that would be any event."""
         has_others = self.size(_Role.KEY, _Role.RELATION, _Role.EXCLUSION) > 2
-        is_recent = abs(self.events - self._anchor) <= _MAX_DISTANCE
-        return (self.failed() == 1) & (self.failed(_Role.KEY, _Role.RELATION) == 1) & is_recent & has_others
+        is_recent: Marks = abs(self.events - self._anchor) <= _MAX_DISTANCE
+        fails_only_a_key: Marks = (self.failed() == 1) & (self.failed(_Role.KEY, _Role.RELATION) == 1)
+        return fails_only_a_key & is_recent & has_others
 
     def related(self) -> Marks:
         """Return those of the events with the right keys that fail the fewest conjuncts."""
         roles = (_Role.KEY,) if self.size(_Role.KEY) else (_Role.RELATION,)
-        is_related = (self.failed(*roles) == 0) & bool(self.size(*roles) or self.is_neighbour)
+        is_related: Marks = (self.failed(*roles) == 0) & bool(self.size(*roles) or self.is_neighbour)
         if not is_related.any():
             return is_related
-        return is_related & (self.failed() == self.failed()[is_related].min())
+        fails_fewest: Marks = self.failed() == self.failed()[is_related].min()
+        return is_related & fails_fewest
 
 
 def nearest_event(part: Part, term: Quantified, involved: Sequence[int]) -> Numbers:

@@ -66,7 +66,8 @@ def require_valid_options(options: VerifyOptions) -> None:
         raise WrongQuestion(f"`{order}` is not an order of the lines", _suggestion(order, ORDERS))
     if (wanted := expected("drift_ppm", options.drift_ppm)) is not None:
         raise WrongQuestion(f"the drift is {options.drift_ppm!r} ppm", f"it must be an integer, {wanted}")
-    if not isinstance(options.context, int) or options.context < 0:
+    context: object = options.context  # A program can pass anything.
+    if not isinstance(context, int) or context < 0:
         raise WrongQuestion(f"the context is {options.context!r}", "it must be a number of lines, or 0 for none")
     if options.gaps and options.complete:
         flag = "--finished" if options.finished else "--complete"
