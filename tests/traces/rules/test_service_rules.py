@@ -37,6 +37,7 @@ TWO = "1 up; 2 up"
 ELECTED = f"{TWO}; 2 leads; 1 follows 2"
 WRITTEN = f"{TWO}; 1 w1; 2 w1; C ack 1"
 FORK = f"{TWO}; 1 a1<g; 1 a2<a1; 2 b1<g; 2 b2<b1; 2 b3<b2"
+AHEAD = f"{TWO}; 1 a1<g; 2 a1<g; 2 a2<a1; 2 a3<a2"
 TIED = f"{TWO}; 1 a1<g; 2 b1<g"
 # A problem, a run, the rules that reject it, and constants.
 CASES = [
@@ -85,6 +86,10 @@ CASES = [
     ("ledger", f"{FORK}; 1 hears; 1 b1<g; 1 hears; 1 b2<b1; 1 b3<b2", "longer", {}),
     ("ledger", f"{FORK}; 1 tip b3; T kill 1; 1 up", "spreads", {}),
     ("ledger", f"{FORK}; 1 tip b3; T kill 1; 1 up", "", {"DURABLE": True}),
+    ("ledger", f"{AHEAD}; T kill 1; 1 up; 1 a3<a2", "", {"DURABLE": True}),
+    ("ledger", f"{AHEAD}; T kill 1; 1 up; 1 a3<a2", "linked", {}),
+    ("ledger", f"{AHEAD}; 1 a3<a2", "linked", {"DURABLE": True}),
+    ("ledger", f"{AHEAD}; 2 a4<a3; T kill 1; 1 up; 1 a4<a3", "linked", {"DURABLE": True}),
     ("ledger", TIED, "heals", {}),
     ("ledger", TIED, "", {"TIE": 1}),
     ("ledger", f"{TIED}; 1 tip b1", "", {}),
