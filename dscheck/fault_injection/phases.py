@@ -113,6 +113,8 @@ class Run:
         if self._has_workload():
             problem = f"progress has stopped: no line matched `{config.progress.text}` within {config.patience:g} s"
             remedy = "If the program is only slow, raise `patience`. The workload must not end, or wait for ever."
+            if not config.clients:
+                remedy += " If a settled system prints nothing, as after an election, remove `progress`."
             return RunEnded(RunOutcome.FAILED, f"{problem} after the faults", remedy, self._last_lines_of_all()).verdict
         if config.faults.count == 0:
             return None
@@ -180,10 +182,10 @@ class Run:
                 break
             if is_at_rest:
                 note = f"No event appeared in the last {silence:.1f} s."
-                return _with_notes(verdict, f"{note} If a line is missing that may come later, raise `rest`.")
+                return _with_advice_on_time(verdict, f"{note} If the program may go on after that, raise `rest`.")
             if not verdict.is_about_end or verdict.is_stuck_since(earlier):
                 note = "Events still appeared at the end, but the violation remained."
-                return _with_notes(verdict, f"{note} If a missing line may yet come, raise `patience`.")
+                return _with_advice_on_time(verdict, f"{note} If the program may need longer, raise `patience`.")
             if time.monotonic() >= deadline:
                 note = (
                     "Only rules about the end are violated, and events still appeared, so the program may just be "
@@ -264,6 +266,10 @@ class Run:
 
 def _has_stalled(without_progress: Verdict | None) -> bool:
     return without_progress is not None and without_progress.outcome is RunOutcome.FAILED
+
+
+def _with_advice_on_time(verdict: Verdict, note: str) -> Verdict:
+    return _with_notes(verdict, note) if verdict.lacks_line else verdict
 
 
 def _with_notes(verdict: Verdict, *notes: str) -> Verdict:

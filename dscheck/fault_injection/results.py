@@ -38,6 +38,7 @@ class Verdict:
         report: the lines that explain any outcome but an acceptance.
         verify: the arguments of `dscheck verify`, if the report is from there.
         is_about_end: each violated rule demands something of the end of the run, so more time may satisfy it.
+        lacks_line: each violation seems to be a line that has not come. Unlike the others, this only selects advice.
         is_conclusive: a built-in check has found a violation that no later line can undo, such as two lock holders.
         offenders: the violations that blame an event.
         reason: for an unknown outcome, the gist of `report` in one line.
@@ -50,6 +51,7 @@ class Verdict:
     report: str = ""
     verify: tuple[str, ...] = ()
     is_about_end: bool = False
+    lacks_line: bool = False
     is_conclusive: bool = False
     offenders: tuple[Offender, ...] = ()
     reason: str = ""

@@ -14,7 +14,7 @@ from dscheck.report.text.status import TextOptions
 from dscheck.report.text.style import Style, plain
 from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
 from dscheck.traces.exact_order import EXACT_ORDER
-from dscheck.traces.finding import EXAMINES_END, OFFENDERS, STUCK, TraceFinding, TraceOutcome, is_of_rule
+from dscheck.traces.finding import AWAITS_EVENT, EXAMINES_END, OFFENDERS, STUCK, TraceFinding, TraceOutcome, is_of_rule
 from dscheck.traces.formats.service_logs.run_logs import RUNNER
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.rule_runs import rule_run_for
@@ -88,6 +88,7 @@ class Verifier:
             text.rstrip().removesuffix(summary_of_traces(report, style=self._style)).rstrip(),
             arguments,
             is_about_end=all(finding.data.get(EXAMINES_END) or finding.kind == STUCK for finding in violated),
+            lacks_line=all(map(_lacks_line, violated)),
             is_conclusive=any(not is_of_rule(one) and one.check not in EXAMINE_THE_END for one in violated),
             offenders=tuple(_offender(finding) for finding in violated if finding.events),
             reason=_reason_of_unknown(report),
@@ -103,6 +104,10 @@ class Verifier:
         if report.interrupted:
             raise KeyboardInterrupt
         return report
+
+
+def _lacks_line(finding: TraceFinding) -> bool:
+    return not is_of_rule(finding) or any(map(finding.data.get, (EXAMINES_END, AWAITS_EVENT)))
 
 
 def _offender(finding: TraceFinding) -> Offender:

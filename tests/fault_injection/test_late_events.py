@@ -64,6 +64,15 @@ def test_busy_run_is_rejected_only_without_headway(tmp_path, monkeypatch, stages
     assert ScriptedRun(tmp_path, monkeypatch, stages, **keys).run._verify_log().outcome is outcome
 
 
+@pytest.mark.parametrize(("line", "is_noted"), [("asks for 1", True), ("goes wrong", False)])
+def test_longer_rest_is_advised_only_for_a_missing_line(tmp_path, monkeypatch, line, is_noted):
+    rules = RULES.replace(" or cut_short(a, GRACE, stopped)", "").replace("const GRACE = 1ms", "")
+    scripted = ScriptedRun(tmp_path, monkeypatch, [[line], []], rules)
+    monkeypatch.setattr(scripted.run, "_await_rest", lambda *_: True)
+    verdict = scripted.run._verify_log()
+    assert (verdict.outcome, bool(verdict.notes)) == (RunOutcome.FAILED, is_noted)
+
+
 def test_latest_work_is_not_excused_at_rest(tmp_path, monkeypatch):
     scripted = ScriptedRun(tmp_path, monkeypatch, [["works", "asks for 1"]], RULES.replace("1ms", "1500ms"))
     monkeypatch.setattr(scripted.run, "_await_rest", lambda *_: True)
