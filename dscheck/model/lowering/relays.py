@@ -79,9 +79,8 @@ class RelayGraph:
             delivery = {name: payload(source, position, domain) for position, (name, domain) in fields}
             sends = conjunction(self._may_follow(key, delivery), true_or_failing(reacts(key, delivery), unordered))
             has_edge = Conditional(self._has_kind(source, key), sends, has_edge, BOOL)
-        nodes = reduce(
-            _union, map(self._deliveries, self._mailboxes), Apply("set", (self._effect,), self._nodes.domain)
-        )
+        only_effect: Expression = Apply("set", (self._effect,), self._nodes.domain)
+        nodes = reduce(_union, map(self._deliveries, self._mailboxes), only_effect)
         closed = Let(self._edges.name, self._relation(has_edge), self._closure(), self._edges.domain)
         result = Let(self._edges.name, closed, true_or_failing(formula, unordered), BOOL)
         return never_failing(Let(self._nodes.name, nodes, result, BOOL))
