@@ -96,6 +96,14 @@ def test_fault_of_a_run_is_found_far_from_the_core(tmp_path):
     assert [f"[dscheck] {line.text}" for line in shown if line.writer == "dscheck"] == faults
 
 
+def test_kill_is_shown_with_the_start_up_line_that_follows_it(tmp_path):
+    rules = 'event started = "node {node} listens"\nevent down = "killed node {victim}"\n' + SERVED
+    start = ["[1] node 1 listens", "[1] node 1 asks", "[1] node 1 enters", "[dscheck] killed node 1", 20]
+    pauses = ["[dscheck] pause of 1 begins", "[dscheck] pause of 1 ends"] * 6
+    log = run_log(*start, "[1] node 1 listens", "[1] node 1 asks", *pauses)
+    assert "killed node 1" in texts(verified(tmp_path, rules, log))
+
+
 def test_node_that_reconnects_is_no_test_script(tmp_path):
     log = "@1 [2] node 2 asks ; @1 [2] node 2 enters ; @2 [1] node 1 asks ; @3 [1] reconnects ; @4 [1] gives up"
     assert excerpt(verified(tmp_path, SERVED, log))[-1].is_last

@@ -142,7 +142,8 @@ class _Candidates:
         pending: dict[tuple[str, ...], list[Line]] = {}
         for line in self._faults:
             victims = tuple(line.mentions[:1])
-            if victims in pending and _RECOVERY.search(line.shape) and line.position <= self._end:
+            is_recovery = line.writer in victims or _RECOVERY.search(line.shape)  # as in `[2] node 2 is listening`
+            if victims in pending and is_recovery and line.position <= self._end:
                 groups[line] = pending.pop(victims)
                 groups[line].append(line)
             else:
