@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from dscheck.language.rules.terms import Field, Operation, Term, Value
+from dscheck.language.rules.terms import ALL_EVENTS, Field, Operation, Term, Value
 from dscheck.traces.rules.node_numbers import may_respell, numbers_of, possible_meanings
 
 NODE = "node"
@@ -106,8 +106,10 @@ def _groups(terms: Sequence[Term], texts: Texts, declared: Collection[Column]) -
             nodes = {value for value in values if not value.isdecimal()}
         literals = (literal.text for literal in _compared_literals(terms, group))
         quoted = {text for text in literals if text and may_respell(text, values)}
-        if not nodes or quoted <= numbers_of(nodes | quoted).keys():  # A rule may quote a node that prints nothing.
-            nodes |= quoted
+        if quoted and not nodes and quoted <= set(logged := texts(ALL_EVENTS, NODE)):
+            nodes = quoted | values.intersection(logged)  # If both `1` and `client1` print, they are two nodes.
+        elif not nodes or quoted <= numbers_of(nodes | quoted).keys():
+            nodes |= quoted  # A rule may quote a node that prints nothing.
         if nodes:
             yield _Group(group, values, nodes)
 

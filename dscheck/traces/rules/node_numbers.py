@@ -47,17 +47,21 @@ def possible_meanings(values: Collection[str], nodes: Collection[str]) -> dict[s
     Beside `db1` and `db2`, `3` and `cache1` are further nodes. But `db1.local` may be the first, and `10.0.0.7` either.
     """
     series = _series(nodes)
-    words = {node: _words(node) for node in sorted(nodes)}
+    has_whole_numbers = not set(series.values()).isdisjoint(values)  # Beside `7001`, `0` is not short for `7000`.
+    wordings = {node: _wordings(node) for node in sorted(nodes)}
     meanings = {}
     for value in sorted(values):
         if value in nodes or value.lower() in _NOBODY:
             continue
         if series and value.isdecimal():
-            meanings[value] = list(words) if _is_far(value, series) else _ending_in(value, series)
+            if _is_far(value, series):
+                meanings[value] = list(wordings)
+            elif not has_whole_numbers:
+                meanings[value] = _ending_in(value, series)
             continue
-        own = _words(value)
-        similar = [node for node in words if _are_similar(own, words[node])]
-        meanings[value] = similar or (list(words) if _is_of_another_kind(value, nodes) else [])
+        own = _wordings(value)
+        similar = [node for node in wordings if any(map(_are_similar, own, wordings[node]))]
+        meanings[value] = similar or (list(wordings) if _is_of_another_kind(value, nodes) else [])
     return {value: meant for value, meant in meanings.items() if meant}
 
 
@@ -67,7 +71,8 @@ def may_respell(literal: str, values: Collection[str]) -> bool:
         return False
     if literal.isdecimal():
         return not any(map(str.isdecimal, values))
-    return bool(_DIGITS.search(literal)) or any(_are_similar(_words(literal), _words(value)) for value in values)
+    own = _wordings(literal)
+    return bool(_DIGITS.search(literal)) or any(any(map(_are_similar, own, _wordings(value))) for value in values)
 
 
 def _is_far(number: str, series: Mapping[str, str]) -> bool:
@@ -85,9 +90,14 @@ def _ending_in(number: str, series: Mapping[str, str]) -> list[str]:
     return sorted(node for node, own in series.items() if own.endswith(digits))
 
 
+def _wordings(name: str) -> tuple[list[str], list[str]]:
+    """Return the words with and without splitting at capitals, since `nodeA` may be written `A` or `nodea`."""
+    return _words(_CAMEL_CASE.sub(" ", name)), _words(name)
+
+
 def _words(name: str) -> list[str]:
-    """Return `server`, `n` and `1` for `Server-n01`, and for `serverN1`."""
-    return list(map(_by_value, _WORD.findall(_CAMEL_CASE.sub(" ", name).lower())))
+    """Return `server`, `n` and `1` for `Server-n01`."""
+    return list(map(_by_value, _WORD.findall(name.lower())))
 
 
 def _are_similar(one: list[str], other: list[str]) -> bool:

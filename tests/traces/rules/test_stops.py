@@ -307,3 +307,11 @@ def test_end_of_a_run_that_a_crash_exempts_gets_a_warning(tmp_path, log, premise
     found = finding(tmp_path, log, rules, finished=True)
     assert found.outcome == "accepted"
     assert [warning.kind for warning in found.warnings] == ["all exempt"] * warns
+
+
+def test_optional_event_need_not_meet_a_premise_about_itself(tmp_path):
+    rules = EVENTS + 'optional event failed = "fails with {code}"\n'
+    rules += "rule r: has_ended(stopped) implies forall f in failed: f.code == 503 implies exists q in ask: f -> q\n"
+    found = finding(tmp_path, "a asks ; fails with 404", rules, finished=True)
+    assert found.outcome == "accepted"
+    assert not found.warnings

@@ -49,6 +49,9 @@ def outcome(folder, rule, before, victims, after):
         ("8e9e05c52164694d", "91bc3c398fb3c146", "fd422379fda50e48", "accepted"),
         ("10.0.0.12", "1", "10.0.0.11", "unknown"),
         ("db2", "1", "db11", "accepted"),
+        ("node7000 node7001", "0 7001", "node7000", "accepted"),
+        ("nodeb", "nodeA", "nodea", "unknown"),
+        ("kvStore2", "kvstore1.local", "kvStore1", "unknown"),
         ("a b c d e f", "1 2", "g", "unknown"),
     ],
 )
@@ -99,3 +102,17 @@ def test_two_declared_fields_are_resolved_without_a_node(tmp_path):
 def test_literal_names_a_node(tmp_path, victims, condition, expected):
     rule = f"rule r: forall f in fenced: {condition}\nrule some: wrote != {{}}\n"
     assert outcome(tmp_path, rule, "db2", victims, "db1") == expected
+
+
+@pytest.mark.parametrize(
+    ("nodes", "victims", "literal", "expected"),
+    [
+        ("1 client1", "1", "client1", "accepted"),
+        ("db1 db1-replica", "db1", "db1-replica", "accepted"),
+        ("db1 db2", "db2 1", "db1", "rejected"),
+        ("1 2", "1", "node1", "rejected"),
+    ],
+)
+def test_two_nodes_that_print_are_not_one(tmp_path, nodes, victims, literal, expected):
+    rule = f'rule r: forall f in fenced: as_node(f.victim) != "{literal}"\nrule some: wrote != {{}}\n'
+    assert outcome(tmp_path, rule, nodes, victims, "") == expected
