@@ -12,6 +12,7 @@ rule works: forall u in up: exists e in events: e.node == u.node and e.action ==
 rule known: forall d in down: exists u in up: u.node == as_node(d.victim)
 """
 NAMED = RULES.replace('"wins"', '"server {node} wins"')
+BY_FIELD = RULES.replace('"wins"', '"wins {round}"').replace('e.action == "won"', "e.round != none")
 RUN = "server 1 is up, server 2 is up, server 1 wins"
 
 
@@ -22,6 +23,8 @@ RUN = "server 1 is up, server 2 is up, server 1 wins"
         (f"r2.log: {RUN}, server 2 wins, the test is over", NAMED, "accepted"),
         (f"r2.log: {RUN}, heals", NAMED + 'event healed = "heals"', "rejected"),
         (f"servers.log: {RUN} | test2.log: killed server 1, the test is over", NAMED, "rejected"),
+        ("n1.log: server 1 is up, server 2 is up, wins", RULES, "setup"),
+        ("n1.log: server 1 is up, server 2 is up, wins 4", BY_FIELD, "setup"),
         ("all.log: server 1 is up, server 2 is up | n1.log: wins | n2.log: wins", RULES, "setup"),
     ],
 )

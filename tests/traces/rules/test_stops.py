@@ -217,9 +217,10 @@ def test_alias_changes_no_other_comparison(tmp_path, formula, outcome):
     assert finding(tmp_path, log, JOBS % formula).outcome == outcome
 
 
-def test_field_keeps_its_spelling_if_its_partner_is_compared_with_a_string(tmp_path):
-    rules = JOBS % 'exists a in ack: a.by == "n2" or (exists s in send: s.to == a.by and s.to == s.node)'
-    assert finding(tmp_path, "n2 sends to 2 ; n2 has an ack from 2", rules).outcome == "rejected"
+@pytest.mark.parametrize(("literal", "outcome"), [("2", "accepted"), ("n2", "accepted"), ("n3", "rejected")])
+def test_partner_of_a_declared_field_equals_either_spelling(tmp_path, literal, outcome):
+    rules = JOBS % f'exists a in ack: a.by == "{literal}" and (exists s in send: s.to == a.by)'
+    assert finding(tmp_path, "n2 sends to 2 ; n2 has an ack from 2", rules).outcome == outcome
 
 
 @pytest.mark.second_tier
