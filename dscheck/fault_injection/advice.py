@@ -7,12 +7,12 @@ from dscheck.fault_injection.cluster import STDIN_NAME, Cluster
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.own_lines import WORKLOAD_ENDS
 from dscheck.fault_injection.results import Verdict
-from dscheck.fault_injection.run_log import Line
+from dscheck.fault_injection.run_log import MICROSECONDS, Line
 
 FLUSH = "flush each line, or put `stdbuf -oL` before a C or C++ program"
+EXEMPT_LAST_REQUESTS = f'declare `event ends = "{WORKLOAD_ENDS}"`, and exempt what shortly precedes it'
 # Python is told not to buffer, and Node.js writes to a socket immediately.
 _UNBUFFERED_COMMAND = re.compile(r"\s*(?:\S*/)?(?:python[\d.]*|node)\s[^|]*")
-_MICROSECONDS = 1_000_000
 
 
 def notes_on_log(config: RunConfig, cluster: Cluster, verdict: Verdict) -> Iterator[str]:
@@ -21,7 +21,7 @@ def notes_on_log(config: RunConfig, cluster: Cluster, verdict: Verdict) -> Itera
     if number := _unanswered_request(config, lines, verdict):
         yield (
             f"Line {number} is among the last of a client, which was then killed. If a rule awaits that client's next "
-            f'line, declare `event ends = "{WORKLOAD_ENDS}"`, and exempt what shortly precedes it.'
+            f"line, {EXEMPT_LAST_REQUESTS}."
         )
     if number := _joined_line(config, lines):
         yield (
@@ -50,7 +50,7 @@ def _unanswered_request(config: RunConfig, lines: list[Line], verdict: Verdict) 
         return None
     for number in sorted(offender.line for offender in verdict.offenders):
         for line in lines[number - 1 : number]:  # The blamed line may be `stopped`, which only the file has.
-            if line.name in config.clients and end.time - line.time <= config.rest * _MICROSECONDS:
+            if line.name in config.clients and end.time - line.time <= config.rest * MICROSECONDS:
                 return number
     return None
 

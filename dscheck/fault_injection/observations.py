@@ -23,6 +23,8 @@ class Observations:
         event_count: the lines that are events or match `progress`.
         last_event_time: when the latest of those was read, by `time.monotonic`.
         has_worked: a process has printed `progress`, or an event other than `started`, `down` and `stopped`.
+        printers: the processes that have printed each event.
+        last_events: the latest line of each process that is an event.
         failed: the first process that has printed `fail_on`.
         triggers: the entries of `after` that lines have matched, with the printers. The injector empties it.
     """
@@ -37,6 +39,8 @@ class Observations:
         self.event_count = 0
         self.has_worked = False
         self.last_event_time = time.monotonic()
+        self.printers: dict[str, set[str]] = {}
+        self.last_events: dict[str, Line] = {}
         self.failed: str | None = None
         self.triggers: defaultdict[str, list[str]] = defaultdict(list)
 
@@ -52,21 +56,21 @@ class Observations:
         name = line.name
         part = self._stack_traces.part_of(line.text, name)
         line.in_stack_trace = part in (LinePart.FRAME, LinePart.EXCEPTION)
-        if self.failed is None and _matches(config.fail_on, line.text):
+        if self.failed is None and matches(config.fail_on, line.text):
             self.failed = name
         if part is LinePart.FRAME:  # It quotes source code, which may be the very statement that prints an event.
             return
         own_ready = config.services[name].ready if name in config.services else None
-        if name not in self.ready and _matches(own_ready or config.ready, line.text):
+        if name not in self.ready and matches(own_ready or config.ready, line.text):
             self.ready.add(name)
-        is_progress = _matches(config.progress, line.text)
+        is_progress = matches(config.progress, line.text)
         self.progress_count += is_progress
         self.has_worked |= is_progress
         if self._add_events(line) or is_progress:
             self.event_count += 1
             self.last_event_time = time.monotonic()
         for pattern in config.faults.after:
-            if _matches(pattern, line.text):
+            if matches(pattern, line.text):
                 self.triggers[pattern.text].append(name)
 
     def other_name_of(self, node: str) -> str | None:
@@ -82,6 +86,8 @@ class Observations:
         for event, pattern in self._config.events.items():
             for template, captures in _captures(pattern, line.text):
                 is_event = True
+                self.printers.setdefault(event, set()).add(line.name)
+                self.last_events[line.name] = line
                 self.has_worked |= event not in OWN_EVENTS
                 is_renamed = any(field.key == "node" for field in template.fields)  # as "node=client{node}"
                 if "node" in captures and event != DOWN and not is_renamed:
@@ -91,7 +97,8 @@ class Observations:
         return is_event
 
 
-def _matches(pattern: LinePattern | None, text: str) -> bool:
+def matches(pattern: LinePattern | None, text: str) -> bool:
+    """Return whether there is a pattern, and the text of a line matches it."""
     return pattern is not None and any(_captures(pattern, text))
 
 

@@ -3,14 +3,15 @@
 import time
 from dataclasses import replace
 
-from dscheck.fault_injection.advice import FLUSH, notes_on_log, notes_on_restarts
+from dscheck.fault_injection.advice import EXEMPT_LAST_REQUESTS, FLUSH, notes_on_log, notes_on_restarts
 from dscheck.fault_injection.channel import Channel
 from dscheck.fault_injection.cluster import Cluster
 from dscheck.fault_injection.config import PARTITION
 from dscheck.fault_injection.excerpts import last_lines
 from dscheck.fault_injection.injector import Injector
+from dscheck.fault_injection.killed_clients import KilledClients
 from dscheck.fault_injection.own_lines import STOPPED, WORKLOAD_ENDS, own_line
-from dscheck.fault_injection.results import Job, RunEnded, RunOutcome, Status, Verdict, VerifyRequest
+from dscheck.fault_injection.results import Job, Offender, RunEnded, RunOutcome, Status, Verdict, VerifyRequest
 from dscheck.fault_injection.schedule import plan_faults
 
 _SILENT_SERVICE_SECONDS = 1.0  # after which a service without its own `ready` counts as ready
@@ -29,6 +30,7 @@ class Run:
         self._cluster = cluster
         self._injector = injector
         self._seen = cluster.seen
+        self._killed_clients: KilledClients | None = None
         self._verified_events = 0  # in the log that was verified last
         self._verified_time = 0.0  # when that log ended
 
@@ -136,7 +138,27 @@ class Run:
         for name in clients:
             self._cluster.end(name)
         if clients:
-            self._cluster.say(WORKLOAD_ENDS)
+            end = self._cluster.say(WORKLOAD_ENDS)
+            self._killed_clients = KilledClients(self._config, self._seen, set(clients), end)
+
+    def _uninterrupted(self, verdict: Verdict) -> tuple[Offender, ...]:
+        """Return the offenders that the kill of the clients does not explain."""
+        if self._killed_clients is None:
+            return verdict.offenders
+        lines = self._cluster.log.lines()
+        return tuple(one for one in verdict.offenders if not self._killed_clients.may_explain(one, lines))
+
+    def _unless_interrupted(self, verdict: Verdict) -> Verdict:
+        """Turn a rejection into unknown if it only blames requests whose clients were killed meanwhile."""
+        interrupted = len(verdict.offenders) - len(self._uninterrupted(verdict))
+        if verdict.outcome is not RunOutcome.FAILED or not interrupted or interrupted < verdict.violation_count:
+            return verdict
+        reason = f"`{verdict.offenders[0].rule}` awaits a line of a client that dscheck has killed"
+        note = (
+            f"Only the last requests are blamed, and {reason}. To decide such runs, {EXEMPT_LAST_REQUESTS}, as in "
+            "`… or (exists e in ends: e.ts - REQUEST.ts <= 2s)`."
+        )
+        return _with_notes(replace(verdict, outcome=RunOutcome.UNKNOWN, reason=reason), note)
 
     def _await_rest(self, seconds: float, start_time: float) -> bool:
         """Wait until no event has appeared for `seconds`, after `start_time`. Give up after `patience` more."""
@@ -169,15 +191,18 @@ class Run:
         self._report("coming to rest")
         is_at_rest = self._await_rest(config.rest, time.monotonic())
         verdict = self._verify(is_at_rest=is_at_rest)
+        if is_lost:
+            return verdict
+        verdict = self._unless_interrupted(verdict)
         was_rejected = verdict.outcome is RunOutcome.FAILED
         deadline = time.monotonic() + _MAX_EXTENSION * config.patience
-        while verdict.outcome is RunOutcome.FAILED and not (verdict.is_conclusive or is_lost):
+        while verdict.outcome is RunOutcome.FAILED and not verdict.is_conclusive:
             self._report("rejected so far, waiting for late events")
             is_at_rest = self._await_rest(_LONGER_REST * config.rest, self._verified_time)
             silence = time.monotonic() - self._seen.last_event_time
-            earlier = verdict
+            earlier = replace(verdict, offenders=self._uninterrupted(verdict))
             if self._seen.event_count > self._verified_events:
-                verdict = self._verify(is_at_rest=is_at_rest)
+                verdict = self._unless_interrupted(self._verify(is_at_rest=is_at_rest))
             if verdict.outcome is not RunOutcome.FAILED:
                 break
             if is_at_rest:
@@ -235,12 +260,16 @@ class Run:
         if verdict.outcome is RunOutcome.FAILED:
             if without_progress and _has_stalled(without_progress):
                 verdict = replace(verdict, report=f"{verdict.report}\n\n{without_progress.report}")
+                verdict = _with_notes(verdict, *without_progress.notes)
             if not config.trace:
                 verdict = _with_notes(verdict, *notes_on_log(config, self._cluster, verdict))
             return _with_notes(verdict, *notes_on_restarts(self._cluster))
         is_open = verdict.outcome in (RunOutcome.ACCEPTED, RunOutcome.UNKNOWN)
         if without_progress and _has_stalled(without_progress) and is_open:
-            return _with_notes(without_progress, *notes_on_restarts(self._cluster))
+            stalled = replace(without_progress, verify=verdict.verify)
+            if verdict.outcome is RunOutcome.UNKNOWN:
+                stalled = replace(stalled, report=f"{verdict.report}\n\n{stalled.report}")
+            return _with_notes(stalled, *notes_on_restarts(self._cluster))
         untested = self._untested()
         if untested and verdict.outcome is RunOutcome.UNKNOWN:  # The report of `verify` names the nearest templates.
             return _with_notes(replace(verdict, reason=untested.reason), *untested.notes)

@@ -23,11 +23,18 @@ class RunOutcome(IntEnum):
 
 @record
 class Offender:
-    """A violated rule, the line of the event that its report blames, and how many events violate it."""
+    """A violated rule.
+
+    Attributes:
+        line: that of the event which its report blames.
+        all_lines: those of all events that violate it, if the check lists them.
+        awaited: the names of the events that could still have satisfied it.
+    """
 
     rule: str
     line: int
-    count: int
+    all_lines: tuple[int, ...] = ()
+    awaited: tuple[str, ...] = ()
 
 
 @record
@@ -40,6 +47,7 @@ class Verdict:
         is_about_end: each violated rule demands something of the end of the run, so more time may satisfy it.
         lacks_line: each violation seems to be a line that has not come. Unlike the others, this only selects advice.
         is_conclusive: a built-in check has found a violation that no later line can undo, such as two lock holders.
+        violation_count: the rules and checks that are violated.
         offenders: the violations that blame an event.
         reason: for an unknown outcome, the gist of `report` in one line.
         warnings: what weakens an acceptance.
@@ -53,6 +61,7 @@ class Verdict:
     is_about_end: bool = False
     lacks_line: bool = False
     is_conclusive: bool = False
+    violation_count: int = 0
     offenders: tuple[Offender, ...] = ()
     reason: str = ""
     warnings: tuple[str, ...] = ()
@@ -65,8 +74,8 @@ class Verdict:
         A slow program serves its oldest request, or at least shortens its backlog. Two leaders that make their
         followers flap, or a starved request, do neither.
         """
-        counts = {(one.rule, one.line): one.count for one in earlier.offenders}
-        return any(one.count >= counts.get((one.rule, one.line), inf) for one in self.offenders)
+        counts = {(one.rule, one.line): len(one.all_lines) for one in earlier.offenders}
+        return any(len(one.all_lines) >= counts.get((one.rule, one.line), inf) for one in self.offenders)
 
 
 class RunEnded(Exception):

@@ -10,6 +10,7 @@ from dscheck.base.record import mutable
 from dscheck.traces.exact_order import EXACT_ORDER
 from dscheck.traces.formats.service_logs.run_logs import RUNNER
 
+MICROSECONDS = 1_000_000  # in a second
 UNKNOWN_WRITER = "?"  # a short-lived child that was reaped before its line was read
 
 

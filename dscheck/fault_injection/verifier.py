@@ -14,7 +14,15 @@ from dscheck.report.text.status import TextOptions
 from dscheck.report.text.style import Style, plain
 from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
 from dscheck.traces.exact_order import EXACT_ORDER
-from dscheck.traces.finding import AWAITS_EVENT, EXAMINES_END, OFFENDERS, STUCK, TraceFinding, TraceOutcome, is_of_rule
+from dscheck.traces.finding import (
+    AWAITED_EVENTS,
+    EXAMINES_END,
+    OFFENDERS,
+    STUCK,
+    TraceFinding,
+    TraceOutcome,
+    is_of_rule,
+)
 from dscheck.traces.formats.service_logs.run_logs import RUNNER
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.rule_runs import rule_run_for
@@ -90,6 +98,7 @@ class Verifier:
             is_about_end=all(finding.data.get(EXAMINES_END) or finding.kind == STUCK for finding in violated),
             lacks_line=all(map(_lacks_line, violated)),
             is_conclusive=any(not is_of_rule(one) and one.check not in EXAMINE_THE_END for one in violated),
+            violation_count=len(violated),
             offenders=tuple(_offender(finding) for finding in violated if finding.events),
             reason=_reason_of_unknown(report),
             warnings=tuple(text.replace(f", or {_FINISHED_ADVICE}", "") for text in warnings),
@@ -107,12 +116,13 @@ class Verifier:
 
 
 def _lacks_line(finding: TraceFinding) -> bool:
-    return not is_of_rule(finding) or any(map(finding.data.get, (EXAMINES_END, AWAITS_EVENT)))
+    return not is_of_rule(finding) or any(map(finding.data.get, (EXAMINES_END, AWAITED_EVENTS)))
 
 
 def _offender(finding: TraceFinding) -> Offender:
-    count = sum(group["count"] for group in finding.data.get(OFFENDERS, ()))
-    return Offender(finding.check, finding.events[0].place.line, count)
+    places = [place for group in finding.data.get(OFFENDERS, ()) for place in group["places"]]
+    lines = tuple(int(place.rpartition(":")[2]) for place in places)
+    return Offender(finding.check, finding.events[0].place.line, lines, tuple(finding.data.get(AWAITED_EVENTS, ())))
 
 
 def _reason_of_unknown(report: TraceReport) -> str:

@@ -95,5 +95,5 @@ def test_last_request_of_a_killed_client_is_explained(tmp_path, name, seconds, i
     config = read_config(write_run_file(tmp_path, **keys), (), Verifier(parse_verify_options))
     lines = [Line(seconds * 10**6, name, "asks for 1", is_output=True), Line(10**7, "dscheck", WORKLOAD_ENDS)]
     cluster = SimpleNamespace(log=SimpleNamespace(lines=lambda: lines))
-    notes = list(notes_on_log(config, cluster, Verdict(RunOutcome.FAILED, offenders=(Offender("served", 1, 1),))))
+    notes = list(notes_on_log(config, cluster, Verdict(RunOutcome.FAILED, offenders=(Offender("served", 1),))))
     assert [WORKLOAD_ENDS in note for note in notes] == [True] * is_noted

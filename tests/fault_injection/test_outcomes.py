@@ -101,6 +101,33 @@ def test_outcome(tmp_path, keys, outcome, shown):
     assert run.log.exists()
 
 
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("line", "rules", "shown"),
+    [
+        ("asks for 1", RULES, "REJECTED"),
+        ("works", RULES.replace("optional event gets", "event gets"), "`gets`"),
+        ("works", RULES, ""),
+    ],
+    ids=["rejected", "unknown", "accepted"],
+)
+def test_stall_shows_what_the_verifier_found(tmp_path, line, rules, shown):
+    keys = client(f"echo {line}; echo works; {IDLE}") | SHORT
+    verdict = one_run(tmp_path, rules, **keys, faults={"gap": "200ms"}).verdict
+    findings, stall, _ = verdict.report.partition("progress has stopped")
+    assert verdict.outcome is FAILED
+    assert stall
+    assert shown in findings
+    assert verdict.verify
+
+
+def test_run_whose_client_is_killed_in_a_request_is_unknown(tmp_path):
+    work = f"echo asks for 1; echo gets 1; echo asks for 2; {WORKLOAD.replace('works', 'ok')}"
+    keys = client(work) | {"progress": "ok"}
+    verdict = one_run(tmp_path, **keys).verdict
+    assert verdict.outcome is UNKNOWN
+
+
 def test_timeout_is_unknown(tmp_path):
     series = perform(write_run_file(tmp_path, rest="1h"), tmp_path / "runs", timeout=0.2)
     assert (series.outcome, series.finished) == (UNKNOWN, [])

@@ -8,7 +8,7 @@ from operator import attrgetter
 from dscheck.traces.checks import CONFORMANCE
 from dscheck.traces.events.event import Place
 from dscheck.traces.finding import (
-    AWAITS_EVENT,
+    AWAITED_EVENTS,
     EXAMINES_END,
     OFFENDERS,
     OUTLINE,
@@ -79,7 +79,7 @@ def _excerpt(
     files = sorted(files, key=lambda file: all(place.file != file for place in core))[:_MAX_FILES]
     proof = _proof(finding)
     nodes = _affected_nodes(finding, outline)
-    to_the_end = not proof or any(map(finding.data.get, (EXAMINES_END, AWAITS_EVENT)))
+    to_the_end = not proof or any(map(finding.data.get, (EXAMINES_END, AWAITED_EVENTS)))
     ends = ends_of(files, outline) if to_the_end else []
     centres = [*proof, *ends]
     last_lines = last_lines_of(nodes, ends, outline)
