@@ -73,6 +73,15 @@ def new_core_solver(context: Any, **parameters: object) -> Any:
     return solver
 
 
+def new_sat_solver(context: Any) -> Any:
+    """Create a solver for propositional clauses, which reads the DIMACS format quickly and answers one query."""
+    import z3
+
+    solver = z3.Tactic("sat", context).solver()
+    solver.set(ctrl_c=False)
+    return solver
+
+
 def new_optimizer(context: Any) -> Any:
     """Create a solver that also maximizes objectives."""
     import z3

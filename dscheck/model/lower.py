@@ -81,6 +81,7 @@ def lower(
     for_traces: bool = False,
     expired: dict[str, Variable] | None = None,
     final: Expression | None = None,
+    is_monotone: bool = False,
 ) -> System:
     """Build the transition system of a spec under one configuration.
 
@@ -93,6 +94,7 @@ def lower(
         for_traces: Keep the steps that a recorded trace may need although others have the same effect.
         expired: See `Lowering`. The caller adds the steps that set these flags.
         final: A condition that replaces that of `final:`, in order to test which ends are reachable.
+        is_monotone: See `Lowering`.
 
     Raises:
         SpecError: The spec is invalid under this configuration, for example because a range is empty.
@@ -107,6 +109,7 @@ def lower(
         link_format_2,
         function_body=lower_function_body,
     )
+    lowering.is_monotone = is_monotone
     traffic = [pair for pairs in checked.senders.values() for pair in pairs]
     lowering.tracking = tracking_of(comparisons_of(lowering), traffic)
     lowering.message_domains.clear()  # Tracked events add fields to messages.

@@ -263,7 +263,7 @@ def _delivery(
         "arrival",
         info.name,
         delivery_parameters(lowering, pair, over),
-        conjunction(*accepts),
+        conjunction(lowering.is_honest(own) if lowering.is_monotone else TRUE, *accepts),
         prelude,
         handler.fairness,
         span=handler.span,

@@ -192,7 +192,7 @@ def handler_steps(
         sends: The number of messages that the body can send.
     """
     assert head.span is not None
-    may_forge = needs_signatures(when, body[0]) and not lowering.link_format_1
+    may_forge = needs_signatures(when, body[0]) and not (lowering.link_format_1 or lowering.is_monotone)
     plain, torn = map(honest_paths, body) if may_forge else body
     accepts = conjunction(head.guard, honestly_signed(when) if may_forge else when)
     derived, torn_derived = derived_guards(lowering, head.body, plain, head.span)

@@ -208,7 +208,7 @@ def _send_one(
     pair = (scope.process, receiver.domain.process)
     arrives: Effects = (Note("sent", message, sender, receiver),)
     dropped: Effects = (Note("dropped", message, sender, receiver),)
-    lost = unreachable_for_ever(lowering, sender, receiver)
+    lost = FALSE if lowering.is_monotone else unreachable_for_ever(lowering, sender, receiver)
     if lowering.is_persistent(kind):
         arrives += keep(lowering, mailbox_of(lowering, kind, pair), (sender, receiver), bare(lowering, kind, message))
     if not lowering.is_stored_in_set(kind):

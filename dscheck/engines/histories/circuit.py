@@ -1,0 +1,160 @@
+"""Boolean circuits of `and` gates, in which equal gates are shared and constants are folded.
+
+A `Bit` is the number of an input or a gate, or the negated number for its negation, as in the DIMACS format.
+"""
+
+from collections.abc import Container, Iterable, Mapping, Sequence
+
+from dscheck.base.diagnostics import Refused
+
+Bit = int
+TRUE: Bit = 1
+FALSE: Bit = -1
+_MAX_GATES = 3_000_000  # They take about a gigabyte, and the solver would not finish.
+
+
+class Circuit:
+    """A growing set of inputs and gates. A gate has a higher number than its operands.
+
+    Attributes:
+        gates: The operands of each node. An input has none, and neither have the unused node 0 and `TRUE`.
+    """
+
+    def __init__(self) -> None:
+        self.gates: list[tuple[Bit, ...]] = [(), ()]
+        self._known: dict[tuple[Bit, ...], Bit] = {}
+
+    def new_input(self) -> Bit:
+        """Add an input."""
+        self.gates.append(())
+        return len(self.gates) - 1
+
+    def all(self, bits: Iterable[Bit]) -> Bit:
+        """Return the conjunction.
+
+        Raises:
+            Refused: The circuit is too large.
+        """
+        operands = set(bits)
+        if FALSE in operands:
+            return FALSE
+        operands.discard(TRUE)
+        if len(operands) < 2:
+            return operands.pop() if operands else TRUE
+        for bit in operands:
+            if -bit in operands:
+                return FALSE
+        gate = tuple(sorted(operands))
+        if gate not in self._known:
+            if len(self.gates) > _MAX_GATES:
+                raise Refused("the formula is too large")
+            self._known[gate] = len(self.gates)
+            self.gates.append(gate)
+        return self._known[gate]
+
+    def any(self, bits: Iterable[Bit]) -> Bit:
+        """Return the disjunction."""
+        return -self.all([-bit for bit in bits])
+
+    def both(self, first: Bit, second: Bit) -> Bit:
+        """Return the conjunction of two bits."""
+        if first == TRUE:
+            return second
+        if second == TRUE:
+            return first
+        return self.all((first, second))
+
+    def either(self, first: Bit, second: Bit) -> Bit:
+        """Return the disjunction of two bits."""
+        return -self.both(-first, -second)
+
+    def implies(self, left: Bit, right: Bit) -> Bit:
+        """Return the implication."""
+        return -self.both(left, -right)
+
+    def equal(self, first: Bit, second: Bit) -> Bit:
+        """Return the equivalence."""
+        return self.choose(first, second, -second)
+
+    def choose(self, test: Bit, then: Bit, otherwise: Bit) -> Bit:
+        """Return the bit that is `then` if `test` is true, and else `otherwise`."""
+        if then == otherwise:
+            return then
+        if then == TRUE:
+            return self.either(test, otherwise)
+        if otherwise == TRUE:
+            return self.either(-test, then)
+        return self.either(self.both(test, then), self.both(-test, otherwise))
+
+    def selectors(self, count: int) -> list[Bit]:
+        """Return so many bits over new inputs. Exactly one of them is true, and it can be any."""
+        result = []
+        none_so_far = TRUE
+        for _ in range(count - 1):
+            is_taken = self.new_input()
+            result.append(self.both(none_so_far, is_taken))
+            none_so_far = self.both(none_so_far, -is_taken)
+        return [*result, none_so_far][:count]
+
+    def at_least(self, bits: Iterable[Bit]) -> list[Bit]:
+        """Return a unary counter: at index n, the bit that at least n of the bits are true. It negates none of them."""
+        counter = [TRUE]
+        for bit in sorted(bits, key=abs):  # Counters of the same bits share their gates.
+            if bit != FALSE:
+                pairs = zip(counter, [*counter[1:], FALSE], strict=True)
+                counter = [TRUE, *(self.either(enough, self.both(one_less, bit)) for one_less, enough in pairs)]
+        return counter
+
+    def at_most(self, bits: Iterable[Bit], limit: int) -> Bit:
+        """Return the bit that at most `limit` of the bits are true."""
+        counter = self.at_least(bits)
+        return -counter[limit + 1] if limit + 1 < len(counter) else TRUE
+
+    def cone(self, roots: Iterable[Bit], skipped: Container[int] = ()) -> list[int]:
+        """Return the nodes on which the roots depend, in ascending order. The walk stops at the `skipped` nodes."""
+        seen = set()
+        stack = [abs(root) for root in roots]
+        while stack:
+            node = stack.pop()
+            if node not in seen and node not in skipped:
+                seen.add(node)
+                stack.extend(map(abs, self.gates[node]))
+        return sorted(seen)
+
+    def copy_into(self, target: "Circuit", cone: Sequence[int], given: Mapping[int, Bit]) -> dict[Bit, Bit]:
+        """Copy a cone, and return the image of each of its bits. The inputs that are not `given` become new ones."""
+        image = {TRUE: TRUE, FALSE: FALSE}
+        for node in cone:
+            if node == TRUE:
+                continue
+            if gate := self.gates[node]:
+                copy = target.all([image[operand] for operand in gate])
+            else:
+                copy = given.get(node) or target.new_input()
+            image[node] = copy
+            image[-node] = -copy
+        return image
+
+    def true_bits(self, cone: Iterable[int], true_inputs: Container[int]) -> set[Bit]:
+        """Evaluate a cone. The result has either each node or its negation."""
+        true = {TRUE}
+        for node in cone:
+            gate = self.gates[node]
+            is_true = true.issuperset(gate) if gate else node in true_inputs or node == TRUE
+            true.add(node if is_true else -node)
+        return true
+
+    def is_monotone(self, root: Bit, inputs: Container[int]) -> bool:
+        """Return whether each path from the root to one of these inputs has an even number of negations."""
+        seen = set()
+        stack = [root]
+        while stack:
+            bit = stack.pop()
+            if bit in seen:
+                continue
+            seen.add(bit)
+            if -bit in inputs:
+                return False
+            operands = self.gates[abs(bit)]
+            stack.extend(operands if bit > 0 else [-operand for operand in operands])
+        return True
