@@ -53,7 +53,7 @@ def check(
         workers: number of threads in the native engine; None uses one per core.
         store: how the native engine stores states: `auto`, `plain`, `compact` or `fingerprint`.
         reduce: state-space reductions: `auto`, `none`, `all`, or a subset of
-            `values,dead,order,symmetry,ranks,inclusion,hull`.
+            `values,dead,order,symmetry,ranks,inclusion,hull,histories`.
         search: the search order: `auto`, `bfs` or `guided`.
         seed: the seed of guided search.
         disk: a directory in which to store states when memory is full.

@@ -17,6 +17,7 @@ ZONE_REDUCTIONS = ("hull", "inclusion")
 PRUNING_REDUCTIONS = ("values", "dead")  # In a timed check they only prove.
 PROVING_REDUCTIONS = ("ranks", "hull")  # They add runs, so they find no counterexample.
 REDUCTIONS = ("values", "order", "dead", "ranks", *ZONE_REDUCTIONS, "symmetry")  # in the order of application
+HISTORIES = "histories"  # `--reduce` accepts it too. It is a proof that precedes the search, and no part of `all`.
 
 
 def reductions_in(choice: str) -> tuple[str, ...]:
@@ -25,10 +26,20 @@ def reductions_in(choice: str) -> tuple[str, ...]:
     Raises:
         ValueError: the value names an unknown reduction.
     """
-    named = {"auto": (), "none": (), "all": REDUCTIONS}.get(choice, tuple(map(str.strip, str(choice).split(","))))
-    if not set(named) <= set(REDUCTIONS):
-        raise ValueError(f"reduce is one of auto, none and all, or some of {','.join(REDUCTIONS)}; not {choice!r}")
-    return named
+    named = {"auto": (), "none": (), "all": REDUCTIONS}.get(choice, _names_in_list(choice))
+    known = (*REDUCTIONS, HISTORIES)
+    if not set(named) <= set(known):
+        raise ValueError(f"reduce is one of auto, none and all, or some of {','.join(known)}; not {choice!r}")
+    return tuple(name for name in named if name != HISTORIES)
+
+
+def asks_for_histories(choice: str) -> bool:
+    """Return whether a value of `--reduce` requests the proof from histories."""
+    return HISTORIES in _names_in_list(choice)
+
+
+def _names_in_list(choice: str) -> tuple[str, ...]:
+    return tuple(map(str.strip, str(choice).split(",")))
 
 
 @record
@@ -159,7 +170,7 @@ class CheckOptions:
         at_random: use random simulation instead of a search.
         certify: save the certificates of parameterized proofs next to the spec.
         reduce: `auto`, `none`, `all`, or a comma-separated list of `values`, `dead`, `symmetry`, `order`,
-            `ranks`, `inclusion` and `hull`.
+            `ranks`, `inclusion`, `hull` and `histories`.
         explain: add the decisions of `auto` to the notes.
         strict: a check or block that has a vacuity warning is not met.
         cross_check: the checker that must confirm the results, or None. The caller of the pipeline runs it.

@@ -45,7 +45,8 @@ search_options = with_options(
         show_default=True,
         help="Select state-space reductions: auto, none, all, or a comma-separated list of values (dead variables), "
         "dead (dead messages), order (partial-order reduction), symmetry, ranks (of Lamport timestamps), and for real "
-        "time inclusion (of zones) and hull (convex hulls of zones). auto decides from the size of the model.",
+        "time inclusion (of zones) and hull (convex hulls of zones). histories tries a SAT proof of the invariants "
+        "before any search. auto decides from the size of the model.",
     ),
     click.option(
         "--search",

@@ -110,3 +110,11 @@ STATES_PER_GUIDED_STATE = 150
 STATES_PER_DEEP_STATE = 64  # Likewise, if a lasso would decide the check.
 TIMED_STATES_PER_GUIDED_STATE = 12  # Likewise; both searches spend most of their time on zones.
 MIN_SCOUT_QUOTA = 500  # Fewer states are not worth compiling the system again.
+
+# --- the proof from histories (`pipeline/history_lane.py`) ------------------------------------------------------------
+
+HISTORY_DELAY = 2.0  # Seconds of search. A check that ends sooner neither changes nor imports z3.
+HISTORY_FOREGROUND_SECONDS = 20.0  # CPU seconds, in which most proofs end. It then yields to the search.
+HISTORY_SECONDS = 60.0  # CPU seconds, after which it gives up.
+HISTORY_BYTES = 2**30
+HISTORY_WALK_DEPTH = 100  # Steps of each random run that looks for the rules and branches that run.

@@ -1,4 +1,4 @@
-"""The main searches of a check: its breadth-first lane, and the scout that runs beside all of that."""
+"""The main searches of a check: its breadth-first lane, and the scout and the proof that run beside all of that."""
 
 import time
 from collections.abc import Mapping
@@ -10,6 +10,7 @@ from dscheck.engines.request import GraphRecorder, Request
 from dscheck.engines.strategy import explore_system
 from dscheck.engines.strategy.scout import Scout
 from dscheck.model.constraints import constrained
+from dscheck.pipeline.history_lane import HistoryLane
 from dscheck.pipeline.runs import CheckRuns
 from dscheck.search.exploration import Exploration, Violation
 from dscheck.search.queries import max_channel_length
@@ -44,7 +45,8 @@ def search_in_two_lanes(check: RunningCheck, recorder: GraphRecorder | None) -> 
         time.monotonic(),
         log=check.log,
     )
-    scout = Scout(request, check.search_mode(), options.reduce, runs)
+    histories = HistoryLane(check, request)
+    scout = Scout(replace(request, watch=histories.watch), check.search_mode(), options.reduce, runs)
     lane = replace(check, observer=scout.observe, scout=scout)
     remaining = lane
     lassos: Mapping[str, Violation] = {}
@@ -58,7 +60,7 @@ def search_in_two_lanes(check: RunningCheck, recorder: GraphRecorder | None) -> 
         remaining, result, lassos = search_timed_liveness(lane, partial(_search, recorder=recorder))
         return result
 
-    exploration = scout.run_with(breadth_first)
+    exploration = histories.run_with(partial(scout.run_with, breadth_first))
     # The lassos at drift 0 stand for those properties, which `remaining` no longer checks.
     violations = {name: violation for name, violation in exploration.violations.items() if name not in lassos}
     seconds = max(exploration.statistics.seconds, request.elapsed())  # A resumed search includes earlier processes.

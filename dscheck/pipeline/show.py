@@ -44,11 +44,13 @@ def show_generated(path: Path, options: CheckOptions, engine: str) -> str:
 
 def show_reductions(path: Path, options: CheckOptions) -> str:
     """Describe which reductions apply to the first selected check, and why the others do not."""
+    from dscheck.engines.histories.description import describe_proof
     from dscheck.engines.reductions.description import describe_reductions
 
-    system = constrained(_first_system(path, options))
+    system = _first_system(path, options)
     reasons = partial(why_ordered, read_spec(system.source))
-    return "\n".join(describe_reductions(system, reasons, local_stepper, coverage_of_walks))
+    reductions = describe_reductions(constrained(system), reasons, local_stepper, coverage_of_walks)
+    return "\n".join([*reductions, *describe_proof(system)])
 
 
 def graph_of(path: str, options: CheckOptions) -> StateGraph:

@@ -109,6 +109,7 @@ class Caution:
 
 
 EXHAUSTIVE = "the search was exhaustive"  # The reason of a pass without a bound, a constraint or a timing assumption.
+PROVED_FROM_HISTORIES = "proved from histories"  # Begins the reason of a pass that a SAT solver has proved.
 SEARCH_STOPPED = "the search stopped at"  # Begins the note of a property that a violation of another left unknown.
 
 

@@ -207,7 +207,7 @@ def _evaluate_holds(
     if not any(result.outcome is Outcome.HOLDS_WITHIN for result in properties):
         if exploration.end is not SearchEnd.EXHAUSTED or undecided:
             return CheckVerdict(Outcome.UNKNOWN, None, stop_text(exploration, limits), properties)
-        return CheckVerdict(Outcome.HOLDS, True, EXHAUSTIVE, properties)
+        return CheckVerdict(Outcome.HOLDS, True, exploration.proof or EXHAUSTIVE, properties)
     if exploration.statistics.pruned and undecided:
         return CheckVerdict(Outcome.UNKNOWN, None, _PRUNED, properties)
     if exploration.unevaluated:
@@ -409,6 +409,8 @@ def after_pruning(system: System, exploration: Exploration) -> Exploration:
     counts = exploration.statistics
     transitions = max(0, counts.transitions - pruned)
     statistics = replace(counts, transitions=transitions, pruned=pruned, complete=counts.complete and is_whole)
+    if exploration.proof and exploration.end is SearchEnd.EXHAUSTED:  # It holds without the constraint.
+        statistics = replace(statistics, pruned=None)
     return replace(
         exploration, statistics=statistics, outcomes=outcomes, kinds=kinds, depths=depths, fired=tuple(fired)
     )

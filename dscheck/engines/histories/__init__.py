@@ -14,6 +14,8 @@ unsatisfiable formula is a proof. A solution need not be a run, and counts only 
 Each of these modules uses only those after it:
 
     worker          runs the proof in a process of its own
+    description     the lines of `show --reductions`
+    outcomes        what a result settles about a check
     proof           the queries, and their results
     evidence        looks for witnesses, and for the steps that never run
     replaying       turns an order of steps into a run of the reference semantics

@@ -13,6 +13,7 @@ from contextlib import suppress
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Refused
+from dscheck.engines.histories.applicability import PROPERTY_KINDS
 from dscheck.engines.histories.circuit import FALSE, TRUE, Bit
 from dscheck.engines.histories.formula import History
 from dscheck.engines.histories.replaying import replayed, schedule_of, transitions_of
@@ -29,14 +30,15 @@ from dscheck.semantics.step import Transition
 Walks = Callable[[System, Coverage], Iterable[Coverage]]  # Yields what random runs exercise.
 
 
-def wanted_in(real: System, monotone: System) -> Coverage:
+def wanted_in(real: System) -> Coverage:
     """Return all that the warnings about vacuity and the `reachable` goals ask about."""
+    properties = [prop for prop in real.properties if prop.kind in PROPERTY_KINDS]
     branches = [2 * number + side for number, spans in enumerate(real.branches) if spans for side in (0, 1)]
     return Coverage(
         frozenset(number for number, rule in enumerate(real.rules) if _is_declared(rule)),
         frozenset(branches),
-        frozenset((prop.name, text) for prop in monotone.properties for text, _ in prop.antecedents),
-        frozenset(prop.name for prop in monotone.properties if prop.kind == "reachable"),
+        frozenset((prop.name, text) for prop in properties for text, _ in prop.antecedents),
+        frozenset(prop.name for prop in properties if prop.kind == "reachable"),
     )
 
 
@@ -70,7 +72,7 @@ class Evidence:
         self._circuit = solutions.formula.circuit
         self._real = solutions.formula.problem.real
         self._monotone = solutions.formula.problem.system
-        self._wanted = wanted_in(self._real, self._monotone)
+        self._wanted = wanted_in(self._real)
         self._abandoned = Coverage()  # What only solutions that do not replay have shown.
         self._movers: dict[Bit, list[tuple[History, Bit]]] = {}  # For each goal of a step, who may take it.
 
@@ -78,19 +80,25 @@ class Evidence:
         """Do the work, and yield after each part. The `reachable` goals come first, since a pass needs them."""
         goals = self._goals()
         with suppress(Refused):
+            yield from self._settle({one: bit for one, bit in goals.items() if bit == FALSE})
             yield from self._settle({one: bit for one, bit in goals.items() if one.goals})
-        if missing := self._missing():
-            for covered in walks(self._real, missing):
-                self.covered = self.covered.union(covered)
-                if not self._missing():
-                    break
-            yield
+        with suppress(Refused):
+            self._walk(walks)
+        yield
         with suppress(Refused):
             yield from self._settle(goals)
 
-    def _missing(self) -> Coverage:
-        """Return what may still change a verdict or a warning."""
-        missing = self._wanted.without(self.covered).without(self.refuted).without(self._abandoned)
+    def _walk(self, walks: Walks) -> None:
+        """Random runs are cheaper than queries, and show most of what can happen."""
+        if missing := self.missing():
+            for covered in walks(self._real, missing):
+                self.covered = self.covered.union(covered)
+                if not self.missing():
+                    return
+
+    def missing(self) -> Coverage:
+        """Return what is neither covered nor refuted, and may change a verdict or a warning."""
+        missing = self._wanted.without(self.covered).without(self.refuted)
         rules = self._real.rules
         fired = {_declaration_of(rules[number]) for number in self.covered.rules}
         honestly = {_declaration_of(rules[number]) for number in self.covered.rules if _is_honest(rules[number])}
@@ -111,7 +119,7 @@ class Evidence:
 
     def _settle(self, goals: dict[Coverage, Bit]) -> Iterator[None]:
         while True:
-            missing = self._missing()
+            missing = self.missing().without(self._abandoned)
             goals = {one: bit for one, bit in goals.items() if not one.without(missing)}
             if not goals:
                 return

@@ -39,6 +39,7 @@ class Proved:
     Attributes:
         covered: What runs of the real system have exercised so far.
         refuted: What no run exercises.
+        is_unconfirmed: Whether anything that matters is in neither.
         is_final: Whether no further result follows.
     """
 
@@ -46,6 +47,7 @@ class Proved:
     covered: Coverage = Coverage()
     refuted: Coverage = Coverage()
     witnesses: Mapping[str, Schedule] = field(default_factory=dict)
+    is_unconfirmed: bool = True
     is_final: bool = False
 
 
@@ -90,11 +92,6 @@ def prove(problem: Problem, awaited: Collection[str], walks: Walks = lambda *_: 
                 raise Refused(f"a process can take over {MAX_STEPS} steps that have an effect")
         yield _refutation(solutions, solution, conditions, awaited)
         return
-
-
-def require_monotone_steps(problem: Problem) -> None:
-    """Raise `Refused` if `prove` would do so before its first query."""
-    steps_of(problem, Start(problem, Circuit()))
 
 
 def _failing_start(real: System) -> Refuted:
@@ -203,6 +200,7 @@ def _with_failing_step(formula: Formula, run: Run) -> Run:
 def _with_evidence(proved: Proved, evidence: Evidence, walks: Walks) -> Iterator[Proved]:
     yield proved
     for _ in evidence.collect(walks):
-        proved = replace(proved, covered=evidence.covered, refuted=evidence.refuted, witnesses=dict(evidence.witnesses))
+        witnesses = dict(evidence.witnesses)
+        proved = Proved(proved.steps, evidence.covered, evidence.refuted, witnesses, bool(evidence.missing()))
         yield proved
     yield replace(proved, is_final=True)

@@ -225,6 +225,8 @@ class Values:
         has_members = Members in {type(first), type(second)}
         if has_members and not (may_be_none(first) or may_be_none(second)):
             left, right = self.members(first), self.members(second)
-            return circuit.all([circuit.equal(left.get(key, FALSE), right.get(key, FALSE)) for key in {**left, **right}])
+            return circuit.all(
+                [circuit.equal(left.get(key, FALSE), right.get(key, FALSE)) for key in {**left, **right}]
+            )
         others = self.cases(second)
         return circuit.any([circuit.both(bit, others.get(key, FALSE)) for key, bit in self.cases(first).items()])

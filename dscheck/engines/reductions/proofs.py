@@ -91,7 +91,7 @@ class _ExactRuns:
         self._states = max(self._states, exact.statistics.states)
         self._witnesses |= exact.witnesses
         self._prioritised -= exact.witnesses.keys()
-        self._covered = self._covered.union(_coverage_in(exact, self._wanted))
+        self._covered = self._covered.union(coverage_in(exact, self._wanted))
         if exact.violations:
             # Zones with clocks are widened, and those of a pruned or permuted system in another way.
             timing = self._problem.system.timing
@@ -102,7 +102,7 @@ class _ExactRuns:
 
     def add_last(self, exact: Exploration) -> None:
         """Like `add`, for a search after which no attempt is left."""
-        if exact.end is SearchEnd.MAX_MEMORY and self._required().without(_coverage_in(exact, self._wanted)):
+        if exact.end is SearchEnd.MAX_MEMORY and self._required().without(coverage_in(exact, self._wanted)):
             exact = merge(exact, self._explore(self._problem))  # Only a whole search continues in the compact store.
         self._add_with_limit(exact)
 
@@ -196,7 +196,7 @@ class _ExactRuns:
         exact = self._explore(replace(self._problem, system=system, precedences=precedences, confirmation=confirmation))
         self._prioritised |= goals & exact.witnesses.keys()
         self._witnesses = {**exact.witnesses, **self._witnesses}
-        self._covered = self._covered.union(_coverage_in(exact, self._wanted))
+        self._covered = self._covered.union(coverage_in(exact, self._wanted))
 
     def _notes(self) -> tuple[str, ...]:
         confirmation = f"a separate search of {self._states:,} exact states looked for witnesses and vacuity"
@@ -210,7 +210,8 @@ def _written_branches(system: System) -> set[int]:
     return {2 * number + side for number, spans in places for side, span in enumerate(spans) if span is not None}
 
 
-def _coverage_in(exact: Exploration, wanted: Coverage) -> Coverage:
+def coverage_in(exact: Exploration, wanted: Coverage) -> Coverage:
+    """Return what an exact search has exercised of the wanted coverage, with all goals that it has reached."""
     has_begun = any(exact.fired)  # Otherwise it lists nothing as unexercised.
     return Coverage(
         frozenset(rule for rule in wanted.rules if exact.fired[rule]),

@@ -87,7 +87,10 @@ class Scout:
     """
 
     def __init__(self, request: Request, mode: SearchMode, reduce: str, editor: RunEditor | None = None) -> None:
-        """Prepare the lanes of `request`. Without an `editor`, runs are neither confirmed nor shortened."""
+        """Prepare the lanes of `request`. Without an `editor`, runs are neither confirmed nor shortened.
+
+        The watch of `request` is a further limit of the breadth-first lane.
+        """
         self.analyses = AnalysisCache()
         self.has_found = False
         self._request = request
@@ -155,7 +158,9 @@ class Scout:
         if self.has_found:
             self._announce()
             self._is_cut_off = self._is_cut_off or (self._has_cutoff and self._shares.is_cutoff_due)
-        return SearchEnd.CUTOFF if self._is_cut_off else None
+        if self._is_cut_off:
+            return SearchEnd.CUTOFF
+        return None if self._request.watch is None else self._request.watch()
 
     def observe(self, progress: Progress) -> None:
         """Pass a report on to the observer of the check, and add whether the scout has a counterexample."""

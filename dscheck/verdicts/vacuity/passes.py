@@ -17,6 +17,7 @@ from dscheck.verdicts.vacuity.follow_up_searches import (
 from dscheck.verdicts.vacuity.unused_faults import with_unseen_faults
 
 Pass = Callable[[RunningCheck, Exploration], Exploration]
+_STATES_AFTER_PROOF = 200_000  # A check that needed a proof has too many states for a complete search.
 
 
 def _with_assumed_timeouts(check: RunningCheck, exploration: Exploration) -> Exploration:
@@ -47,6 +48,8 @@ def with_follow_up_searches(check: RunningCheck, exploration: Exploration) -> Ex
     for extend in _AFTER_EVERY_SEARCH:
         exploration = extend(check, exploration)
     if exploration.end is SearchEnd.EXHAUSTED and isinstance(check.plan.expectation, syntax.ExpectHolds):
+        if exploration.proof:
+            check = check.limited_to(_STATES_AFTER_PROOF)
         for extend in _AFTER_A_COMPLETE_SEARCH:
             exploration = extend(check, exploration)
     return exploration

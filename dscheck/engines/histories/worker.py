@@ -1,0 +1,164 @@
+"""Runs a proof in a process of its own.
+
+A query of z3 cannot pause, and in a thread it would count against the time and memory of the search. The child sends
+each result as soon as it has one, and ten times a second its use of time and memory. The parent enforces the limits.
+If the parent dies, the next message cannot be written, and that ends the child.
+"""
+
+import os
+import pickle
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Collection
+from contextlib import suppress
+from typing import IO, NamedTuple
+
+from dscheck.base.diagnostics import Refused
+from dscheck.engines.histories.applicability import Problem
+from dscheck.engines.histories.proof import Proved, Refuted, prove
+from dscheck.engines.registry import coverage_of_walks
+from dscheck.engines.thresholds import HISTORY_WALK_DEPTH, SCOUT_BYTES
+from dscheck.host.helpers import lower_priority, start_helper
+from dscheck.host.interpreter import deep_recursion
+from dscheck.host.memory import resident_bytes
+from dscheck.language.analysis import RECURSION_LIMIT
+
+_HEARTBEAT_SECONDS = 0.1
+
+
+class Budget(NamedTuple):
+    """What a proof may use.
+
+    Attributes:
+        seconds: Its CPU time.
+        foreground_seconds: The CPU time after which it yields to the search.
+        own_bytes: Its memory.
+        shared_bytes: The memory of both processes together.
+    """
+
+    seconds: float
+    foreground_seconds: float
+    own_bytes: float
+    shared_bytes: int
+
+
+class _Usage(NamedTuple):
+    seconds: float
+    resident_bytes: int
+
+
+class ProofProcess:
+    """A proof in another process. Call `stop` after `start`, whatever happens.
+
+    Attributes:
+        result: The latest result.
+        obstacle: Why it has ended without a final result, if it has.
+        has_ended: Set once neither of these can change.
+    """
+
+    def __init__(self, problem: Problem, awaited: Collection[str], budget: Budget) -> None:
+        self.result: Proved | Refuted | None = None
+        self.obstacle = ""
+        self.has_ended = threading.Event()
+        self._job = problem, awaited
+        self._budget = budget
+        self._child: subprocess.Popen[bytes] | None = None
+        self._is_stopped = False
+        self._starting = threading.Lock()
+
+    def start(self) -> None:
+        """Start the child from another thread, where no interrupt can fall between starting it and recording it."""
+        threading.Thread(target=self._supervise, name="dscheck history proof", daemon=True).start()
+
+    def stop(self) -> None:
+        """End the child, and wait until it is gone."""
+        self._is_stopped = True
+        with self._starting:
+            child = self._child
+        if child is not None:
+            child.kill()
+            self.has_ended.wait()
+
+    def _supervise(self) -> None:
+        try:
+            job = pickle.dumps(self._job)
+            with self._starting:
+                if self._is_stopped:
+                    return
+                self._child = start_helper(__name__, work.__name__)
+            with self._child as child:
+                try:
+                    self.obstacle = self._follow(child, job)
+                finally:
+                    child.kill()
+        except (OSError, EOFError, pickle.UnpicklingError, RecursionError):
+            self.obstacle = "its process could not be started, or was ended"
+        finally:
+            self.has_ended.set()
+
+    def _follow(self, child: subprocess.Popen[bytes], job: bytes) -> str:
+        """Take the results of the child. Return why there is no final one, or an empty string."""
+        assert child.stdin is not None
+        assert child.stdout is not None
+        budget = self._budget
+        is_in_background = budget.foreground_seconds == 0
+        if is_in_background:
+            lower_priority(child)
+        child.stdin.write(job)
+        child.stdin.flush()
+        while True:
+            match pickle.load(child.stdout):  # noqa: S301 - written by our own child
+                case str(obstacle):
+                    return obstacle
+                case _Usage(seconds, _) if seconds > budget.seconds:
+                    return f"it took over {budget.seconds:g} seconds"
+                case _Usage(_, used) if used > min(budget.own_bytes, budget.shared_bytes - resident_bytes()):
+                    return "it ran out of memory"
+                case _Usage(seconds, _) if seconds > budget.foreground_seconds and not is_in_background:
+                    is_in_background = True
+                    lower_priority(child)
+                case Proved() | Refuted() as result:
+                    self.result = result
+                    if isinstance(result, Refuted) or result.is_final:
+                        return ""
+
+
+def work() -> None:
+    """Run in the child: read a job, and write its results."""
+    output = _Messages(sys.stdout.buffer)
+    sys.stdout = sys.stderr
+    threading.Thread(target=output.send_usage_forever, daemon=True).start()
+    try:
+        with deep_recursion(RECURSION_LIMIT):
+            problem, awaited = pickle.load(sys.stdin.buffer)  # noqa: S301 - written by our own parent
+            for result in prove(
+                problem, awaited, lambda *job: coverage_of_walks(*job, HISTORY_WALK_DEPTH, SCOUT_BYTES)
+            ):
+                output.send(result)
+    except Refused as reason:
+        output.send(str(reason))
+    except Exception as problem:  # noqa: BLE001 - the search does not depend on the proof
+        output.send(f"it failed with an internal error: {problem!r}")
+
+
+class _Messages:
+    """The pipe to the parent, for several threads."""
+
+    def __init__(self, pipe: IO[bytes]) -> None:
+        self._pipe = pipe
+        self._lock = threading.Lock()
+
+    def send(self, message: object) -> None:
+        data = pickle.dumps(message)
+        with self._lock, suppress(OSError):
+            self._pipe.write(data)
+            self._pipe.flush()
+            return
+        os._exit(1)  # The parent is gone, and the solver would not notice an exception.
+
+    def send_usage_forever(self) -> None:
+        while True:
+            self.send(_Usage(time.process_time(), resident_bytes()))
+            time.sleep(_HEARTBEAT_SECONDS)

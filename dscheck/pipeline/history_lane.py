@@ -1,0 +1,154 @@
+"""Decides when the proof from histories runs beside the searches of a check, and when its result ends them.
+
+    search   small search . . . | larger search . . . . . . . . . | cutoff
+    proof                       | process starts . . . proved | witnesses |
+
+If the search finishes first, its result is reported. With `--reduce histories`, the proof runs before any search.
+"""
+
+import time
+from collections.abc import Callable
+from math import inf
+from typing import TYPE_CHECKING
+
+from dscheck.base.diagnostics import Refused
+from dscheck.base.limits import SearchEnd, end_of, guarded, memory_limit
+from dscheck.base.options import asks_for_histories
+from dscheck.engines.merging import FINISHED, with_notes
+from dscheck.engines.registry import engine_named
+from dscheck.engines.request import Request
+from dscheck.engines.thresholds import HISTORY_BYTES, HISTORY_DELAY, HISTORY_FOREGROUND_SECONDS, HISTORY_SECONDS
+from dscheck.host.cores import usable_cores
+from dscheck.host.memory import resident_bytes
+from dscheck.results.verdict import Statistics
+from dscheck.search.exploration import Exploration, Notice, PartialResults
+from dscheck.search.queries import DEADLOCK, queries_of
+from dscheck.verdicts.running_check import RunningCheck
+
+if TYPE_CHECKING:
+    from dscheck.engines.histories.worker import Budget, ProofProcess
+
+_POLL_SECONDS = 0.02
+
+
+class HistoryLane:
+    """The proof of one check. `run_with` may be called once. A check that ends before it is due imports none of it."""
+
+    def __init__(self, check: RunningCheck, request: Request) -> None:
+        self._check = check
+        self._request = request
+        self._is_requested = asks_for_histories(check.options.reduce)
+        self._is_waiting = not self._is_requested and _may_run_beside_search(check)
+        self._cpu_start = time.process_time()
+        self._process: ProofProcess | None = None
+        self._refusal = ""
+        self._ends_search: bool | None = None  # Known once the proof has ended.
+
+    def run_with(self, search: Callable[[], Exploration]) -> Exploration:
+        """Run the proof and a search that polls `watch`. No process is left when this returns or raises.
+
+        Raises:
+            KeyboardInterrupt: The user or a limit ended the check before either had a result.
+        """
+        try:
+            try:
+                if self._is_requested:
+                    self._run_alone()
+                result = self._not_searched(SearchEnd.CUTOFF) if self.watch() else search()
+            finally:
+                if self._process is not None:
+                    self._process.stop()
+        except KeyboardInterrupt as interrupt:
+            if self._process is None or self._process.result is None:
+                raise
+            result = self._not_searched(end_of(interrupt))
+        return self._combined(result)
+
+    def watch(self) -> SearchEnd | None:
+        """Start the proof when it is due, and end the search once the proof has decided the check."""
+        # Many threads use up CPU time quickly, and a busy machine uses up real time.
+        if self._is_waiting and min(time.process_time() - self._cpu_start, self._request.elapsed()) >= HISTORY_DELAY:
+            self._is_waiting = False
+            self._start()
+        if self._ends_search is None and self._process is not None and self._process.has_ended.is_set():
+            self._ends_search = self._decides_check(self._process)
+        return SearchEnd.CUTOFF if self._ends_search else None
+
+    def _run_alone(self) -> None:
+        with guarded(self._request.remaining_limits(), has_grace=False):
+            self._start()
+            while self._process is not None and not self._process.has_ended.wait(_POLL_SECONDS):
+                pass
+
+    def _start(self) -> None:
+        from dscheck.engines.histories.applicability import problem_of
+        from dscheck.engines.histories.worker import ProofProcess
+
+        try:
+            if self._check.limits.max_depth is not None:
+                raise Refused("the check has a limit on depth")
+            problem = problem_of(self._check.system)
+        except Refused as reason:
+            self._refusal = str(reason)
+            return
+        awaited = list(filter(self._request.stop_at, queries_of(self._request.system).kinds))
+        self._process = ProofProcess(problem, awaited, self._budget())
+        self._process.start()
+
+    def _budget(self) -> "Budget":
+        from dscheck.engines.histories.outcomes import open_names
+        from dscheck.engines.histories.worker import Budget
+
+        memory = memory_limit(self._request.limits.max_memory)
+        if self._is_requested:
+            return Budget(inf, inf, inf, memory)
+        # Elsewhere the search mostly wins, or has to finish anyway.
+        is_promising = self._check.plan.configuration.byzantine and open_names(self._request.system) <= {DEADLOCK}
+        return Budget(HISTORY_SECONDS, HISTORY_FOREGROUND_SECONDS if is_promising else 0, HISTORY_BYTES, memory)
+
+    def _decides_check(self, process: "ProofProcess") -> bool:
+        from dscheck.engines.histories.outcomes import is_sufficient
+        from dscheck.engines.histories.proof import Proved, Refuted
+
+        match process.result:
+            case Proved() as proved:
+                return is_sufficient(self._request.system, proved, is_strict=self._check.options.strict)
+            case Refuted(violations):
+                return any(map(self._request.stop_at, violations)) and not self._check.search_mode().needs_shortest
+        return False
+
+    def _combined(self, search: Exploration) -> Exploration:
+        process = self._process
+        if process is None or process.result is None:
+            obstacle = self._refusal if process is None else process.obstacle
+            if self._is_requested:
+                return with_notes(search, Notice(f"reduction `histories` was not applied: {obstacle}"))
+            return search
+        if search.end in FINISHED:
+            return search
+        from dscheck.engines.histories.outcomes import with_counterexamples, with_proof
+        from dscheck.engines.histories.proof import Refuted
+
+        if isinstance(process.result, Refuted):
+            return with_counterexamples(search, process.result)
+        return with_proof(self._request.system, search, process.result)
+
+    def _not_searched(self, end: SearchEnd) -> Exploration:
+        system = self._request.system
+        return PartialResults().exploration(
+            queries_of(system).kinds,
+            end,
+            Statistics(0, 0, 0, self._request.elapsed(), resident_bytes(), complete=False),
+            fired=(0,) * len(system.rules),
+            branches=bytes(2 * len(system.branches)),
+            engine=engine_named(self._request.engine).name,
+        )
+
+
+def _may_run_beside_search(check: RunningCheck) -> bool:
+    options, limits, mode = check.options, check.limits, check.search_mode()
+    is_default = (options.reduce, mode.kind) == ("auto", "auto") and options.engine in {"auto", "native"}
+    is_repeatable = limits.max_states is not None or limits.max_depth is not None or mode.needs_shortest
+    # On one core the search may take twice as long, which must not make it miss a timeout.
+    has_time = limits.timeout is None or min(options.native.workers or inf, usable_cores()) > 1
+    return is_default and not is_repeatable and has_time and options.native.cluster is None
