@@ -81,12 +81,17 @@ def problem_of(real: System) -> Problem:
     configuration = real.lowered_from.configuration
     _require_supported_check(real, configuration)
     _require_exact_signatures(real, real.lowered_from)
-    system = _monotone_system(real, real.lowered_from)
-    _require_supported_system(system)
-    # The constraint prunes nothing here, because the first state outside it is still checked. But it can fail.
-    evaluated = tuple(prop for prop in constrained(system).properties if prop.kind in PROPERTY_KINDS)
-    system, symmetric = _with_symmetry(replace(system, properties=evaluated, lowered_from=None))
     searched = replace(constrained(real), lowered_from=None)
+    # The constraint prunes nothing here, because the first state outside it is still checked. But it can fail, which
+    # one of these properties tests.
+    system = replace(
+        _monotone_system(real, real.lowered_from),
+        properties=tuple(_settled_properties(searched)),
+        constraint=real.constraint,
+        lowered_from=None,
+    )
+    _require_supported_system(system)
+    system, symmetric = _with_symmetry(system)
     return Problem(searched, system, dict(_growing_sets(system)), _limits_of(configuration), symmetric)
 
 
@@ -159,16 +164,18 @@ def _require_supported_system(system: System) -> None:
         is_listed = variable.role in _MONOTONE_ROLES or variable.name in system.signatures
         if not is_listed or not _is_supported(variable.domain):
             raise Refused(f"{variable.description} is not supported")
-    for part in parts_of((system.rules, system.initial, system.properties, system.constraint)):
+    for part in parts_of((system.rules, system.initial, system.properties)):
         if isinstance(part, expressions.Invoke):
             raise Refused(f"a formula uses `{part.definition}`")
         if not isinstance(part, _EXPRESSIONS):
             raise Refused(f"`{type(part).__name__}` is not supported")
         if isinstance(part, expressions.Apply) and part.operator not in OPERATORS:
             raise Refused(f"the operator `{part.operator}` is not supported")
-    for name in read_by(system, (system.properties, system.constraint)):
-        if system.variable(name).role == "kept":
-            raise Refused("a property reads the network")
+    exact = {variable.name for variable in system.variables if variable.role != "kept"}
+    if not read_by(system, system.properties) <= exact:
+        raise Refused("a property reads the network")
+    if system.doubts:
+        raise Refused(f"it is too complex to determine whether {system.doubts[0].question}")
 
 
 def _is_supported(domain: domains.Domain, *, is_channel: bool = False) -> bool:

@@ -70,6 +70,7 @@ def prove(problem: Problem, awaited: Collection[str], walks: Walks = lambda *_: 
     if Solver(circuit).solve(start.fails) is not None:
         yield _failing_start(problem.real)
         return
+    _require_unpruned_start(problem, steps)
     lengths = _estimated_lengths(problem, steps)
     while True:
         solutions = Solutions(Formula(problem, steps, lengths))
@@ -101,6 +102,17 @@ def _failing_start(real: System) -> Refuted:
     if not results.violations:
         raise Refused(_NOT_REPLAYED)
     return Refuted(results.violations)
+
+
+def _require_unpruned_start(problem: Problem, steps: Sequence[Step]) -> None:
+    """A constraint that prunes every initial state is a mistake, which the search reports."""
+    if problem.system.constraint is None:
+        return
+    formula = Formula(problem, steps, [0] * len(steps))
+    solver = Solver(formula.circuit)
+    solver.require(formula.required)
+    if solver.solve(formula.circuit.any(formula.at_end(problem.system.constraint))) is None:
+        raise Refused("the constraint prunes every initial state")
 
 
 def _estimated_lengths(problem: Problem, steps: Sequence[Step]) -> list[int]:

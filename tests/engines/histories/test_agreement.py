@@ -1,0 +1,14 @@
+"""The proof alone never contradicts the exact search, and decides at least half of the generated protocols."""
+
+import pytest
+
+from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.oracles.history_proofs import DECIDED, compare_seed
+
+_QUICK = pytest.param(range(6), id="quick", marks=pytest.mark.second_tier)
+
+
+@pytest.mark.parametrize("seeds", [_QUICK, *slow_blocks(range(1000), 50)])
+def test_proof_agrees_with_the_exact_search(seeds):
+    labels = [compare_seed(seed) for seed in seeds]
+    assert 2 * sum(label in DECIDED for label in labels) >= len(labels)

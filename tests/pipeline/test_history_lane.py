@@ -1,0 +1,208 @@
+"""The proof from histories in a whole check: its report, when it starts, and how its process ends."""
+
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pytest
+
+from dscheck.base.limits import OutOfTime, SearchEnd
+from dscheck.base.options import CheckOptions, Limits, NativeOptions, SearchMode
+from dscheck.engines.histories import worker
+from dscheck.engines.histories.applicability import problem_of
+from dscheck.engines.histories.outcomes import with_proof
+from dscheck.engines.merging import not_searched
+from dscheck.engines.strategy import explore_system
+from dscheck.host import helpers
+from dscheck.pipeline import history_lane
+from dscheck.pipeline.files import check_paths
+from dscheck.pipeline.show import show_reductions
+from dscheck.results.verdict import Outcome
+from tests.support.generators.history_protocols import SPECS
+from tests.support.oracles.history_proofs import result_of_proof, system_of
+
+VOTES = """protocol Votes
+const N = 3
+const QUORUM = 3
+message Vote(v: 0..1) kept
+process Node[N] ordered:
+    var voted = false
+    var decided: 0..1? = none
+    action vote(v in 0..1) when not voted:
+        voted = true
+        send Vote(v) to Node
+    on QUORUM Vote(v) when decided == none:
+        decided = v
+faults:
+    byzantine up to 1 of Node
+invariant agreement: len({n.decided for n in honest(Node) if n.decided != none}) <= 1
+reachable decides: any(n.decided != none for n in honest(Node))
+final: true
+check small: expect holds
+check split: QUORUM = 2 expect holds
+check idle: QUORUM = 4, only = agreement expect holds
+check large: N = 13, QUORUM = 12 expect holds
+"""
+# The solver needs hours for this.
+HARD = (SPECS / "tendermint.dsc").read_text("utf-8").replace("4 in 3..7", "22").replace("1 in 1..2", "3")
+HARD = HARD.replace("N - F", "13").replace("ROUNDS = 2", "ROUNDS = 4")
+
+
+def checked(folder, name, text=VOTES, **options):
+    path = folder / "votes.dsc"
+    path.write_text(text, "utf-8")
+    (result,) = check_paths([path], CheckOptions(checks=(name,), **options)).checks
+    return result
+
+
+@pytest.fixture
+def children(monkeypatch):
+    started = []
+
+    def start(*arguments):
+        started.append(helpers.start_helper(*arguments))
+        return started[-1]
+
+    monkeypatch.setattr(worker, "start_helper", start)
+    yield started
+    assert all(child.poll() is not None for child in started)
+
+
+def test_proof_alone_decides_a_check(tmp_path, children):
+    result = checked(tmp_path, "small", reduce="histories")
+    assert (result.met, result.statistics.states, result.warnings) == (True, 0, ())
+    assert result.reason == "proved from histories of at most 2 steps"
+    assert len(children) == 1
+
+
+@pytest.mark.parametrize("end", [SearchEnd.TIMEOUT, SearchEnd.INTERRUPTED])
+def test_proof_that_leaves_a_property_or_is_interrupted_completes_no_search(end):
+    system = system_of(VOTES if end is SearchEnd.INTERRUPTED else VOTES.replace("final: true", "final: false"))
+    stopped = not_searched(system, explore_system(system, limits=Limits(max_states=1)), end)
+    combined = with_proof(system, stopped, result_of_proof(system))
+    assert (combined.end, combined.outcomes["agreement"]) == (end, Outcome.HOLDS)
+
+
+@pytest.mark.second_tier
+def test_counterexample_and_vacuity_are_reported(tmp_path):
+    split = checked(tmp_path, "split", reduce="histories")
+    assert (split.met, [run.property for run in split.counterexamples]) == (False, ["agreement"])
+    idle = checked(tmp_path, "idle", reduce="histories")
+    assert [warning.text for warning in idle.warnings] == ["Node never has a quorum of Vote"]
+    assert checked(tmp_path, "idle", reduce="histories", strict=True).met is False
+
+
+@pytest.mark.second_tier
+def test_proof_ends_a_search_that_would_not_finish(tmp_path, monkeypatch, children):
+    monkeypatch.setattr(history_lane, "HISTORY_DELAY", 0.0)
+    result = checked(tmp_path, "large")
+    assert (result.met, result.statistics.complete, len(children)) == (True, False, 1)
+
+
+@pytest.mark.second_tier
+def test_stopped_search_keeps_the_proved_invariant_and_suggests_to_omit_deadlock(tmp_path, monkeypatch):
+    def time_out(*_arguments, **_options):
+        raise OutOfTime
+
+    monkeypatch.setattr("dscheck.pipeline.lanes._search", time_out)
+    text = VOTES.replace("final: true", "")
+    result = checked(tmp_path, "small", text, reduce="histories", limits=Limits(timeout=600))
+    outcomes = {prop.name: prop.outcome for prop in result.properties}
+    assert (result.met, outcomes["agreement"], outcomes["deadlock"]) == (None, Outcome.HOLDS, Outcome.UNKNOWN)
+    assert result.advice.endswith("--check small --set deadlock=false")
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"limits": Limits(max_states=10**6)},
+        {"limits": Limits(max_depth=50)},
+        {"limits": Limits(timeout=600), "native": NativeOptions(workers=1)},
+        {"search": SearchMode("bfs")},
+        {"reduce": "all"},
+    ],
+)
+@pytest.mark.second_tier
+def test_proof_does_not_start(tmp_path, monkeypatch, options):
+    monkeypatch.setattr(history_lane, "HISTORY_DELAY", 0.0)
+    monkeypatch.setattr(history_lane.HistoryLane, "_start", lambda _: pytest.fail("it has started"))
+    assert checked(tmp_path, "small", **options).statistics.complete
+
+
+def test_refusal_is_explained_and_the_search_decides(tmp_path):
+    text = VOTES.replace("faults:", "faults:\n    crash up to 1 of Node\n    recover up to 1 of Node")
+    result = checked(tmp_path, "split", text, reduce="histories")
+    assert result.met is False
+    assert "reduction `histories` was not applied: the check has `recover` steps" in result.notes
+
+
+@pytest.mark.second_tier
+def test_show_says_what_is_left_to_the_search(tmp_path):
+    path = tmp_path / "votes.dsc"
+    path.write_text(VOTES.replace("final: true", ""), "utf-8")
+    assert show_reductions(path, CheckOptions()).endswith("\n  only the search decides deadlock")
+
+
+@pytest.mark.second_tier
+def test_timeout_stops_the_solver(tmp_path, children):
+    result = checked(tmp_path, "four", HARD, reduce="histories", limits=Limits(timeout=3), verdicts_only=True)
+    assert (result.met, len(children)) == (None, 1)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("budget", "obstacle"),
+    [
+        (worker.Budget(0.5, 0, 2**40, 2**40), "it took over 0.5 seconds"),
+        (worker.Budget(600, 0, 2**20, 2**40), "it ran out of memory"),
+        (worker.Budget(600, 0, 2**40, 2**20), "it ran out of memory"),
+    ],
+)
+def test_budget_stops_the_solver(budget, obstacle, children):
+    process = worker.ProofProcess(problem_of(system_of(HARD)), (), budget)
+    process.start()
+    try:
+        assert process.has_ended.wait(120)
+    finally:
+        process.stop()
+    assert (process.result, process.obstacle, len(children)) == (None, obstacle, 1)
+
+
+def wait_until(condition):
+    deadline = time.monotonic() + 120
+    while not (value := condition()):
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
+    return value
+
+
+def running_children(parent=None, among=None):
+    found = []
+    for folder in among or Path("/proc").glob("[0-9]*"):
+        try:
+            state, its_parent = (folder / "stat").read_text("utf-8").rpartition(")")[2].split()[:2]
+        except OSError:
+            continue
+        if state != "Z" and parent in {None, int(its_parent)}:
+            found.append(folder)
+    return found
+
+
+@pytest.mark.second_tier
+@pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
+@pytest.mark.parametrize("name", ["SIGINT", "SIGKILL"])
+def test_solver_ends_with_its_parent(tmp_path, name):
+    path = tmp_path / "hard.dsc"
+    path.write_text(HARD, "utf-8")
+    command = [sys.executable, "-m", "dscheck", "check", f"{path}::four", "--reduce", "histories"]
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as parent:
+        try:
+            solvers = wait_until(lambda: running_children(parent.pid))
+            time.sleep(1)
+            parent.send_signal(getattr(signal, name))
+            assert parent.wait(120) != 0
+        finally:
+            parent.kill()
+    wait_until(lambda: not running_children(among=solvers))
