@@ -102,8 +102,10 @@ class HistoryLane:
         memory = memory_limit(self._request.limits.max_memory)
         if self._is_requested:
             return Budget(inf, inf, inf, memory)
-        # Elsewhere the search mostly wins, or has to finish anyway.
-        is_promising = self._check.plan.configuration.byzantine and open_names(self._request.system) <= {DEADLOCK}
+        # Elsewhere the search often wins, or has to finish anyway, so the proof gets little more than the idle time.
+        system = self._request.system
+        has_many_byzantine = any(budget > 1 for budget in self._check.plan.configuration.byzantine.values())
+        is_promising = has_many_byzantine and system.constraint is None and open_names(system) <= {DEADLOCK}
         return Budget(HISTORY_SECONDS, HISTORY_FOREGROUND_SECONDS if is_promising else 0, HISTORY_BYTES, memory)
 
     def _decides_check(self, process: "ProofProcess") -> bool:

@@ -26,7 +26,7 @@ from dscheck.semantics.operators import MEANINGS, Undefined
 OPERATORS = frozenset({
     "not", "iff", "==", "!=", "<", "<=", ">", ">=", "+", "-", "*", "/", "%", "negate", "min", "max",
     "in", "union", "difference", "set", "length", "map", "lookup", "put", "remove_keys",
-    "list", "item", "concatenate", "replace", "rest", "positions", "tuple", "field", "message", "kind", "payload",
+    "list", "item", "concatenate", "replace", "rest", "positions", "tuple", "field", "message", "payload",
 })  # fmt: skip
 """Those that are supported."""
 

@@ -23,6 +23,7 @@ from dscheck.engines.thresholds import HISTORY_WALK_DEPTH, SCOUT_BYTES
 from dscheck.host.helpers import lower_priority, start_helper
 from dscheck.host.interpreter import deep_recursion
 from dscheck.host.memory import resident_bytes
+from dscheck.host.spare_core import SpareCore
 from dscheck.language.analysis import RECURSION_LIMIT
 
 _HEARTBEAT_SECONDS = 0.1
@@ -33,7 +34,7 @@ class Budget(NamedTuple):
 
     Attributes:
         seconds: Its CPU time.
-        foreground_seconds: The CPU time after which it yields to the search.
+        foreground_seconds: The CPU time for which it has a core to itself. It then yields to the search.
         own_bytes: Its memory.
         shared_bytes: The memory of both processes together.
     """
@@ -67,6 +68,7 @@ class ProofProcess:
         self._child: subprocess.Popen[bytes] | None = None
         self._is_stopped = False
         self._starting = threading.Lock()
+        self._core = SpareCore()
 
     def start(self) -> None:
         """Start the child from another thread, where no interrupt can fall between starting it and recording it."""
@@ -96,6 +98,7 @@ class ProofProcess:
         except (OSError, EOFError, pickle.UnpicklingError, RecursionError):
             self.obstacle = "its process could not be started, or was ended"
         finally:
+            self._core.release()
             self.has_ended.set()
 
     def _follow(self, child: subprocess.Popen[bytes], job: bytes) -> str:
@@ -116,8 +119,11 @@ class ProofProcess:
                     return f"it took over {budget.seconds:g} seconds"
                 case _Usage(_, used) if used > min(budget.own_bytes, budget.shared_bytes - resident_bytes()):
                     return "it ran out of memory"
-                case _Usage(seconds, _) if seconds > budget.foreground_seconds and not is_in_background:
+                case _Usage(seconds, _) if seconds < budget.foreground_seconds:
+                    self._core.clear()
+                case _Usage() if not is_in_background:
                     is_in_background = True
+                    self._core.release()
                     lower_priority(child)
                 case Proved() | Refuted() as result:
                     self.result = result
