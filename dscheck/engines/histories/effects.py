@@ -9,7 +9,8 @@ from dscheck.engines.histories.expressions import Bindings, Element, Evaluator
 from dscheck.engines.histories.values import Symbolic, Values, set_of
 from dscheck.model.domains import Set, contains
 from dscheck.model.effects import Assert, Choose, Count, Effect, Effects, ForEach, If, LetIn, Note, Require, Write
-from dscheck.model.expressions import Apply, Expression, Narrow, Read
+from dscheck.model.expressions import Apply, Connective, Expression, Narrow, Read
+from dscheck.model.lowering.byzantine import signature_tested_by
 
 
 class Execution(Evaluator):
@@ -39,6 +40,19 @@ class Execution(Evaluator):
             return value
         added = [(atom.label, bit) for atom, bit in self.added.items() if atom.slot == slot]
         return set_of(self.values.grouped([*self.values.members(value).items(), *added])) if added else value
+
+    def connective(self, node: Connective, bindings: Bindings, path: Bit) -> Bit:
+        """Like that of `Evaluator`, but a Byzantine process may withhold a signature.
+
+        That enables no further step. But the real system also evaluates a guard without that signature, and
+        `signed(m, p) or e` then fails if `e` does.
+        """
+        signature = signature_tested_by(node)
+        if signature is None:
+            return super().connective(node, bindings, path)
+        was_sent = self.test(signature.was_sent, bindings, path)
+        is_forged = self.circuit.both(-self.test(signature.is_honest, bindings, path), self.circuit.new_input())
+        return self.circuit.either(was_sent, is_forged)
 
     def require(self, condition: Bit, path: Bit = TRUE) -> None:
         """Disable the step unless the condition is true."""

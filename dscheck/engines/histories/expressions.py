@@ -81,7 +81,7 @@ class Evaluator:
                 slots = self.slots(node.variable, node.indices, bindings, path)
                 return self.values.select([(read(slot), bit) for slot, bit in slots])
             case Connective():
-                return boolean(self._connective(node, bindings, path))
+                return boolean(self.connective(node, bindings, path))
             case Conditional():
                 return self._conditional(node, bindings, path)
             case Quantified():
@@ -130,7 +130,8 @@ class Evaluator:
         self.fail(path, is_undefined)
         return value
 
-    def _connective(self, node: Connective, bindings: Bindings, path: Bit) -> Bit:
+    def connective(self, node: Connective, bindings: Bindings, path: Bit) -> Bit:
+        """Return the condition that an `and`, `or` or `implies` is true."""
         left = self.test(node.left, bindings, path)
         needs_right = -left if node.kind == "or" else left
         right = FALSE

@@ -23,8 +23,8 @@ def open_names(system: System) -> set[str]:
     """Return the properties that only the search can decide."""
     left = [prop for prop in system.properties if prop.kind not in PROPERTY_KINDS and not _accepts_every_end(prop)]
     names = {DEADLOCK if prop.kind == "final" else prop.name for prop in left}
-    # The proof has evaluated neither their formulas nor what the steps add to their counters.
-    if system.counters or any(map(FailureAnalysis(system.definitions).can_fail, parts_of(tuple(left)))):
+    # The proof has not evaluated their formulas.
+    if any(map(FailureAnalysis(system.definitions).can_fail, parts_of(tuple(left)))):
         names.update(FAILURES)
     return names
 

@@ -14,6 +14,7 @@ from dscheck.model.domains import Bool, Id
 from dscheck.model.effects import Require, Write
 from dscheck.model.expressions import Apply, Literal, Read
 from dscheck.model.lowering.context import TRUE
+from dscheck.model.system import TimeLimit
 from dscheck.results.verdict import Outcome
 from dscheck.semantics.replay import replay
 from tests.support.generators.history_protocols import protocol
@@ -71,6 +72,17 @@ VIOLATED = {
     ),
     "the test of an empty branch fails": ("absent", spec(["action act:\n    if table[0] == 1:\n        pass"])),
     "the range of a parameter fails": ("absent", spec(["action act(v in groups[0]):\n    level = v"])),
+    "a guard fails without a Byzantine signature": (
+        "absent",
+        spec(
+            [
+                "action talk:\n    send Vote(0) to Node\n    send Ping(0) to Node",
+                "on Ping(v) from q when signed(Vote(v), q) or table[0] == 1:\n    flag = true",
+            ],
+            TRIVIAL,
+            BYZANTINE,
+        ),
+    ),
     "a step reads what it has added": ("assertion", spec(["action act:\n    seen += {0}\n    assert len(seen) == 0"])),
     "a ghost set overflows": ("range", spec([COUNT_UP, "action act:\n    seen += {level}"])),
     "a step only sends": (
@@ -212,6 +224,13 @@ def test_property_that_reads_a_mailbox_is_refused():
     reading = replace(system.properties[0], condition=Apply("==", (sent, sent), Bool()))
     with pytest.raises(Refused, match="reads the network"):
         problem_of(replace(system, properties=(reading,)))
+
+
+def test_property_that_observes_the_steps_is_refused():
+    system = system_of(spec([SET_FLAG]))
+    observing = replace(system.properties[0], origin=TimeLimit(()))
+    with pytest.raises(Refused, match="observes the steps"):
+        problem_of(replace(system, properties=(observing,)))
 
 
 def test_operator_that_is_not_listed_is_refused(monkeypatch):
