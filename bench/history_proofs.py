@@ -8,6 +8,7 @@ process. With `--reduce auto` it includes the search beside it, so compare the w
 
 import argparse
 import json
+import re
 import sys
 import tempfile
 from pathlib import Path
@@ -26,6 +27,7 @@ MAX_NODES = 16
 def measure(spec: str, nodes: int, reduce: str, seconds: float) -> tuple[Cost, str]:
     """Return the cost of one check, and its reason if it holds."""
     text = (SHIPPED / f"{spec}.dsc").read_text("utf-8")
+    text = re.sub(r"^(const [NF] = \d+) in \S+", r"\1", text, flags=re.MULTILINE)  # Their ranges end at seven nodes.
     check = f"check measured: N = {nodes}, F = {(nodes - 1) // 3}, {SETTINGS[spec]} expect holds"
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, f"{spec}.dsc")
