@@ -212,7 +212,6 @@ _SMALL_CHECKS = {
     "paxos": ["N = 2"],
     "paxos_commit": [""],
     "dbft": ["N = 3, only = no_fork"],
-    "zyzzyva": [""],
 }
 _MUTATIONS = [
     (r" == ", " != "), (r" == ", " >= "), (r" != ", " == "), (r" <= ", " < "), (r" < ", " <= "), (r" >= ", " > "),

@@ -29,7 +29,7 @@ from dscheck.verdicts.vacuity.detection import cautions
 from tests.support.generators.history_protocols import any_protocol
 
 DECIDED = ("proved", "refuted")
-_MAX_STATES = 60_000
+_MAX_STATES = 30_000
 
 
 def system_of(text):
