@@ -137,6 +137,7 @@ def _settled_properties(real: System) -> list[Property]:
 
 
 def _monotone_system(real: System, lowered_from: LoweringInput) -> System:
+    """Lower the spec again, under the settings that the docstring of this module lists."""
     checked, configuration = lowered_from
     relaxed = replace(
         configuration,

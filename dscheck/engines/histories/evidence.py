@@ -220,7 +220,8 @@ class Evidence:
             self._add_transitions(transitions_of(self._real, history.step.process, run.states[-1]))
 
     def _add_transitions(self, transitions: Iterable[Transition]) -> None:
-        rules, branches = set(), set()
+        rules: set[int] = set()
+        branches: set[int] = set()
         for transition in transitions:
             rules.add(transition.rule)
             branches.update(transition.branches)

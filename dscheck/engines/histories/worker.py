@@ -13,6 +13,7 @@ import threading
 import time
 from collections.abc import Collection
 from contextlib import suppress
+from functools import partial
 from typing import IO, NamedTuple
 
 from dscheck.base.diagnostics import Refused
@@ -135,13 +136,12 @@ def work() -> None:
     """Run in the child: read a job, and write its results."""
     output = _Messages(sys.stdout.buffer)
     sys.stdout = sys.stderr
+    walks = partial(coverage_of_walks, depth=HISTORY_WALK_DEPTH, memory=SCOUT_BYTES)
     threading.Thread(target=output.send_usage_forever, daemon=True).start()
     try:
         with deep_recursion(RECURSION_LIMIT):
             problem, awaited = pickle.load(sys.stdin.buffer)  # noqa: S301 - written by our own parent
-            for result in prove(
-                problem, awaited, lambda *job: coverage_of_walks(*job, HISTORY_WALK_DEPTH, SCOUT_BYTES)
-            ):
+            for result in prove(problem, awaited, walks):
                 output.send(result)
     except Refused as reason:
         output.send(str(reason))
