@@ -151,6 +151,7 @@ def _may_run_beside_search(check: RunningCheck) -> bool:
     options, limits, mode = check.options, check.limits, check.search_mode()
     is_default = (options.reduce, mode.kind) == ("auto", "auto") and options.engine in {"auto", "native"}
     is_repeatable = limits.max_states is not None or limits.max_depth is not None or mode.needs_shortest
+    needs_all_states = options.cross_check is not None  # The other checker must confirm their number.
     # On one core the search may take twice as long, which must not make it miss a timeout.
     has_time = limits.timeout is None or min(options.native.workers or inf, usable_cores()) > 1
-    return is_default and not is_repeatable and has_time and options.native.cluster is None
+    return is_default and not (is_repeatable or needs_all_states) and has_time and options.native.cluster is None

@@ -122,6 +122,7 @@ def test_stopped_search_keeps_the_proved_invariant_and_suggests_to_omit_deadlock
         {"limits": Limits(timeout=600), "native": NativeOptions(workers=1)},
         {"search": SearchMode("bfs")},
         {"reduce": "all"},
+        {"cross_check": "tlc"},
     ],
 )
 @pytest.mark.second_tier

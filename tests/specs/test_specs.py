@@ -8,7 +8,6 @@ from functools import cache
 from itertools import takewhile
 from pathlib import Path
 from typing import Any
-from unittest.mock import patch
 
 import pytest
 
@@ -53,9 +52,8 @@ MESSAGE_COSTS = [
 
 @cache
 def run_check(name: str, check: str, engine: str = "auto") -> CheckResult:
-    """Run one check of one spec. A proof from histories could end a long search at any count."""
-    with patch("dscheck.pipeline.history_lane.HISTORY_DELAY", math.inf):
-        report = dscheck.check(SPECS / f"{name}.dsc", checks=check, engine=engine)
+    """Run one check of one spec."""
+    report = dscheck.check(SPECS / f"{name}.dsc", checks=check, engine=engine)
     assert len(report.checks) == 1, str(report)
     return report.checks[0]
 
