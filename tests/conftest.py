@@ -1,12 +1,13 @@
 """Settings and fixtures that all tests share."""
 
 import gc
+import math
 import os
 import re
 import runpy
 import shutil
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from itertools import count
 from pathlib import Path
 
@@ -90,6 +91,14 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     reasons = Counter(report.longrepr[2] for report in terminalreporter.stats.get("skipped", ()))
     for reason, number in reasons.most_common():
         terminalreporter.line(f"{number} skipped: {reason.removeprefix('Skipped: ')}")
+
+
+@pytest.fixture(scope="session", autouse=True)
+def no_proof_beside_search() -> Iterator[None]:
+    """On a slow machine, a proof from histories would end a search at any count. Its own tests set a delay."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("dscheck.pipeline.history_lane.HISTORY_DELAY", math.inf)
+        yield
 
 
 @pytest.fixture(scope="module", autouse=True)
