@@ -76,7 +76,7 @@ def problem_of(real: System) -> Problem:
     Raises:
         Refused: The check has something that is not supported.
     """
-    if real.lowered_from is None or real.starts_midway or real.expectations:
+    if real.lowered_from is None:  # It has other initial states than its spec.
         raise Refused("the check starts from a scenario")
     configuration = real.lowered_from.configuration
     _require_supported_check(real, configuration)

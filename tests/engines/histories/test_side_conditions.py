@@ -26,6 +26,7 @@ PING_ONCE = "action act when not flag:\n    flag = true\n    send Ping(0) to oth
 NO_FLAG = "invariant safe: all(not n.flag for n in honest(Node))"
 LOW_LEVEL = "invariant safe: all(n.level < 2 for n in honest(Node))"
 TRIVIAL = "invariant safe: len(seen) < 3"
+ONE_PING = "invariant safe: count(n in Node if said(Ping(0), n)) != 1"
 BYZANTINE = "faults.byzantine = 1"
 CRASH = "faults.crash = 1"
 
@@ -83,7 +84,14 @@ VIOLATED = {
             BYZANTINE,
         ),
     ),
-    "a step reads what it has added": ("assertion", spec(["action act:\n    seen += {0}\n    assert len(seen) == 0"])),
+    "a step reads what it has added": (
+        "assertion",
+        spec(["action act when not flag:\n    flag = true, seen += {0}\n    assert len(seen) == 0"], size=1),
+    ),
+    "only the start sends": (
+        "safe",
+        spec(["on start:\n    send Ping(0) to others", "on Ping(v):\n    flag = true"], NO_FLAG),
+    ),
     "a ghost set overflows": ("range", spec([COUNT_UP, "action act:\n    seen += {level}"])),
     "a step only sends": (
         "safe",
@@ -123,6 +131,40 @@ VIOLATED = {
     "dependent steps come in either order": (
         "safe",
         spec(["action first when flag:\n    level = 2", "action second when level == 0:\n    flag = true"], LOW_LEVEL),
+    ),
+    "a step enables one that is declared earlier": (
+        "safe",
+        spec(["action first when flag:\n    level = 2", "action second:\n    flag = true"], LOW_LEVEL),
+    ),
+    "a step is disabled by one that is declared earlier": (
+        "safe",
+        spec(
+            ["action first:\n    flag = true", "action second when not flag:\n    level = 2"],
+            "invariant safe: not any(n.flag and n.level == 2 for n in Node)",
+        ),
+    ),
+    "independent steps both run": (
+        "safe",
+        spec(
+            ["action first:\n    flag = true", "action second:\n    level = 2"],
+            "invariant safe: not any(n.flag and n.level == 2 for n in Node)",
+        ),
+    ),
+    "each process sends its own facts": (
+        "safe",
+        spec(["action act:\n    flag = true\n    send Ping(0) to Node"], ONE_PING),
+    ),
+    "each message is a fact of its own": (
+        "safe",
+        spec(
+            ["action act(v in 0..1) when not flag:\n    flag = true\n    seen += {v}"],
+            "invariant safe: len(seen) != 1",
+            size=1,
+        ),
+    ),
+    "the weight of a choice fails": (
+        "division",
+        spec(["action act:\n    choose x in {0: 1 / level, 1: 1} by chance:\n        pick = x"]),
     ),
     "steps that send come in either order": (
         "safe",
@@ -167,11 +209,13 @@ UNSAID = "invariant safe: not any(said(Vote(1), n) for n in Node)"
 REFUSED = {
     "may disable": spec(["action act(p in others) when not crashed(p):\n    flag = true"], NO_FLAG, CRASH),
     "depends on what others": spec(["action act(p in others):\n    flag = crashed(p)"], NO_FLAG, CRASH),
+    "the effect of a step": spec(["action act(p in others):\n    if crashed(p):\n        seen += {0}"], TRIVIAL, CRASH),
     "other than by `\\+=`": spec(["action act:\n    seen -= {0}"]),
     "not a ghost set": spec(["action act:\n    seen += {0}"]).replace("ghost var", "shared var"),
     "shared variable `turns`": spec(["action act:\n    turns = 1"], f"ghost var turns: 0..1 = 0\n{TRIVIAL}"),
     "which signatures": spec([TALK, SIGNED, "on Vote(v) when false:\n    pass"], UNSAID, BYZANTINE),
     "not persistent and unordered": spec([TALK], UNSAID, BYZANTINE, kept=""),
+    "`said` reads": spec([TALK], UNSAID, f"{BYZANTINE}, network.order = fifo"),
     "`recover` steps": spec([SET_FLAG], TRIVIAL, f"{CRASH}, faults.recover = 1"),
     "`cut` steps": spec([PING_ONCE], TRIVIAL, "network.cut = 1"),
     "`pause` steps": spec([SET_FLAG], TRIVIAL, "faults.pause = 1"),
@@ -202,6 +246,12 @@ def test_failure_that_needs_a_late_byzantine_process_gives_no_proof():
     formula = "len(honest(Node)) == 2 or (exists n in Node: not honest(n) or 1 / len(seen) == 1)"
     with pytest.raises(Refused, match="no run of the protocol"):
         result_of_proof(system_of(spec([SET_FLAG], f"invariant safe: {formula}", BYZANTINE)))
+
+
+def test_byzantine_processes_may_be_anywhere_if_a_loop_can_hide_a_failure():
+    loop = "action act:\n    for p in Node:\n        level += (1 if p == self else -1)"
+    assert problem_of(system_of(spec([SET_FLAG], TRIVIAL, BYZANTINE))).symmetric == ("Node",)
+    assert problem_of(system_of(spec([loop], TRIVIAL, BYZANTINE))).symmetric == ()
 
 
 @pytest.mark.parametrize("access", ["reads", "writes"])
@@ -259,6 +309,7 @@ HOLDING = {
     "the total budget": spec(
         [SET_FLAG], "invariant safe: any(up(n) for n in honest(Node))", f"{CRASH}, {BYZANTINE}, faults.total = 1"
     ),
+    "a lost message": spec([PING_ONCE], TRIVIAL, "network.loss = 1"),
     "echoes without an origin": spec(
         ["on Ping(v):\n    flag = true\n    send Vote(v) to others", "on Vote(v):\n    send Ping(v) to others"], NO_FLAG
     ),
@@ -298,6 +349,14 @@ LEFT_TO_THE_SEARCH = {
             kept="",
         ),
     ),
+    "goal in a pruned state": (
+        "goal",
+        spec(
+            [COUNT_UP],
+            f"{TRIVIAL}\nreachable goal: all(n.level == 2 for n in Node)",
+            "constraint all(n.level < 1 for n in Node)",
+        ),
+    ),
     "goal beyond the constraint": (
         "goal",
         spec(
@@ -321,6 +380,12 @@ def test_goal_that_only_circular_echoes_reach_is_violated():
     assert (
         outcomes_of(spec(members, f"{TRIVIAL}\nreachable goal: any(n.flag for n in Node)"))["goal"] is Outcome.VIOLATED
     )
+
+
+def test_premise_that_only_a_pruned_state_meets_is_exercised():
+    invariant = "invariant safe: all(n.level == 1 implies len(seen) == 0 for n in Node)"
+    proved = result_of_proof(system_of(spec([COUNT_UP], invariant, "constraint all(n.level < 1 for n in Node)")))
+    assert not proved.refuted.premises
 
 
 def test_unconfirmed_step_does_not_end_a_strict_search():
