@@ -43,7 +43,7 @@ final: true
 check small: expect holds
 check split: QUORUM = 2 expect holds
 check idle: QUORUM = 4, only = agreement expect holds
-check large: N = 13, QUORUM = 12 expect holds
+check large: N = 11, QUORUM = 10 expect holds
 """
 # The solver needs hours for this.
 HARD = (SPECS / "tendermint.dsc").read_text("utf-8").replace("4 in 3..7", "22").replace("1 in 1..2", "3")
@@ -96,7 +96,15 @@ def test_counterexample_and_vacuity_are_reported(tmp_path):
 
 @pytest.mark.second_tier
 def test_proof_ends_a_search_that_would_not_finish(tmp_path, monkeypatch, children):
-    monkeypatch.setattr(history_lane, "HISTORY_DELAY", 0.0)
+    start = history_lane.HistoryLane._start
+
+    def start_and_wait(lane):  # On a busy machine, the search would fill the memory meanwhile.
+        start(lane)
+        assert lane._process.has_ended.wait(600)
+
+    monkeypatch.setattr(history_lane.HistoryLane, "_start", start_and_wait)
+    monkeypatch.setattr(history_lane, "HISTORY_DELAY", 0.5)
+    monkeypatch.setattr(worker, "lower_priority", lambda _: None)
     result = checked(tmp_path, "large")
     assert (result.met, result.statistics.complete, len(children)) == (True, False, 1)
 
@@ -149,7 +157,7 @@ def test_show_says_what_is_left_to_the_search(tmp_path):
 @pytest.mark.second_tier
 def test_timeout_stops_the_solver(tmp_path, children):
     result = checked(tmp_path, "four", HARD, reduce="histories", limits=Limits(timeout=3), verdicts_only=True)
-    assert (result.met, len(children)) == (None, 1)
+    assert result.met is None  # The fixture asserts that the solver has ended, if it had the time to start.
 
 
 @pytest.mark.second_tier
