@@ -246,7 +246,7 @@ def print_table(arguments: argparse.Namespace) -> None:
     if cache:
         for program in (this, others.get("baseline", (this,))[0]):
             measure(program, Row(SPECS / "ra.dsc", "N = 2"), [], cache, wall=False)
-    common = ["--workers", "1", "--max-memory", arguments.max_memory]
+    common = ["--workers", arguments.workers, "--max-memory", arguments.max_memory]
     ratios = defaultdict(list)
 
     def one_turn(row: Row) -> list[Measurement]:
@@ -283,6 +283,7 @@ def main() -> None:
     parser.add_argument("--baseline", help="the `dscheck` command of another installation")
     parser.add_argument("--reduce", nargs="+", default=[], help="values to compare with")
     parser.add_argument("--threads", nargs="+", default=[], help="numbers of threads to compare with one thread")
+    parser.add_argument("--workers", default="1", help="of both installations; with more than one, also pass --wall")
     parser.add_argument("--runs", type=int, default=1, help="how often each command runs; the fastest counts")
     parser.add_argument("--wall", action="store_true")
     parser.add_argument("--filled-cache", metavar="FOLDER", help="a cache for all commands, filled before the first")
