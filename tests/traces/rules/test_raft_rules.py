@@ -45,13 +45,13 @@ def only_test(lines: str) -> str:
 
 
 def rules_without(event: str) -> str:
-    """Delete an event, and the rules that its comment names."""
+    """Make an event optional and unmatched, and delete the rules that its comment names."""
     ((advice, declaration),) = re.findall(rf"Without it, (.*)\n(?:#.*\n)?((?:optional )?event {event} .*)", RULES)
     names = set(re.findall(r"`(\w+)`", advice))
     if "all rules but" in advice:
         names = set(re.findall(r"^rule (\w+)", RULES, re.MULTILINE)) - names
     rules = re.sub(rf"^rule (?:{'|'.join(names)}):.*\n(?: .*\n)*", "", RULES, flags=re.MULTILINE)
-    return rules.replace(declaration, "")
+    return rules.replace(declaration, "optional " + declaration.removeprefix("optional ").replace("server", "unseen"))
 
 
 @pytest.mark.second_tier
@@ -228,8 +228,33 @@ def test_json_output_of_go_test(tmp_path, name, expected):
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize("event", ["stands", "voted", "counted", "won", "stored", "committed", "applied"])
-def test_event_can_be_deleted_with_the_rules_that_its_comment_names(tmp_path, event):
+def test_event_can_be_dropped_with_the_rules_that_its_comment_names(tmp_path, event):
     assert failures(tmp_path, HEALTHY, rules_without(event)) == set()
+    report = dscheck.verify(tmp_path / "test.log", rules=tmp_path / "rules.dsc", delimiter="=== RUN", order="total")
+    assert "is never" not in str(report)
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        ("0 wins term 1; 1 wins term 2; 1 wins term 2", set()),
+        ("0 wins term 1; 1 wins term 1", {"one_leader"}),
+        ("0 stands in term 1; 1 stands in term 2; 0 wins; 1 wins", set()),
+        ("0 stands in term 1; 1 stands in term 1; 0 wins; 1 wins", {"one_leader"}),
+        ("0 wins; 1 wins", {"one_leader"}),
+    ],
+)
+def test_term_has_one_leader(tmp_path, lines, expected):
+    rules = with_only("one_leader").replace("event stands", "optional event stands")
+    if "wins term" not in lines:
+        rules = rules.replace("wins term {term}", "wins")
+    assert failures(tmp_path, only_test(lines), rules) == expected
+
+
+@pytest.mark.parametrize(("line", "expected"), [("7 is a client", set()), ("7 wins term 1", {"cluster_size"})])
+def test_client_with_its_own_event_is_no_server(tmp_path, line, expected):
+    rules = with_only("cluster_size") + 'event done = "server {node} is a client"\n'
+    assert failures(tmp_path, only_test(line), rules.replace("\nevent ", "\noptional event ")) == expected
 
 
 @pytest.mark.second_tier
@@ -246,15 +271,16 @@ def test_stated_size_fails_only_for_larger_runs(tmp_path, log, expected):
     [
         (WIN, set()),
         (f"1 votes for 2 in term 2; {WIN}", {"one_vote"}),
-        (f"{WIN}; 2 wins term 2", {"elected", "counted_majority"}),
+        (f"{WIN}; 2 wins term 2", {"one_leader", "elected", "counted_majority"}),
     ],
 )
 def test_rules_that_the_guide_keeps_check_a_lab_with_only_elections(tmp_path, lines, expected):
     guide = (ROOT / "docs" / "raft.md").read_text("utf-8")
     rules = RULES
-    for kind, names in re.findall(r"^- the (event|rule)s (.*)", guide, re.MULTILINE):
+    for kind, names in re.findall(r"^- .* the (event|rule)s (.*)", guide, re.MULTILINE):
         for name in re.findall(r"`(\w+)`", names):
-            rules = re.sub(rf"^(?:optional )?{kind} {name}\b.*\n(?: .*\n)*", "", rules, flags=re.MULTILINE)
+            replacement = r"optional \g<0>" if kind == "event" else ""
+            rules = re.sub(rf"^{kind} {name}\b.*\n(?: .*\n)*", replacement, rules, flags=re.MULTILINE)
     assert failures(tmp_path, only_test(lines), rules) == expected
 
 

@@ -198,3 +198,48 @@ def test_lock_rules_without_their_fields_do_not_pass(tmp_path):
 def test_stored_write_counts_as_a_copy_but_not_as_applied(tmp_path, run, expected):
     options = {"finished": True, "constants": {"COPIES": 2}}
     assert rejecting(verified(tmp_path, "replication", f"{TWO}; {run}", "one untimed file", **options)) == expected
+
+
+@pytest.mark.parametrize(
+    ("run", "expected"),
+    [
+        ("2 a2<a1; T kill 1; 1 up; 2 a3<a2; 1 a3<a2", ""),
+        ("2 a2<a1; 1 up; 2 a3<a2; 1 a3<a2", ""),
+        ("T kill 1; 1 up; 2 a2<a1; 2 a3<a2; 1 a3<a2", ""),  # Node 1 may have mined a2.
+        ("T kill 1; 2 a2<a1; 1 up; 2 a3<a2; 1 a3<a2", "linked"),
+        ("T kill 1; 2 a2<a1; T kill 2; 2 up; 1 up; 2 a3<a2; 1 a3<a2", "linked"),
+        ("T kill 1; 2 a2<a1; 1 up; 2 a3<a2; 1 a3<a2; T kill 1; 1 up", "linked"),
+        ("2 a2<a1; T kill 2; 2 up; 2 a3<a2; 1 a3<a2", "linked"),
+        ("2 a2<a1; 2 a3<a2; T kill 1; 1 up; 2 a4<a3; 1 a4<a3", "linked"),
+        ("2 a2<a1; 2 a3<a2; T kill 1; 1 up; 1 tip a3; 2 a4<a3; 1 a4<a3", ""),
+        ("2 a2<a1; T kill 1; 1 up", "spreads"),
+        ("2 a2<a1; T kill 1; 1 up; 1 tip a2", ""),
+    ],
+)
+def test_kill_excuses_only_a_block_that_its_victim_can_have_written(tmp_path, run, expected):
+    options = {"finished": True, "constants": {"DURABLE": True}}
+    report = verified(tmp_path, "ledger", f"{TWO}; 1 a1<g; 2 a1<g; {run}", "one untimed file", **options)
+    assert rejecting(report) == expected
+
+
+@pytest.mark.parametrize(("burst", "expected"), [("50ms", ""), ("0ms", "linked")])
+def test_line_of_a_block_may_lag_behind_the_kill(tmp_path, burst, expected):
+    run = f"{TWO}; 1 a1<g; 2 a1<g; T kill 1; 2 a2<a1; 1 up; 2 a3<a2; 1 a3<a2"
+    options = {"finished": True, "constants": {"DURABLE": True, "BURST": burst}}
+    assert rejecting(verified(tmp_path, "ledger", run, "timed files", **options)) == expected
+
+
+@pytest.mark.parametrize(
+    ("run", "is_durable", "expected"),
+    [
+        ("T kill 2; 2 loads 2; 2 up; C ack 2", True, ""),
+        ("T kill 2; 2 up; C ack 2", True, "copied_first everywhere"),
+        ("T kill 2; 2 up; 2 loads 1; C ack 2", True, "copied_first everywhere"),
+        ("T kill 1; 1 up; 1 loads 2; C ack 2", True, "copied_first everywhere"),
+        ("2 w2; C ack 2; T kill 2; 2 up; 2 loads 1", False, "everywhere"),
+    ],
+)
+def test_only_restored_tells_an_unprinted_write_from_a_lost_one(tmp_path, run, is_durable, expected):
+    options = {"finished": True, "constants": {"COPIES": 2, "DURABLE": is_durable}}
+    report = verified(tmp_path, "replication", f"{WRITTEN}; 1 w2; {run}", "one untimed file", **options)
+    assert rejecting(report) == expected
