@@ -214,3 +214,18 @@ def test_rule_against_errors_in_the_manual_rejects_every_spelling(tmp_path: Path
     manual = (Path(__file__).parents[3] / "docs/rules.md").read_text("utf-8")
     formula = manual.partition("| No errors | `")[2].partition("`")[0]
     assert verdict(verified(tmp_path, f"rule r: {formula}", line)) == "rejected"
+
+
+@pytest.mark.parametrize(
+    ("vacuous", "rewritten"),
+    [
+        ("forall e in p: e.n > 5 implies e.k == 1", "not exists e in p: e.n > 5 and not e.k == 1"),
+        ("forall a, b in p: a.n > b.n implies a.k == 1", "not exists a, b in p: a.n > b.n and not a.k == 1"),
+    ],
+)
+def test_advice_for_a_premise_that_never_holds_leads_to_a_verdict(tmp_path: Path, vacuous: str, rewritten: str) -> None:
+    text = " ".join(str(checked(tmp_path, vacuous, "p n=1 k=2")).split())
+    assert "`not exists" in text
+    assert "optional" not in text
+    assert verdict(checked(tmp_path, rewritten, "p n=1 k=2")) == "accepted"
+    assert verdict(checked(tmp_path, rewritten, "p n=1 k=2 ; p n=7 k=2")) == "rejected"
