@@ -15,7 +15,7 @@ from dscheck.engines.histories.applicability import problem_of
 from dscheck.engines.histories.outcomes import with_proof
 from dscheck.engines.merging import not_searched
 from dscheck.engines.strategy import explore_system
-from dscheck.host import helpers
+from dscheck.host import interpreters
 from dscheck.pipeline import history_lane
 from dscheck.pipeline.files import check_paths
 from dscheck.pipeline.show import show_reductions
@@ -62,10 +62,10 @@ def children(monkeypatch):
     started = []
 
     def start(*arguments):
-        started.append(helpers.start_helper(*arguments))
+        started.append(interpreters.start_interpreter(*arguments))
         return started[-1]
 
-    monkeypatch.setattr(worker, "start_helper", start)
+    monkeypatch.setattr(worker, "start_interpreter", start)
     yield started
     assert all(child.poll() is not None for child in started)
 

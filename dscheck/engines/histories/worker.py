@@ -21,8 +21,8 @@ from dscheck.engines.histories.applicability import Problem
 from dscheck.engines.histories.proof import Proved, Refuted, prove
 from dscheck.engines.registry import coverage_of_walks
 from dscheck.engines.thresholds import HISTORY_WALK_DEPTH, SCOUT_BYTES
-from dscheck.host.helpers import lower_priority, start_helper
 from dscheck.host.interpreter import deep_recursion
+from dscheck.host.interpreters import lower_priority, start_interpreter
 from dscheck.host.memory import resident_bytes
 from dscheck.host.spare_core import SpareCore
 from dscheck.language.analysis import RECURSION_LIMIT
@@ -90,7 +90,7 @@ class ProofProcess:
             with self._starting:
                 if self._is_stopped:
                     return
-                self._child = start_helper(__name__, work.__name__)
+                self._child = start_interpreter(__name__, work.__name__)
             with self._child as child:
                 try:
                     self.obstacle = self._follow(child, job)

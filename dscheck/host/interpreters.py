@@ -12,8 +12,8 @@ _BACKGROUND = 10  # On Linux, a process with this niceness gets a tenth of a bus
 _PROGRAM = "import sys; sys.path[:] = sys.argv[1:]; from {module} import {function}; {function}()"
 
 
-def start_helper(module: str, function: str) -> subprocess.Popen[bytes]:
-    """Start a helper in a process group of its own, so that Ctrl-C reaches only its parent.
+def start_interpreter(module: str, function: str) -> subprocess.Popen[bytes]:
+    """Start an interpreter in a process group of its own, so that Ctrl-C reaches only its parent.
 
     Raises:
         OSError: It cannot be started.
@@ -28,9 +28,9 @@ def start_helper(module: str, function: str) -> subprocess.Popen[bytes]:
     )
 
 
-def lower_priority(helper: subprocess.Popen[bytes]) -> None:
-    """Let all threads of a helper yield to other work. This has no effect on Windows."""
+def lower_priority(child: subprocess.Popen[bytes]) -> None:
+    """Let all threads of a child yield to other work. This has no effect on Windows."""
     if sys.platform != "win32":
         with suppress(OSError):
             niceness = os.getpriority(os.PRIO_PROCESS, 0) + _BACKGROUND
-            os.setpriority(os.PRIO_PGRP, helper.pid, niceness)
+            os.setpriority(os.PRIO_PGRP, child.pid, niceness)
