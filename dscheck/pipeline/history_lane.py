@@ -8,6 +8,7 @@ If the search finishes first, its result is reported. With `--reduce histories`,
 
 import time
 from collections.abc import Callable
+from functools import cached_property
 from math import inf
 from typing import TYPE_CHECKING
 
@@ -17,7 +18,13 @@ from dscheck.base.options import asks_for_histories
 from dscheck.engines.merging import FINISHED, with_notes
 from dscheck.engines.registry import engine_named
 from dscheck.engines.request import Request
-from dscheck.engines.thresholds import HISTORY_BYTES, HISTORY_DELAY, HISTORY_FOREGROUND_SECONDS, HISTORY_SECONDS
+from dscheck.engines.thresholds import (
+    HISTORY_BYTES,
+    HISTORY_DELAY,
+    HISTORY_FOREGROUND_SECONDS,
+    HISTORY_LATE_FACTOR,
+    HISTORY_SECONDS,
+)
 from dscheck.host.cores import usable_cores
 from dscheck.host.memory import resident_bytes
 from dscheck.results.verdict import Statistics
@@ -66,13 +73,28 @@ class HistoryLane:
 
     def watch(self) -> SearchEnd | None:
         """Start the proof when it is due, and end the search once the proof has decided the check."""
-        # Many threads use up CPU time quickly, and a busy machine uses up real time.
-        if self._is_waiting and min(time.process_time() - self._cpu_start, self._request.elapsed()) >= HISTORY_DELAY:
+        if self._is_waiting and self._is_due():
             self._is_waiting = False
             self._start()
         if self._ends_search is None and self._process is not None and self._process.has_ended.is_set():
             self._ends_search = self._decides_check(self._process)
         return SearchEnd.CUTOFF if self._ends_search else None
+
+    def _is_due(self) -> bool:
+        # Many threads use up CPU time quickly, and a busy machine uses up real time.
+        seconds = min(time.process_time() - self._cpu_start, self._request.elapsed())
+        return seconds >= HISTORY_DELAY and (self._is_promising or seconds >= HISTORY_DELAY * HISTORY_LATE_FACTOR)
+
+    @cached_property
+    def _is_promising(self) -> bool:
+        """Whether the proof will probably end the check. Elsewhere the search often wins, or has to finish anyway."""
+        system = self._request.system
+        has_many_byzantine = any(budget > 1 for budget in self._check.plan.configuration.byzantine.values())
+        if not has_many_byzantine or system.constraint is not None:
+            return False
+        from dscheck.engines.histories.outcomes import open_names
+
+        return open_names(system) <= {DEADLOCK}
 
     def _run_alone(self) -> None:
         with guarded(self._request.remaining_limits(), has_grace=False):
@@ -96,17 +118,12 @@ class HistoryLane:
         self._process.start()
 
     def _budget(self) -> "Budget":
-        from dscheck.engines.histories.outcomes import open_names
         from dscheck.engines.histories.worker import Budget
 
         memory = memory_limit(self._request.limits.max_memory)
         if self._is_requested:
             return Budget(inf, inf, inf, memory)
-        # Elsewhere the search often wins, or has to finish anyway, so the proof gets little more than the idle time.
-        system = self._request.system
-        has_many_byzantine = any(budget > 1 for budget in self._check.plan.configuration.byzantine.values())
-        is_promising = has_many_byzantine and system.constraint is None and open_names(system) <= {DEADLOCK}
-        return Budget(HISTORY_SECONDS, HISTORY_FOREGROUND_SECONDS if is_promising else 0, HISTORY_BYTES, memory)
+        return Budget(HISTORY_SECONDS, HISTORY_FOREGROUND_SECONDS if self._is_promising else 0, HISTORY_BYTES, memory)
 
     def _decides_check(self, process: "ProofProcess") -> bool:
         from dscheck.engines.histories.outcomes import is_sufficient
