@@ -61,6 +61,7 @@ class Questions(ctypes.Structure):
         ("pending", ctypes.POINTER(U32)), ("final", ctypes.POINTER(U32)),
         ("runs", ctypes.POINTER(NativeBoundQuery)), ("stops", ctypes.POINTER(U8)),
         ("progress_count", U32), ("progress", ctypes.POINTER(U32)),
+        ("end_premise_count", U32), ("end_premises", ctypes.POINTER(U32)),
     )  # fmt: skip
 
 
