@@ -162,10 +162,11 @@ def test_exact_clocks_take_over_from_too_many_timestamps():
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("text", [LOCK, ENDLESS_LOCK], ids=["once", "endless"])
-def test_ranks_prove_all_properties_of_a_lock(text):
+@pytest.mark.parametrize(("text", "ends"), [(LOCK, True), (ENDLESS_LOCK, False)], ids=["once", "endless"])
+def test_ranks_prove_all_properties_of_a_lock(text, ends):
     check = checked(text, "ranks")
-    assert (check.outcome, check.warnings) == ("holds", ())
+    assert check.outcome == "holds"
+    assert ["`final:`" in warning.text for warning in check.warnings] == ([] if ends else [True])
     assert check.statistics.states < 10_000
 
 
