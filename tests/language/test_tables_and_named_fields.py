@@ -38,7 +38,7 @@ def error_of(rest, **options):
 @pytest.mark.parametrize(
     ("rest", "expected"),
     [
-        ("type N = 0..len(SIZES)", "cannot determine"),
+        ("type N = 0..max(SIZES)", "cannot determine"),
         ("type T = 0..SIZES[0]", "cannot determine"),
         ("shared var h: SIZES = 1", "cannot determine"),
         ("process W[SIZES[0]]:\n    var w: bool = false", "cannot determine"),
