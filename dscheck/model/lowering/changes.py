@@ -34,7 +34,7 @@ from dscheck.model.lowering.context import (
     enabled_somewhere,
     negation,
 )
-from dscheck.model.lowering.failure_conditions import true_or_failing
+from dscheck.model.lowering.failure_conditions import never_failing, true_or_failing
 from dscheck.model.lowering.forward_runs import forward_precondition
 from dscheck.model.lowering.paths import NO_PATH, always_runs, avoiding
 from dscheck.model.lowering.persistent_messages import all_mailboxes
@@ -244,7 +244,9 @@ class _EffectAnalysis:
             return self._reaction(key, delivery, 0, lambda handler: self._has_effect(handler, graph.is_next))
 
         exactly = graph.solved(reacts, self._has_effect(action, graph.leads_to_effect))
-        return conjunction(possibly, disjunction(certainly, exactly))
+        # A failure is an effect. Derived from the conjunction as a whole, its condition would be many times as large.
+        possibly, certainly = (true_or_failing(bound, self._lowering.unordered) for bound in (possibly, certainly))
+        return never_failing(conjunction(possibly, disjunction(certainly, exactly)))
 
     def _longest_inlined(self, action: Rule, beyond: Expression) -> Expression:
         """Inline enough deliveries for each process to receive each kind of reply, or as many as fit."""
