@@ -16,7 +16,8 @@ def output():
     from dscheck.fault_injection.shared_output import SharedOutput
 
     output = SharedOutput(count().__next__)
-    output.sessions[os.getsid(0)] = "1"
+    # In a container, the session's leader may be outside the PID namespace. Its id is then 0.
+    output.sessions[os.getsid(0) or os.getpid()] = "1"
     with output.reader, output.writer:
         yield output
 
