@@ -20,7 +20,7 @@ html_static_path = ["_static"]
 html_css_files = ["site.css"]
 html_show_copyright = False
 html_copy_source = False
-myst_heading_anchors = 3
+myst_heading_anchors = 4
 myst_enable_extensions = ["attrs_inline"]
 
 _ERROR_LINK = re.compile(r"^- \[DS\d+\]\((.*?)\).*$", re.MULTILINE)
@@ -38,7 +38,7 @@ def adapt_page(_app, name: str, source: list[str]) -> None:
     page = DOCS / f"{name}.md"
     origin = _ORIGINS.get(page, page)
     text = origin.read_text("utf-8")
-    if name == "error-codes":
+    if name == "reference/error-codes":
         text = _ERROR_LINK.sub(_inline_error_page, text)
     text = _LINK.sub(lambda link: _link_on_site(link, origin, page), text)
     source[0] = text + _navigation(text) if name == "index" else text
@@ -55,7 +55,7 @@ def _navigation(index: str) -> str:
 
 
 def _inline_error_page(link: re.Match[str]) -> str:
-    text = (DOCS / link[1]).read_text("utf-8")
+    text = (DOCS / "reference" / link[1]).read_text("utf-8")
     nested = re.sub(r"^#(?= |#)", "##", text, flags=re.MULTILINE)
     return re.sub(r"^```dsc (wrong|right)$", r"\n\1:\n\n```dsc", nested, flags=re.MULTILINE)
 

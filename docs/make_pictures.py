@@ -57,7 +57,7 @@ PICTURES = {
     "one_of_three": Recipe(
         ("check page.dsc --check one_of_three_lies --format json -o saved.json", "report saved.json --format svg"),
         (0, 0),
-        "quorums.md",
+        "specs/quorums.md",
     ),
     "duel": from_spec("paxos_duel", "duel"),
     "stale_read": Recipe(
@@ -71,7 +71,7 @@ PICTURES = {
     "timer_bars": Recipe(
         ("check watch.dsc --check tie --format json -o saved.json", "report saved.json --format svg"),
         (0, 0),
-        "real-time.md",
+        "specs/real-time.md",
     ),
     "write_skew": Recipe((f"verify {ROOT}/traces/write_skew.jsonl --isolation serializable --format svg",), (1,)),
     "taken_back": from_spec("longest_chain", "reversed"),

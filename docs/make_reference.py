@@ -22,7 +22,7 @@ WIDTH = 100
 
 def command_page() -> str:
     """Return the help text of every command, after the part of the page that is written manually."""
-    introduction = (DOCS / "commands.md").read_text("utf-8").partition(NOTICE)[0].rstrip()
+    introduction = (DOCS / "reference/commands.md").read_text("utf-8").partition(NOTICE)[0].rstrip()
     root = click.Context(
         commands.dscheck, info_name="dscheck", terminal_width=WIDTH, **commands.dscheck.context_settings
     )
@@ -43,7 +43,7 @@ def error_page() -> str:
     entries = []
     for code, text in sorted(explain.pages().items()):
         title = text.splitlines()[0].partition(code)[2].lstrip(":· ")
-        entries.append(f"- [{code}](../dscheck/language/errors/{code}.md): {title}")
+        entries.append(f"- [{code}](../../dscheck/language/errors/{code}.md): {title}")
     return "\n\n".join(["# Error codes", NOTICE, introduction, "\n".join(entries)]) + "\n"
 
 
@@ -120,14 +120,14 @@ def spec_index() -> str:
     sections = [
         "# Example specifications",
         NOTICE,
-        "The [catalogue](../docs/catalogue.md) (`dscheck docs catalogue`) summarises their results.",
+        "The [catalogue](../docs/course/catalogue.md) (`dscheck docs catalogue`) summarises their results.",
     ]
-    for section in (DOCS / "catalogue.md").read_text("utf-8").split("\n## ")[1:]:
+    for section in (DOCS / "course/catalogue.md").read_text("utf-8").split("\n## ")[1:]:
         rows = ["| Spec | Description |", "|---|---|"]
-        for name in dict.fromkeys(re.findall(r"\[`(\w+)`\]\(\.\./specs/\1\.dsc\)", section)):
+        for name in dict.fromkeys(re.findall(r"\[`(\w+)`\]\(\.\./\.\./specs/\1\.dsc\)", section)):
             title = (DOCS.parent / "specs" / f"{name}.dsc").read_text("utf-8").split('"')[1]
             rows.append(f"| [{name}]({name}.dsc) | {title} |")
-        for name in re.findall(r"\(\.\./specs/rules/(\w+)\.dsc\)", section):
+        for name in re.findall(r"\(\.\./\.\./specs/rules/(\w+)\.dsc\)", section):
             comment = (DOCS.parent / "specs" / "rules" / f"{name}.dsc").read_text("utf-8").splitlines()[0]
             rows.append(f"| [{name}](rules/{name}.dsc) | {comment.removeprefix('# ')} |")
         sections += [f"## {section.splitlines()[0]}", "\n".join(rows)]
@@ -135,9 +135,9 @@ def spec_index() -> str:
 
 
 PAGES = {
-    "commands.md": command_page,
-    "error-codes.md": error_page,
-    "api-reference.md": api_page,
+    "reference/commands.md": command_page,
+    "reference/error-codes.md": error_page,
+    "reference/api-reference.md": api_page,
     "../specs/README.md": spec_index,
 }
 

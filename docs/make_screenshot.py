@@ -40,7 +40,7 @@ def open_explorer(page: Page) -> None:
 
 def main() -> None:
     """Write the screenshots."""
-    tutorial = (ROOT / "docs" / "tutorial.md").read_text("utf-8")
+    tutorial = (ROOT / "docs" / "start" / "tutorial.md").read_text("utf-8")
     with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder), chromium() as browser:
         Path("lock.dsc").write_text(tutorial.split("```dsc\n")[1].split("```")[0], "utf-8")
         for examples in ("specs", "traces"):

@@ -30,6 +30,8 @@ _ROOT = Path(__file__).parents[1]
 # These keep their paths below the package, so that the links between them and to specs/ work.
 _MANUAL = (
     "docs/*.md",
+    "docs/*.toml",
+    "docs/*/*.md",
     "docs/*.json",
     "docs/examples/*.*",
     "docs/pictures/*.svg",

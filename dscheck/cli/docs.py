@@ -74,7 +74,7 @@ def _pages() -> list[_Page]:
         for title, target in _LINK.findall(entries):
             path = folder / target
             # Outside docs/, several files are called README.md.
-            name = path.stem if path.parent == folder else title.lower().replace(" ", "-")
+            name = path.stem if not target.startswith("..") else title.lower().replace(" ", "-")
             if path.is_file():
                 pages.append(_Page(name, title, heading, path))
     return pages

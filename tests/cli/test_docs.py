@@ -7,7 +7,7 @@ import click
 import pytest
 
 from dscheck.cli.commands import run
-from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.manual import MANUAL, ROOT
 
 SKILL = ROOT / "dscheck" / ".agents" / "skills" / "dscheck" / "SKILL.md"
 
@@ -20,16 +20,16 @@ def listed_pages(capsys):
 def test_every_page_is_listed_once(capsys):
     names = listed_pages(capsys)
     assert len(names) == len(set(names))
-    assert {page.stem for page in ROOT.glob("docs/*.md")} - set(names) == {"index"}
+    assert {page.stem for page in MANUAL} - set(names) == {"index"}
 
 
 @pytest.mark.parametrize(
     ("name", "file"),
     [
-        ("tutorial", "docs/tutorial.md"),
-        ("docs/tutorial.md", "docs/tutorial.md"),
-        ("real-time.md#units", "docs/real-time.md"),
-        ("Quick_Reference", "docs/quick-reference.md"),
+        ("tutorial", "docs/start/tutorial.md"),
+        ("docs/start/tutorial.md", "docs/start/tutorial.md"),
+        ("real-time.md#units", "docs/specs/real-time.md"),
+        ("Quick_Reference", "docs/start/quick-reference.md"),
         ("changelog", "CHANGELOG.md"),
         ("../bench/README.md#sweeps", "bench/README.md"),
         ("bench/README.md#largest-sizes", "bench/README.md"),
@@ -60,12 +60,12 @@ def test_terminal_gets_a_pager(monkeypatch, capsys):
     monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
     monkeypatch.setattr(click, "echo_via_pager", paged.append)
     assert run(["docs", "faults"]) == 0
-    assert paged == [(ROOT / "docs" / "faults.md").read_text("utf-8")]
+    assert paged == [(ROOT / "docs" / "specs" / "faults.md").read_text("utf-8")]
     assert not capsys.readouterr().out
 
 
 def test_references_name_existing_pages(capsys):
-    patterns = ("dscheck/**/*.py", "specs/**/*.dsc", "specs/*.md", "traces/**/*.md", "docs/*.md", "*.md")
+    patterns = ("dscheck/**/*.py", "specs/**/*.dsc", "specs/*.md", "traces/**/*.md", "docs/**/*.md", "*.md")
     files = [SKILL, *(file for pattern in patterns for file in ROOT.glob(pattern))]
     named = {name for file in files for name in re.findall(r"dscheck docs ([a-z][a-z-]*)", file.read_text("utf-8"))}
     assert {"tutorial", "validate-logs"} <= named <= set(listed_pages(capsys))

@@ -92,12 +92,12 @@ def test_the_readme_has_its_two_commands() -> None:
         assert len(block.strip().splitlines()) == 2, "the fence's kind, and one line to copy"
 
 
-CATALOGUE = (ROOT / "docs" / "catalogue.md").read_text("utf-8")
-ROWS = re.findall(r"^\| \[`(\w+)`\]\(\.\./specs/\1\.dsc\)(.*)$", CATALOGUE, re.MULTILINE)
+CATALOGUE = (ROOT / "docs" / "course" / "catalogue.md").read_text("utf-8")
+ROWS = re.findall(r"^\| \[`(\w+)`\]\(\.\./\.\./specs/\1\.dsc\)(.*)$", CATALOGUE, re.MULTILINE)
 
 
 def test_the_catalogue_has_every_spec() -> None:
-    linked = set(re.findall(r"\]\(\.\./specs/(\w+)\.dsc\)", CATALOGUE))
+    linked = set(re.findall(r"\]\(\.\./\.\./specs/(\w+)\.dsc\)", CATALOGUE))
     assert linked == {path.stem for path in (ROOT / "specs").glob("*.dsc")}
 
 

@@ -12,7 +12,7 @@ import pytest
 import dscheck
 from tests.support.fixtures.manual import BLOCK, ROOT
 
-LESSON = (ROOT / "docs" / "implementations.md").read_text("utf-8")
+LESSON = (ROOT / "docs" / "programs" / "run.md").read_text("utf-8")
 FOLDER = ROOT / "traces" / "implementation"
 SPEC = ROOT / "specs" / "ricart_agrawala.dsc"
 

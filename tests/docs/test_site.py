@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from dscheck.cli.commands import run as command_line
-from tests.support.fixtures.manual import PAGES, WALKED, blocks
+from tests.support.fixtures.manual import MANUAL, PAGES, WALK, blocks
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
@@ -57,8 +57,8 @@ def site(tmp_path_factory):
 
 @pytest.mark.slow
 def test_the_site_has_every_page(site):
-    pages = {page.stem for page in DOCS.glob("*.md")}
-    assert pages <= {page.stem for page in site.glob("*.html")}
+    pages = {page.relative_to(DOCS).with_suffix("").as_posix() for page in MANUAL}
+    assert all((site / f"{page}.html").is_file() for page in pages)
     front = (site / "index.html").read_text("utf-8")
     assert not [page for page in pages if f'href="{page}.html"' not in front and page != "index"]
 
@@ -76,27 +76,22 @@ def test_the_site_documents_every_command_and_code(site):
     from dscheck.cli.commands import COMMANDS
     from dscheck.cli.explain import pages
 
-    commands = (site / "commands.html").read_text("utf-8")
+    commands = (site / "reference" / "commands.html").read_text("utf-8")
     assert not [name for name in COMMANDS if f"dscheck {name}" not in commands]
-    codes = (site / "error-codes.html").read_text("utf-8")
+    codes = (site / "reference" / "error-codes.html").read_text("utf-8")
     assert not [code for code in pages() if code not in codes]
 
 
 @pytest.mark.slow
 def test_site_highlights_specs_and_includes_diagrams(site):
-    assert 'class="highlight-dsc' in (site / "language.html").read_text("utf-8")
-    assert re.search(r'class="kd">protocol', (site / "language.html").read_text("utf-8"))
+    assert 'class="highlight-dsc' in (site / "reference" / "language.html").read_text("utf-8")
+    assert re.search(r'class="kd">protocol', (site / "reference" / "language.html").read_text("utf-8"))
     assert (site / "_images" / "two_inside.svg").exists()
 
 
 @pytest.mark.second_tier
 def test_every_code_block_language_is_tested():
-    found = {
-        (kind, page.name)
-        for page in PAGES
-        if WALKED not in page.read_text("utf-8")
-        for kind in KINDS.findall(page.read_text("utf-8"))
-    }
+    found = {(kind, page.name) for page in PAGES for kind in KINDS.findall(WALK.sub("", page.read_text("utf-8")))}
     assert not [(kind, page) for kind, page in found if kind not in TAKEN]
 
 

@@ -1,4 +1,4 @@
-"""Each tutorial page is executed from top to bottom in its own folder, and its output must match.
+"""Each walk of the manual is executed from top to bottom in its own folder, and its output must match.
 
 `console` blocks are run and compared, `diff` blocks edit the file named in the preceding comment, and blocks after
 `<!-- file: NAME -->` are written to that file. In the output, a line `...` stands for any number of lines.
@@ -9,18 +9,19 @@ import re
 import shlex
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
-from tests.support.fixtures.manual import abridged
+from tests.support.fixtures.manual import MANUAL, ROOT, WALK, abridged
 
 pytestmark = pytest.mark.second_tier
 
-ROOT = Path(__file__).resolve().parents[2]
-WALKED = "<!-- walked through, in an empty folder -->"
-PAGES = [page for page in sorted((ROOT / "docs").glob("*.md")) if WALKED in page.read_text("utf-8")]
-SLOW = {"course"}
+WALKS = {
+    f"{page.stem}-{number}": walk
+    for page in MANUAL
+    for number, walk in enumerate(WALK.findall(page.read_text("utf-8")))
+}
+SLOW = {"course-0"}
 STEP = re.compile(
     r"(?:^<!-- (?P<what>file|edit): (?P<name>\S+) -->\n)?^```(?P<kind>\w+)\n(?P<text>.*?)^```$",
     re.DOTALL | re.MULTILINE,
@@ -62,11 +63,9 @@ def test_ellipsis_omits_whole_lines(shown, matches):
     assert (abridged("a\nb\nc", shown) == shown) is matches
 
 
-@pytest.mark.parametrize(
-    "page", [pytest.param(page, id=page.stem, marks=pytest.mark.slow if page.stem in SLOW else ()) for page in PAGES]
-)
-def test_tutorial_page_runs_with_the_documented_output(page, tmp_path):
-    steps = list(STEP.finditer(page.read_text("utf-8")))
+@pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.slow if name in SLOW else ()) for name in WALKS])
+def test_tutorial_page_runs_with_the_documented_output(name, tmp_path):
+    steps = list(STEP.finditer(WALKS[name]))
     assert steps
     for step in steps:
         if step["kind"] == "console":

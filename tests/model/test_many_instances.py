@@ -1,4 +1,4 @@
-"""A liveness parameter may have as many values as `docs/limits.md` allows."""
+"""A liveness parameter may have as many values as `docs/reference/semantics.md` allows."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The example of docs/linearizability.md, against a real three-member cluster on the loopback interface."""
+"""The example of docs/programs/histories.md, against a real three-member cluster on the loopback interface."""
 
 import shutil
 import subprocess

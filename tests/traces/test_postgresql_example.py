@@ -1,4 +1,4 @@
-"""The example of docs/isolation.md, against a real server on the loopback interface."""
+"""The example of docs/programs/histories.md, against a real server on the loopback interface."""
 
 import shutil
 import subprocess
@@ -17,4 +17,4 @@ INSTALLED = shutil.which("initdb") or any(Path("/usr/lib/postgresql").glob("*/bi
 def test_each_level_allows_the_documented_anomalies(tmp_path):
     command = [sys.executable, ROOT / "docs/examples/postgresql_isolation.py", tmp_path]
     output = subprocess.run(command, check=True, stdout=subprocess.PIPE, encoding="utf-8").stdout
-    assert f"histories\n{output}```" in (ROOT / "docs/isolation.md").read_text("utf-8")
+    assert f"histories\n{output}```" in (ROOT / "docs/programs/histories.md").read_text("utf-8")

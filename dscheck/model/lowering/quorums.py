@@ -2,9 +2,9 @@
 
 `tallies` completes the lowering for ordinary messages, and this module for persistent ones.
 
-Such a handler is defined by a translation (docs/semantics.md): each delivery adds a vote to a tally that only a crash
-erases, and the handler's step is fair when the tally has a quorum with at least one new vote. Without a new vote the
-step is a redelivery, and with a Byzantine vote it is a Byzantine step.
+Such a handler is defined by a translation (docs/reference/semantics.md): each delivery adds a vote to a tally that only
+a crash erases, and the handler's step is fair when the tally has a quorum with at least one new vote. Without a new
+vote the step is a redelivery, and with a Byzantine vote it is a Byzantine step.
 
 In a FIFO network the lowering follows the translation, because other messages wait behind each delivery. In an
 unordered one a persistent message can be delivered at any time, so one quorum step stands for all its deliveries. A

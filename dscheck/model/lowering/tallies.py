@@ -1,4 +1,4 @@
-"""Lowers quorum handlers of ordinary messages, as docs/semantics.md defines them.
+"""Lowers quorum handlers of ordinary messages, as docs/reference/semantics.md defines them.
 
 The votes travel in the channels, so delays, losses, cuts and resets need no rule here. A delivery adds its vote to the
 receiver's *tally*. The rules for one tally are:

@@ -175,7 +175,7 @@ def test_timeline_of_distinct_events_is_bounded():
 def test_timeline_of_the_manual():
     with pytest.raises(SimulationFailure) as caught:
         runpy.run_path(str(DOCS / "examples" / "explore_failover.py"))["test_failover"]()
-    excerpt = (DOCS / "asyncio.md").read_text("utf-8").split("```text\n")[2].partition("```")[0]
+    excerpt = (DOCS / "testing" / "asyncio.md").read_text("utf-8").split("```text\n")[2].partition("```")[0]
     assert not [part for part in re.split("[…\n]", excerpt) if part.strip() not in str(caught.value)]
 
 

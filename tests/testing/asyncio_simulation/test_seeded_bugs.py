@@ -71,7 +71,7 @@ def test_no_false_alarm_in_ten_thousand_runs(name):
 
 
 def test_the_manual_shows_the_example():
-    page = (EXAMPLES.parent / "asyncio.md").read_text("utf-8")
+    page = (EXAMPLES.parent / "testing" / "asyncio.md").read_text("utf-8")
     assert (EXAMPLES / "explore_election.py").read_text("utf-8") in page
     handler = page.split("```python\n")[1].partition("```")[0]
     assert textwrap.indent(handler, "    ") in (EXAMPLES / "election.py").read_text("utf-8")
@@ -90,7 +90,7 @@ def test_the_printed_command_replays_in_a_new_process():
         shutil.copy(EXAMPLES / name, name)
     output = run(["-m", "pytest", "explore_election.py"])
     print(output)
-    excerpt = (EXAMPLES.parent / "asyncio.md").read_text("utf-8").split("```text\n")[1].partition("```")[0]
+    excerpt = (EXAMPLES.parent / "testing" / "asyncio.md").read_text("utf-8").split("```text\n")[1].partition("```")[0]
     assert not [part for part in re.split("[…\n]", excerpt) if part.strip() not in output]
     assignment, _, *arguments = shlex.split(re.search(r"replay  (.*)", output)[1])
     assert "replayed exactly" in run(arguments, DSCHECK_REPLAY=assignment.removeprefix("DSCHECK_REPLAY="))

@@ -11,7 +11,9 @@ EXAMPLES = ROOT / "docs" / "examples"
 
 
 def blocks(page, kind):
-    return [match[2] for match in BLOCK.finditer((ROOT / "docs" / page).read_text("utf-8")) if match[1] == kind]
+    return [
+        match[2] for match in BLOCK.finditer((ROOT / "docs" / "testing" / page).read_text("utf-8")) if match[1] == kind
+    ]
 
 
 @pytest.mark.slow
@@ -49,7 +51,7 @@ def test_every_setting_is_on_the_page():
         for node in ast.walk(ast.parse(text))
         if isinstance(node, ast.Call) and getattr(node.func, "attr", "") in ("addini", "addoption")
     }
-    page = (ROOT / "docs" / "pytest.md").read_text("utf-8")
+    page = (ROOT / "docs" / "testing" / "pytest.md").read_text("utf-8")
     assert named
     assert not [name for name in named if name not in page]
 

@@ -80,7 +80,7 @@ def test_choice_between_pending_operations_can_affect_later_results(crashed: tup
 
 
 def test_the_manual_lists_every_model_and_operation() -> None:
-    page = (ROOT / "docs" / "linearizability.md").read_text("utf-8")
+    page = (ROOT / "docs" / "programs" / "histories.md").read_text("utf-8")
     assert not [name for model in OBJECTS for name in (model.name, *model.functions) if f"`{name}`" not in page]
 
 

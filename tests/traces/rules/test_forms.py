@@ -211,7 +211,7 @@ def test_absent_strings_are_noted_once_and_only_if_they_matter(tmp_path: Path, f
 
 @pytest.mark.parametrize("line", ['{"level": 50, "msg": "down"}', "@1 SEVERE down", "@1 [crit] down", "@1 [ERR] down"])
 def test_rule_against_errors_in_the_manual_rejects_every_spelling(tmp_path: Path, line: str) -> None:
-    manual = (Path(__file__).parents[3] / "docs/rules.md").read_text("utf-8")
+    manual = (Path(__file__).parents[3] / "docs/programs/rules.md").read_text("utf-8")
     formula = manual.partition("| No errors | `")[2].partition("`")[0]
     assert verdict(verified(tmp_path, f"rule r: {formula}", line)) == "rejected"
 

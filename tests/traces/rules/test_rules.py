@@ -351,7 +351,9 @@ def with_defaults(line: str, second: int) -> str:
 
 @pytest.mark.second_tier
 def test_common_rules_of_the_guide(tmp_path: Path) -> None:
-    formulas = re.findall(r"^\|[^|]+\| `(forall .*)` \|$", (ROOT / "docs/rules.md").read_text("utf-8"), re.MULTILINE)
+    formulas = re.findall(
+        r"^\|[^|]+\| `(forall .*)` \|$", (ROOT / "docs/programs/rules.md").read_text("utf-8"), re.MULTILINE
+    )
     for formula, (healthy, violation) in zip(formulas, COMMON, strict=True):
         for log, expected in ((healthy, "accepted"), (f"{healthy} ; {violation}", "rejected")):
             lines = [with_defaults(line, at) for at, line in enumerate(f"{log} ; stopped ts=@59".split(" ; "))]

@@ -1,4 +1,4 @@
-"""An independent model checker that interprets the syntax tree of a spec, following docs/semantics.md.
+"""An independent model checker that interprets the syntax tree of a spec, following docs/reference/semantics.md.
 
 All engines and the reference semantics share one lowering, so comparing them with each other cannot find a bug in it.
 The oracle has no intermediate representation, no static intervals and no derived guards. From dscheck it uses only the
