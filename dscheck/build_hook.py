@@ -8,6 +8,7 @@ Python. To cross-compile, scripts/build_wheels.py sets `DSCHECK_ZIG_TARGET` and 
 # Hatchling need not be installed where dscheck is developed.
 
 import os
+import runpy
 import shutil
 import sys
 from contextlib import suppress
@@ -27,18 +28,6 @@ from dscheck.runtime.errors import CompilerProblem
 from dscheck.runtime.recipes import RUNTIME, Recipe, runtime_recipe, texts
 
 _ROOT = Path(__file__).parents[1]
-# These keep their paths below the package, so that the links between them and to specs/ work.
-_MANUAL = (
-    "docs/*.md",
-    "docs/*.toml",
-    "docs/*/*.md",
-    "docs/*.json",
-    "docs/examples/*.*",
-    "docs/pictures/*.svg",
-    "README.md",
-    "CHANGELOG.md",
-    "bench/README.md",
-)
 
 
 class RuntimeBuildHook(BuildHookInterface[Any]):
@@ -55,14 +44,11 @@ class RuntimeBuildHook(BuildHookInterface[Any]):
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         """Build the generated files. `version` is `standard` or `editable`."""
         build_data["artifacts"].append(f"/{put_tables_into_package().relative_to(_ROOT).as_posix()}")
-        if version == "standard":
-            build_data["force_include"][str(_ROOT / "specs")] = "dscheck/specs"
-            build_data["force_include"][str(_ROOT / "traces")] = "dscheck/example_traces"
-            for pattern in _MANUAL:
-                for path in _ROOT.glob(pattern):
-                    build_data["force_include"][str(path)] = f"dscheck/{path.relative_to(_ROOT).as_posix()}"
         self._output = TemporaryDirectory(ignore_cleanup_errors=True)
         folder = Path(self._output.name)
+        if version == "standard":
+            layout = runpy.run_path(str(_ROOT / "docs" / "wheel_layout.py"))
+            build_data["force_include"].update(layout["files_to_include"](folder / "pages"))
         if target := os.environ.get("DSCHECK_ZIG_TARGET"):
             library = _cross_compile(runtime_recipe(), target, folder)
             platform = os.environ["DSCHECK_PLATFORM_TAG"]

@@ -18,7 +18,7 @@ jobs:
           python-version: "3.11"
       - run: python -m pip install ".[docs]"
       - run: sphinx-build -W -d build/doctrees docs build/site
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: build/site
   publish:  # A job of its own, so that the installed packages never get these permissions.
@@ -33,4 +33,4 @@ jobs:
       url: ${{ steps.pages.outputs.page_url }}
     steps:
       - id: pages
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5

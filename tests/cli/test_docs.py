@@ -2,6 +2,7 @@
 
 import re
 import sys
+import tomllib
 
 import click
 import pytest
@@ -30,6 +31,11 @@ def test_every_page_is_listed_once(capsys):
         ("docs/start/tutorial.md", "docs/start/tutorial.md"),
         ("real-time.md#units", "docs/specs/real-time.md"),
         ("Quick_Reference", "docs/start/quick-reference.md"),
+        ("../specs/faults.md", "docs/specs/faults.md"),
+        ("faults#no-such-heading", "docs/specs/faults.md"),
+        ("message-costs", "docs/specs/probabilistic.md"),
+        ("docs/trace-formats.md", "docs/reference/log-formats.md"),
+        ("../../bench/README.md", "bench/README.md"),
         ("changelog", "CHANGELOG.md"),
         ("../bench/README.md#sweeps", "bench/README.md"),
         ("bench/README.md#largest-sizes", "bench/README.md"),
@@ -44,7 +50,7 @@ def test_page_is_found_by_name_or_link(name, file, capsys):
     ("name", "remedy"),
     [
         ("tutoral", "`tutorial`"),
-        ("fairness", "`liveness`"),
+        ("(unheard-of", "`dscheck docs`"),
         ("", "`dscheck docs`"),
         ("../LICENSE", "help"),
         ("../dscheck/language/errors/DS0101.md", "`dscheck explain DS0101`"),
@@ -53,6 +59,30 @@ def test_page_is_found_by_name_or_link(name, file, capsys):
 def test_unknown_page_fails_with_a_remedy(name, remedy, capsys):
     assert run(["docs", name]) == 2
     assert remedy in capsys.readouterr().err
+
+
+def test_former_names_lead_to_existing_pages():
+    former = tomllib.loads((ROOT / "docs" / "former-pages.toml").read_text("utf-8"))
+    assert {ROOT / "docs" / page for page in former.values()} <= set(MANUAL)
+
+
+def test_search_lists_headings_first(capsys):
+    assert run(["docs", "Partition"]) == 0
+    found = re.findall(r"^  (\S+#\S+)", capsys.readouterr().out, re.MULTILINE)
+    in_heading = ["partition" in address for address in found]
+    assert found[0].startswith("faults#")
+    assert in_heading == sorted(in_heading, reverse=True)
+    assert not all(in_heading)
+
+
+def test_search_finds_a_phrase_in_the_text(capsys):
+    assert run(["docs", "lexicographic", "comparison"]) == 0
+    assert "  language#expressions\n" in capsys.readouterr().out
+
+
+def test_section_is_printed_with_its_subsections(capsys):
+    assert run(["docs", "language#expressions"]) == 0
+    assert re.findall(r"^#+ .*", capsys.readouterr().out, re.MULTILINE) == ["## Expressions", "### Sorting"]
 
 
 def test_terminal_gets_a_pager(monkeypatch, capsys):
@@ -65,9 +95,18 @@ def test_terminal_gets_a_pager(monkeypatch, capsys):
 
 
 def test_references_name_existing_pages(capsys):
-    patterns = ("dscheck/**/*.py", "specs/**/*.dsc", "specs/*.md", "traces/**/*.md", "docs/**/*.md", "*.md")
+    patterns = (
+        "dscheck/**/*.py",
+        "specs/**/*.dsc",
+        "specs/*.md",
+        "traces/**/*.md",
+        "traces/**/*.toml",
+        "docs/**/*.md",
+        "*.md",
+    )
     files = [SKILL, *(file for pattern in patterns for file in ROOT.glob(pattern))]
     named = {name for file in files for name in re.findall(r"dscheck docs ([a-z][a-z-]*)", file.read_text("utf-8"))}
+    named.remove("partition")  # the example of a search
     assert {"tutorial", "validate-logs"} <= named <= set(listed_pages(capsys))
 
 

@@ -77,6 +77,7 @@ def test_the_installed_search_needs_no_compiler(sources: Path, tmp_path: Path, t
     listing = python(tmp_path, "-m", "dscheck", "docs", PYTHONPATH=str(tmp_path / "site"), **nothing)
     assert f"{tmp_path}/site/dscheck/docs" in listing
     assert {"tutorial", "changelog", "benchmarks"} <= set(listing.split())
+    assert "(../../language/errors/" in (tmp_path / "site/dscheck/docs/reference/error-codes.md").read_text("utf-8")
     assert (tmp_path / "site/dscheck/.agents/skills/dscheck/SKILL.md").is_file()
     check = ("-m", "dscheck", "check", "specs/centralized_lock.dsc", "--check", "two")
     assert "361 states" in python(tmp_path, *check, PYTHONPATH=str(tmp_path / "site"), **nothing)
