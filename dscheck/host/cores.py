@@ -9,3 +9,25 @@ def usable_cores() -> int:
     """Return how many threads can run at the same time, which is at least 1."""
     allowed = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
     return max(1, min([allowed, *cgroup_cores()]))
+
+
+class Allotment:
+    """The part of the machine that this process may use while it is one of several workers. It changes at any time.
+
+    Attributes:
+        threads: How many threads may work now, or None outside a worker.
+        has_lacked_core: Whether the current task has put off some work because it had only one thread.
+        helper_bytes: The memory of a process that works for this one.
+    """
+
+    def __init__(self) -> None:
+        self.threads: int | None = None
+        self.has_lacked_core = False
+        self.helper_bytes = 0
+
+    def capped(self, threads: int) -> int:
+        """Return how many of these threads may work now."""
+        return min(threads, self.threads or threads)
+
+
+allotment = Allotment()
