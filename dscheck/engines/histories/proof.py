@@ -13,6 +13,7 @@ from dscheck.base.diagnostics import Refused
 from dscheck.base.record import record
 from dscheck.engines.histories.applicability import Problem
 from dscheck.engines.histories.circuit import TRUE, Bit, Circuit
+from dscheck.engines.histories.encoding import Atom
 from dscheck.engines.histories.evidence import Evidence, Walks
 from dscheck.engines.histories.formula import Formula, History
 from dscheck.engines.histories.replaying import replayed, schedule_of, transitions_of
@@ -117,10 +118,11 @@ def _require_unpruned_start(problem: Problem, steps: Sequence[Step]) -> None:
 
 def _estimated_lengths(problem: Problem, steps: Sequence[Step]) -> list[int]:
     """Guess the length of each history, once for the processes that look alike. The proof checks the guess."""
-    possible = [fact for step in steps for fact in step.made]
+    possible = {fact for step in steps for fact in step.made}
+    shapes = [_shape_of(step, possible) for step in steps]
     lengths: dict[object, int] = {}
-    for step in steps:
-        if _shape_of(step) in lengths:
+    for step, shape in zip(steps, shapes, strict=True):
+        if shape in lengths:
             continue
         circuit = Circuit()
         start = Start(problem, circuit)
@@ -129,12 +131,14 @@ def _estimated_lengths(problem: Problem, steps: Sequence[Step]) -> list[int]:
         solver.require([start.is_complete])
         while len(history.taken) < MAX_STEPS and solver.solve(history.can_continue()) is not None:
             solver.require(history.extend())
-        lengths[_shape_of(step)] = len(history.taken)
-    return [lengths[_shape_of(step)] for step in steps]
+        lengths[shape] = len(history.taken)
+    return [lengths[shape] for shape in shapes]
 
 
-def _shape_of(step: Step) -> object:
-    return step.process.name, len(step.postponed), len(step.next), len(step.made), len(step.rules)
+def _shape_of(step: Step, possible: Collection[Atom]) -> object:
+    """Processes with the same code still differ if only some are sent messages, as the leader of a later view is."""
+    received = sum(fact in possible for fact in step.read_facts())
+    return step.process.name, len(step.postponed), len(step.next), len(step.made), len(step.rules), received
 
 
 def _longer(lengths: Sequence[int], too_short: Sequence[bool]) -> list[int] | None:

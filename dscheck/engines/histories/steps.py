@@ -8,7 +8,7 @@ never disable it or change its effect. Both are tested on the gates, so no rule 
 """
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from dscheck.base.diagnostics import Refused
@@ -98,6 +98,10 @@ class Step:
         self.fails = self.circuit.any(self._failures)
         self.postponed = self._postponed_effects()
         self.echoed = self._echoed_labels()
+
+    def read_facts(self) -> Collection[Atom]:
+        """Return the facts that the step reads, whether or not anything makes them."""
+        return self._fact_inputs.keys()
 
     # --- copies ---
 
