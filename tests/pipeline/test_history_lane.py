@@ -1,5 +1,6 @@
 """The proof from histories in a whole check: its report, when it starts, and how its process ends."""
 
+import math
 import signal
 import subprocess
 import sys
@@ -138,6 +139,20 @@ def test_proof_does_not_start(tmp_path, monkeypatch, options):
     monkeypatch.setattr(history_lane, "HISTORY_DELAY", 0.0)
     monkeypatch.setattr(history_lane.HistoryLane, "_start", lambda _: pytest.fail("it has started"))
     assert checked(tmp_path, "small", **options).statistics.complete
+
+
+@pytest.mark.parametrize(
+    ("byzantine", "late_factor", "starts"), [(2, math.inf, True), (1, math.inf, False), (1, 1, True)]
+)
+def test_proof_starts_early_only_with_several_byzantine_processes(
+    tmp_path, monkeypatch, byzantine, late_factor, starts
+):
+    started = []
+    monkeypatch.setattr(history_lane, "HISTORY_DELAY", 1e-9)
+    monkeypatch.setattr(history_lane, "HISTORY_LATE_FACTOR", late_factor)
+    monkeypatch.setattr(history_lane.HistoryLane, "_start", lambda lane: started.append(lane))
+    checked(tmp_path, "small", VOTES.replace("byzantine up to 1", f"byzantine up to {byzantine}"))
+    assert bool(started) is starts
 
 
 def test_refusal_is_explained_and_the_search_decides(tmp_path):

@@ -110,9 +110,7 @@ class Execution(Evaluator):
     def _choose(self, choice: Choose, bindings: Bindings, path: Bit) -> None:
         elements = self.elements(choice.over, bindings, path)
         self.fail(path, -self.circuit.any([is_present for _, is_present in elements]))
-        if choice.weight is not None:
-            for element, is_present in elements:
-                self.evaluate(choice.weight, {**bindings, choice.name: element}, self.circuit.both(path, is_present))
+        # A weight cannot fail here: the lowering has evaluated each to find the elements with a positive one.
         self.run(choice.body, {**bindings, choice.name: self.pick(elements, path)}, path)
 
     def _write(self, write: Write, bindings: Bindings, path: Bit) -> None:
