@@ -1,4 +1,4 @@
-"""The files, the table and the Go program of the lesson "Check your implementation"."""
+"""The files, the table and the Go program of the pages on checking an implementation."""
 
 import os
 import re
@@ -12,14 +12,16 @@ import pytest
 import dscheck
 from tests.support.fixtures.manual import BLOCK, ROOT
 
-LESSON = (ROOT / "docs" / "programs" / "run.md").read_text("utf-8")
+PAGES = ("programs/run.md", "programs/conformance.md", "reference/rule-files.md")
+LESSON = "".join((ROOT / "docs" / page).read_text("utf-8") for page in PAGES)
 FOLDER = ROOT / "traces" / "implementation"
 SPEC = ROOT / "specs" / "ricart_agrawala.dsc"
 
 
 def test_lesson_shows_the_shipped_declarations() -> None:
     shown = [text for language, text in BLOCK.findall(LESSON) if language == "dsc"]
-    assert shown == [(FOLDER / name).read_text("utf-8") for name in ("steps.dsc", "lock.dsc")]
+    for name in ("steps.dsc", "lock.dsc"):
+        assert (FOLDER / name).read_text("utf-8") in shown
 
 
 @pytest.mark.second_tier
