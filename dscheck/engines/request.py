@@ -3,7 +3,7 @@
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import replace
+from dataclasses import field, replace
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from dscheck.base.limits import LimitReached, SearchEnd
@@ -92,6 +92,13 @@ class Guide:
             self.helper_seconds += max(0.0, min(others, time.monotonic() - real_start))  # Each is an upper bound.
 
 
+@mutable
+class Work:
+    """What the searches of a check have done so far. All requests that derive from one another share it."""
+
+    transitions: int = 0
+
+
 class GraphRecorder(Protocol):
     """Takes the state graph of a native search that has no reductions or bounds, one worker and the plain store."""
 
@@ -119,9 +126,12 @@ class Request:
         confirmation: likewise.
         turn: likewise; None unless the search takes turns with another.
         is_abstract: whether the search is an attempt at a proof, which only the native engine makes.
+        has_guesses: whether the system rests on guesses, which are corrected from the step that refutes them.
+        is_budget: whether the limit on states is the strategy's alone, which then decides how to continue.
         is_strict: whether a warning of vacuity would make the check unknown.
         watch: a further limit, which is polled often, also during analyses. It may wait, or return a reason to stop.
         log: lists the search when it has ended; None if nobody reads that.
+        work: decides when further threads join.
     """
 
     system: System
@@ -140,9 +150,12 @@ class Request:
     confirmation: Confirmation | None = None
     turn: Turn | None = None
     is_abstract: bool = False
+    has_guesses: bool = False
+    is_budget: bool = False
     is_strict: bool = False
     watch: Watch | None = None
     log: SearchLog | None = None
+    work: Work = field(default_factory=Work)
 
     @property
     def has_plain_store(self) -> bool:
@@ -167,7 +180,8 @@ class Request:
         if states is None:
             return self
         states = max(states, self.saved_states())
-        return replace(self, limits=replace(self.limits, max_states=min(states, self.limits.max_states or states)))
+        limits = replace(self.limits, max_states=min(states, self.limits.max_states or states))
+        return replace(self, limits=limits, is_budget=self.is_budget or self.limits.max_states is None)
 
     def for_purpose(self, purpose: str) -> "Request":
         """Return the request whose searches are listed under this purpose."""

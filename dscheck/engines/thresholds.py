@@ -14,7 +14,7 @@ SMALL_IF_TIMED = 10_000  # Merging zones often saves more than 99% of the states
 SMALL_IF_RANKED = 50_000  # Ranks save about 90% of so few states, and more of more.
 SMALL_IF_SYMMETRIC = 5_000  # Liveness is costly for each state, and `MANY_PERMUTATIONS` save nearly all of them.
 SMALL_IF_RECORDED = 5_000_000  # Probabilities need the graph without reductions anyway.
-SOLO_STATES = 200_000  # One thread shows the same counterexample each time, and small searches gain little from more.
+SOLO_TRANSITIONS = 250_000  # of the whole check, on one thread. A smaller check would gain little from more.
 SMALL_SEARCH = 50_000  # If the unreduced search has no more, `--reduce all` gives up a long analysis.
 
 # --- symmetry ---------------------------------------------------------------------------------------------------------

@@ -64,6 +64,7 @@ class ModelStruct(ctypes.Structure):
         ("memory", ctypes.c_void_p),
         ("split", ctypes.c_void_p),
         ("join", ctypes.c_void_p),
+        ("answers", ctypes.c_void_p),
     )
 
 
@@ -142,11 +143,14 @@ class OptionsStruct(ctypes.Structure):
         ("store", ctypes.c_uint32),
         ("pause_from", ctypes.c_uint32),
         ("keep_edges", ctypes.c_uint32),
-        ("solo_states", ctypes.c_uint32),
+        ("solo_transitions", ctypes.c_uint32),
         ("max_states", ctypes.c_uint64),
         ("max_depth", ctypes.c_uint64),
         ("max_bytes", ctypes.c_uint64),
         ("merging", ctypes.c_uint32),
+        ("is_repeatable", ctypes.c_uint32),
+        ("is_budget", ctypes.c_uint32),
+        ("states_per_worker", ctypes.c_uint32),
     )
 
 
@@ -176,6 +180,7 @@ class ReportStruct(ctypes.Structure):
         ("positions", ctypes.c_uint64),
         ("slots", ctypes.c_uint64),
         ("probes", ctypes.c_uint64),
+        ("workers", ctypes.c_uint64),
     )
 
 
@@ -381,9 +386,12 @@ class SearchOptions:
     Attributes:
         pause_from: Pause before each level with at least this many states; 0 never pauses.
         keep_edges: Record the state graph even if no query needs it.
-        solo_states: The number of states that one worker expands before the others join.
+        solo_transitions: One worker expands the levels that begin with fewer transitions.
         max_bytes: The limit on the memory that the search itself maps.
         merging: A `ZoneMerging`.
+        is_repeatable: A small search must find the runs that one worker would.
+        is_budget: Once workers could have shared a level, one that `max_states` cuts leaves only its states.
+        states_per_worker: A level gets one worker for so many of its states; 0 for the default.
     """
 
     _: KW_ONLY
@@ -391,11 +399,14 @@ class SearchOptions:
     store: Store = Store.PLAIN
     pause_from: int = 0
     keep_edges: bool = False
-    solo_states: int = 0
+    solo_transitions: int = 0
     max_states: int | None = None
     max_depth: int | None = None
     max_bytes: int | None = None
     merging: int = 0
+    is_repeatable: bool = False
+    is_budget: bool = False
+    states_per_worker: int = 0
 
 
 def queries_struct(queries: NativeQueries) -> QueriesStruct:
@@ -431,11 +442,14 @@ def options_struct(options: SearchOptions) -> OptionsStruct:
         options.store,
         options.pause_from,
         options.keep_edges,
-        options.solo_states,
+        options.solo_transitions,
         limit(options.max_states),
         limit(options.max_depth),
         limit(options.max_bytes),
         options.merging,
+        options.is_repeatable,
+        options.is_budget,
+        options.states_per_worker,
     )
 
 

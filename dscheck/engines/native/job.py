@@ -24,7 +24,7 @@ from dscheck.engines.native.queries import native_queries
 from dscheck.engines.native.reconstruction import PartitionedFindings, ScheduleBuilder
 from dscheck.engines.native.supervisor import Checkpoints, Supervisor
 from dscheck.engines.request import Request
-from dscheck.engines.thresholds import MIN_PACED_LEVEL, SOLO_STATES
+from dscheck.engines.thresholds import MIN_PACED_LEVEL, SOLO_TRANSITIONS
 from dscheck.engines.turns import Extent, TurnOver
 from dscheck.host.memory import peak_resident_bytes, resident_bytes
 from dscheck.model.layout import State
@@ -88,6 +88,7 @@ class SearchJob:
                 owner.pop_all()
                 return running.prove()
             end = running.advance()
+            self.request.work.transitions += search.report().transitions
             results = results_of(model.system, model.queries, search, schedules, self.failures)
             if watch is not None:
                 end = watch.finish(end, results)
@@ -138,16 +139,16 @@ class SearchJob:
     def _search_options(self, workers: int, max_bytes: int) -> SearchOptions:
         request = self.request
         paced_level = MIN_PACED_LEVEL if request.pacer else 0
-        return SearchOptions(
+        options = SearchOptions(
             workers=workers,
             store=Store.FINGERPRINT if request.options.store == "fingerprint" else Store.PLAIN,
             pause_from=1 if request.options.checkpoint or request.confirmation else paced_level,
-            solo_states=SOLO_STATES if request.engine == "auto" else 0,
             max_states=request.limits.max_states,
             max_depth=request.limits.max_depth,
             max_bytes=max_bytes,
             merging=request.merging,
         )
+        return _repeatable(options, request) if request.engine == "auto" else options
 
     def schedules(self, model: NativeModel, search: NativeSearch | PartitionedFindings) -> ScheduleBuilder:
         """Return the object that reconstructs the runs of a search."""
@@ -276,6 +277,18 @@ class RunningSearch:
             turn.at_level(Extent(report.states, report.queue, report.depth))
             self._turn_due = report.states + report.states // 8 + 1
             search.pause_at(self._turn_due, "turn")
+
+
+def _repeatable(options: SearchOptions, request: Request) -> SearchOptions:
+    """Restrict the threads of a search, so that no count and no run of a small check depends on their timing."""
+    if options.max_states is not None and not request.is_budget:  # The user sees what the cut level has found.
+        return replace(options, workers=1)
+    return replace(
+        options,
+        solo_transitions=0 if request.only_proves else max(0, SOLO_TRANSITIONS - request.work.transitions),
+        is_repeatable=request.has_guesses or not request.only_proves,
+        is_budget=request.is_budget,
+    )
 
 
 def collision_assumption(states: int) -> str:

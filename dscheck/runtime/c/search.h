@@ -76,11 +76,15 @@ struct search_options {
     uint32_t store;                   /* enum store_kind */
     uint32_t pause_from;              /* pause before each level of at least this many states; 0 for never */
     uint32_t keep_edges;              /* record the graph; implied by bounds and by fair models */
-    uint32_t solo_states;             /* one worker expands this many states alone, which makes small searches repeatable */
+    uint32_t solo_transitions;        /* one worker expands the levels that begin with fewer transitions */
     uint64_t max_states;              /* UINT64_MAX: no limit; likewise below */
     uint64_t max_depth;
     uint64_t max_bytes;               /* the memory that the search itself may map */
     uint32_t merging;                 /* enum merging_kind */
+    uint32_t is_repeatable;           /* a small search must find the runs that one worker would */
+    uint32_t is_budget;               /* once workers could have shared a level, one that `max_states` cuts leaves only its
+                                       * states: no findings, edges or other counts, since those depend on timing */
+    uint32_t states_per_worker;       /* a level gets one worker for so many of its states; 0 for the default */
 };
 
 struct finding {
@@ -98,6 +102,7 @@ struct search_report {
     uint64_t bytes;                   /* currently mapped by the search */
     uint64_t positions;               /* upper bound of positions in use */
     uint64_t slots, probes;           /* the size of the index, and the number of look-ups */
+    uint64_t workers;                 /* those that have expanded a state */
 };
 
 #define NO_POSITION UINT32_MAX

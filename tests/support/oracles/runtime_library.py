@@ -67,8 +67,9 @@ class Questions(ctypes.Structure):
 
 class Options(ctypes.Structure):
     _fields_ = (
-        ("workers", U32), ("store", U32), ("pause_from", U32), ("keep_edges", U32), ("solo_states", U32),
+        ("workers", U32), ("store", U32), ("pause_from", U32), ("keep_edges", U32), ("solo_transitions", U32),
         ("max_states", U64), ("max_depth", U64), ("max_bytes", U64), ("merging", U32),
+        ("is_repeatable", U32), ("is_budget", U32), ("states_per_worker", U32),
     )  # fmt: skip
 
 
@@ -79,7 +80,7 @@ class Finding(ctypes.Structure):
 class Report(ctypes.Structure):
     _fields_ = (
         ("status", U32), ("overflow", U32), ("states", U64), ("transitions", U64), ("queue", U64), ("depth", U64),
-        ("bytes", U64), ("positions", U64), ("slots", U64), ("probes", U64),
+        ("bytes", U64), ("positions", U64), ("slots", U64), ("probes", U64), ("workers", U64),
     )  # fmt: skip
 
 

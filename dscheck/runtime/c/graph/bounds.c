@@ -127,6 +127,66 @@ int bounds_add_state(struct bounds *bounds, uint32_t position, const word *state
     return result;
 }
 
+/* Evaluate a formula in adjacent states. Returns false if it is undefined or overflowed in one. */
+static bool evaluate_all(const struct model *model, uint32_t formula, const word *states, uint32_t count, number *values,
+                         struct labels *scratch)
+{
+    if (model->answers)
+        return model->answers(formula, states, count, values, scratch);
+    for (uint32_t i = 0; i < count; i++)
+        if (model->answer(formula, states + (size_t)i * model->words, values + i, scratch) != ANSWER_TRUE)
+            return false;
+    return true;
+}
+
+/* The limit may be undefined where the condition is false, so it is evaluated for each run of states in which that is true. */
+static bool evaluate_limits(const struct model *model, const struct bound *query, const word *states, uint32_t count,
+                            number *limits, struct labels *scratch)
+{
+    number conditions[GROUP];
+    if (!evaluate_all(model, query->condition, states, count, conditions, scratch))
+        return false;
+    for (uint32_t begin = 0, end; begin < count; begin = end + 1) {
+        for (end = begin; end < count && conditions[end]; end++)
+            continue;
+        const word *first = states + (size_t)begin * model->words;
+        if (end > begin && !evaluate_all(model, query->limit, first, end - begin, limits + begin, scratch))
+            return false;
+        if (end < count)
+            limits[end] = NO_BOUND;
+    }
+    return true;
+}
+
+bool bounds_evaluate(const struct bounds *bounds, const word *states, uint32_t count, number *limits,
+                     struct labels *scratch)
+{
+    for (uint32_t k = 0; k < bounds->count; k++) {
+        if (bounds->queries[k].state != BOUND_OPEN)
+            continue;
+        number own[GROUP];
+        if (!evaluate_limits(bounds->model, bounds->queries + k, states, count, own, scratch))
+            return false;
+        for (uint32_t i = 0; i < count; i++)
+            limits[(size_t)i * bounds->count + k] = own[i];
+    }
+    return true;
+}
+
+bool bounds_add_limits(struct bounds *bounds, uint32_t begin, uint32_t end, const number *limits)
+{
+    for (uint32_t position = begin; position < end; position++, limits += bounds->count) {
+        for (uint32_t k = 0; k < bounds->count; k++) {
+            struct bound *query = bounds->queries + k;
+            if (query->state == BOUND_OPEN && !record_limit(query, position, bounds->positions, limits[k]))
+                return false;
+        }
+        if (position >= bounds->positions)
+            bounds->positions = (size_t)position + 1;
+    }
+    return true;
+}
+
 int bounds_begin(struct bounds *bounds)
 {
     for (uint32_t k = 0; k < bounds->count; k++)

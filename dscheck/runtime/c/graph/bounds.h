@@ -1,4 +1,5 @@
-/* Bounds on the weight of runs. One thread checks them on the recorded graph between two levels of the search. */
+/* Bounds on the weight of runs. One thread checks them on the recorded graph between two levels of the search. Any
+ * thread may evaluate their limits during a level. */
 #ifndef DSCHECK_BOUNDS_H
 #define DSCHECK_BOUNDS_H
 
@@ -29,6 +30,12 @@ size_t bounds_bytes(const struct bounds *);
  * whose condition or limit is undefined is abandoned. Returns 0, ANSWER_OVERFLOW (the search must end), ANSWER_FAILED (a
  * bound was abandoned by this call) or BOUNDS_NO_MEMORY. Clears `scratch->failures`. */
 int bounds_add_state(struct bounds *, uint32_t position, const word *state, struct labels *scratch);
+
+/* Evaluate the limits in up to GROUP adjacent states, without changing the bounds. `limits` receives a number per state and
+ * bound. Returns false if a formula is undefined or overflowed; `bounds_add_state` then tells where. */
+bool bounds_evaluate(const struct bounds *, const word *states, uint32_t count, number *limits, struct labels *scratch);
+/* Like `bounds_add_state`, given those numbers for the positions from `begin` up to `end`. False if out of memory. */
+bool bounds_add_limits(struct bounds *, uint32_t begin, uint32_t end, const number *limits);
 
 /* The next three return 0 or BOUNDS_NO_MEMORY. All stored states must have been added, and the graph must have a degree
  * for each position up to the last of them. */

@@ -100,11 +100,19 @@ static bool all_true(struct memo *memo, const word *keys, uint32_t count, uint32
     return items == 0;
 }
 
+/* The result for one key of the last look-up, which was of a whole formula. */
+static struct formula_result collected_result(const struct memo *memo, uint32_t key)
+{
+    const struct items items = memo_items(memo, key);
+    if (items.count == 0)
+        return (struct formula_result){false, ZERO + 1};
+    return *(const struct formula_result *)memo_record(memo, items.records[0]);
+}
+
 static struct formula_result result_of(struct memo *memo, const word *key, uint32_t k)
 {
-    if (all_true(memo, key, 1, memo->batch_size + k))
-        return (struct formula_result){false, ZERO + 1};
-    return *(const struct formula_result *)memo_record(memo, memo_items(memo, 0).records[0]);
+    memo_collect(memo, key, 1, memo->batch_size + k);
+    return collected_result(memo, 0);
 }
 
 bool invariants_hold(struct context *context, const word *states, uint32_t count)
@@ -122,6 +130,19 @@ int evaluate_formula(struct context *context, uint32_t k, const word *state, num
     }
     *value = number_of(&context->vm, result.value);
     return ANSWER_TRUE;
+}
+
+bool evaluate_in_states(struct context *context, uint32_t k, const word *states, uint32_t count, number *values)
+{
+    struct memo *memo = &context->state_formulas.memo;
+    memo_collect(memo, states, count, memo->batch_size + k);
+    for (uint32_t key = 0; key < count; key++) {
+        const struct formula_result result = collected_result(memo, key);
+        if (result.has_failed)
+            return false;
+        values[key] = number_of(&context->vm, result.value);
+    }
+    return true;
 }
 
 bool evaluate_truths(struct context *context, uint32_t first, uint32_t count, const word *state, uint8_t *truths)

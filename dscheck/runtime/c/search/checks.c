@@ -1,15 +1,22 @@
 /* Checks of invariants, goals, final states and steps during the search, and the recording of findings. */
 #include "search/internal.h"
 
-/* Record a finding whose run has this `length`, unless one that is no longer is known. */
+static bool precedes(const struct search *search, uint64_t position, uint64_t other)
+{
+    return keeps_order(search) && order_key(&search->order, position) < order_key(&search->order, other);
+}
+
+/* Record a finding whose run has this `length`, unless a shorter one is known, or an earlier one of that length. */
 static void record_if_shorter(struct search *search, uint32_t number, uint64_t position, uint64_t depth,
                               uint32_t failure, uint64_t length)
 {
     _Atomic uint32_t *best = &search->finding_lengths[number];
-    if (length >= atomic_load_explicit(best, memory_order_relaxed))
+    uint32_t known = atomic_load_explicit(best, memory_order_relaxed);
+    if (length > known || (length == known && !keeps_order(search)))
         return;
     os_lock(&search->finding_mutex);
-    if (length < atomic_load_explicit(best, memory_order_relaxed)) {
+    known = atomic_load_explicit(best, memory_order_relaxed);
+    if (length < known || (length == known && precedes(search, position, search->findings[number].position))) {
         atomic_store_explicit(best, (uint32_t)length, memory_order_relaxed);
         search->findings[number] = (struct finding){1, (uint32_t)length, position, failure, (uint32_t)depth};
     }
@@ -120,6 +127,36 @@ void check_state(struct worker *worker, uint64_t position, const word *state, ui
         check_invariants(worker, position, state, depth);
     if (atomic_load_explicit(&search->pending, memory_order_relaxed) > 0)
         check_pending(worker, position, state, depth);
+}
+
+static bool has_finding_at(const struct search *search, uint64_t depth)
+{
+    for (uint32_t number = 0; number < search->numbers.count; number++)
+        if (search->findings[number].found && search->findings[number].depth == depth)
+            return true;
+    return false;
+}
+
+/* The keys could still fall when the states were checked. Now they are final. */
+void choose_first_findings(struct search *search, uint64_t depth)
+{
+    if (!has_finding_at(search, depth))
+        return;
+    for (size_t i = 0; i < search->level.count; i++) {
+        const struct range range = search->level.ranges[i];
+        for (uint32_t position = range.begin; position < range.end && !halted(search); position++)
+            check_state(search->worker_list[0], position, states_from(search, position), depth);
+    }
+}
+
+void note_limits(struct worker *worker, const word *states, unsigned count)
+{
+    const struct search *search = worker->search;
+    const size_t before = worker->limit_count;
+    worker->limit_count += (size_t)count * search->queries.bound_count;
+    worker->lacks_limits =
+        worker->lacks_limits || !array_reserve(&worker->limits, worker->limit_count, sizeof(number)) ||
+        !bounds_evaluate(search->bounds, states, count, (number *)worker->limits.data + before, fresh_labels(worker));
 }
 
 /* Record the failures and violations among the steps from a state of the current level. */

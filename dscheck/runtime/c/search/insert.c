@@ -20,6 +20,8 @@ static void check_new_states(struct worker *worker, const struct batch *batch, u
             check_state(worker, first + i, states + (size_t)i * search->words, depth);
         for (unsigned i = 0; valid && has_pending && i < count; i++)
             check_pending(worker, first + i, states + (size_t)i * search->words, depth);
+        if (search->bounds && !batch->initial)
+            note_limits(worker, states, count);
     }
 }
 
@@ -100,6 +102,8 @@ ALWAYS_INLINE bool store_slice(struct worker *worker, struct batch *batch, size_
         i++;
     }
     check_new_states(worker, batch, fresh);
+    if (keeps_order(search) && !halted(search))
+        reserve_states(search, batch, from, count, hints);
     for (unsigned j = 0; records && j < count && hints[j] != 0; j++)
         if (!record_step(worker, batch, from + j, hints[j] - 1))
             break;

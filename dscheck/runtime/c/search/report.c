@@ -11,6 +11,11 @@ static uint64_t sum(struct search *search, size_t offset)
     return total;
 }
 
+uint64_t count_transitions(struct search *search)
+{
+    return sum(search, offsetof(struct worker, transitions));
+}
+
 static uint64_t slots_of(const struct store *store)
 {
     return atomic_load_explicit(&store->lines, memory_order_relaxed) * LINE;
@@ -24,7 +29,7 @@ void search_get_report(struct search *search, struct search_report *report)
     report->overflow = search->overflow;
     uint64_t expanded = sum(search, offsetof(struct worker, expanded)); /* read first, since both counts keep growing */
     report->states = sum(search, offsetof(struct worker, stored));
-    report->transitions = sum(search, offsetof(struct worker, transitions));
+    report->transitions = count_transitions(search);
     report->queue = report->states > expanded ? report->states - expanded : 0;
     report->depth = atomic_load_explicit(&search->depth, memory_order_relaxed);
     report->bytes = atomic_load_explicit(&search->memory.used, memory_order_relaxed) +
@@ -32,6 +37,9 @@ void search_get_report(struct search *search, struct search_report *report)
     report->positions = atomic_load_explicit(&search->states.next, memory_order_relaxed);
     report->slots = slots_of(&search->states);
     report->probes = sum(search, offsetof(struct worker, probes));
+    report->workers = 0;
+    for (unsigned i = 0; i < search->options.workers; i++)
+        report->workers += atomic_load_explicit(&search->worker_list[i]->expanded, memory_order_relaxed) > 0;
 }
 
 const struct finding *search_findings(struct search *search)
@@ -56,6 +64,7 @@ const uint64_t *search_fired(struct search *search)
 
 const uint8_t *search_branches(struct search *search)
 {
+    memset(search->branches, 0, 2 * (size_t)search->model->branches);
     for (size_t outcome = 0; outcome < 2 * (size_t)search->model->branches; outcome++)
         for (unsigned i = 0; i < search->options.workers; i++)
             search->branches[outcome] |= search->worker_list[i]->branches[outcome];

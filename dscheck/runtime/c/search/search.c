@@ -72,6 +72,7 @@ static void free_worker(struct worker *worker)
     free_batches(worker);
     spans_free(&worker->found);
     array_free(&worker->changed);
+    array_free(&worker->limits);
     os_free_aligned(worker->fired);
     free(worker->fired_discarded);
     free(worker->branches), free(worker->branches_discarded);
@@ -208,6 +209,8 @@ void search_free(struct search *search)
     for (unsigned i = 0; search->worker_list && i < search->options.workers; i++)
         free_worker(search->worker_list[i]);
     free(search->worker_list);
+    close_order(search);
+    free_level_start(search);
     store_close(&search->states);
     region_free(&search->parents);
     region_free(&search->frontier);

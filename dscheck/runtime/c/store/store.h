@@ -28,7 +28,7 @@
 #include "store/spans.h"
 
 #define LINE 8 /* entries in 64 bytes */
-#define EXTRA_ARRAYS 6
+#define EXTRA_ARRAYS 7
 
 /* A worker's piece: it owns the positions from `next` up to `end`. */
 struct cursor {

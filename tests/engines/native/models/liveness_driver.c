@@ -71,7 +71,7 @@ static struct search *begin(uint32_t store, uint32_t workers, uint32_t pauses, u
     const uint32_t queried[2] = {0, 1};
     uint8_t stops[64] = {0};
     struct queries queries = {.stops = stops, .progress_count = 2, .progress = queried};
-    struct search_options options = {workers, store, pauses, 0, 0, UINT64_MAX, UINT64_MAX, most, MERGE_EQUAL};
+    struct search_options options = {workers, store, pauses, 0, 0, UINT64_MAX, UINT64_MAX, most, MERGE_EQUAL, 1, 0, 0};
     struct search *search = search_new(&model, &queries, &options);
     if (!search)
         fail("search_new", 0);
