@@ -57,7 +57,7 @@ def check(
         search: the search order: `auto`, `bfs` or `guided`.
         seed: the seed of guided search.
         disk: a directory in which to store states when memory is full.
-        cluster: a Ray cluster to search on: `HOST:PORT`, `auto` or `local:N`.
+        cluster: a Ray cluster that runs the checks side by side: `HOST:PORT`, `auto` or `local:N`.
 
     Returns:
         The report, which prints as it does on the command line. Errors in a spec are reported, not raised.

@@ -11,6 +11,7 @@ from dscheck import pipeline
 from dscheck.base.diagnostics import UserError
 from dscheck.base.options import CheckOptions, NativeOptions, SearchMode, StoreKind
 from dscheck.base.progress import Observer
+from dscheck.cli import main_process
 from dscheck.cli.check_runner import (
     SET_OPTION,
     cross_checker,
@@ -22,7 +23,7 @@ from dscheck.cli.check_runner import (
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import print_error, write_stderr
 from dscheck.cli.grouped_help import GroupedCommand
-from dscheck.cli.search_options import forked_workers, search_options, store_options
+from dscheck.cli.search_options import search_options, store_options
 from dscheck.language.inputs import sources, split_check_names
 from dscheck.results.verdict import EXIT_INTERRUPTED, Report
 
@@ -152,13 +153,12 @@ def check(
         )
     except ValueError as error:
         raise click.UsageError(str(error)) from error
-    extra_workers = forked_workers(flags["workers"])
     confirm = cross_checker(options)
 
     def run_checks(observer: Observer) -> Report:
         # A pre-commit hook runs with --quiet, and a commit may change nothing but rule files.
         report = pipeline.check_paths(
-            files, options, observer=observer, forked_workers=extra_workers, needs_spec=not flags["quiet"]
+            files, options, observer=observer, may_fork=main_process.is_own, needs_spec=not flags["quiet"]
         )
         return confirm(require_names(report, checks, pipeline.check_names, "check"))
 

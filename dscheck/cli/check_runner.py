@@ -116,7 +116,7 @@ DISK_OPTION = click.option(
 CLUSTER_OPTION = click.option(
     "--cluster",
     metavar="ADDRESS",
-    help="Search on a Ray cluster: HOST:PORT, auto, or local:N to start N local workers.",
+    help="Run the checks on a Ray cluster: HOST:PORT, auto, or local:N to start N local workers.",
 )
 
 
@@ -151,7 +151,7 @@ LIMIT_OPTIONS = (
         "--workers",
         type=click.IntRange(min=1, max=1024),
         metavar="N",
-        help="Use N threads in the native engine.  [default: one per core]",
+        help="Use N cores, for checks side by side or for the threads of one search.  [default: all]",
     ),
 )
 _REPORT_OPTIONS = (

@@ -7,6 +7,7 @@ import sys
 from contextlib import suppress
 from typing import NoReturn
 
+from dscheck.cli import main_process
 from dscheck.host.terminal import command_line_arguments
 from dscheck.report.text import columns
 
@@ -17,6 +18,7 @@ _GC_THRESHOLD = 300_000
 def main() -> None:
     """Run the command line and exit."""
     gc.set_threshold(_GC_THRESHOLD)
+    main_process.is_own = True
     with suppress(OSError):  # stdout is not a terminal.
         columns.WIDTH = max(columns.MIN_WIDTH, min(columns.WIDTH, os.get_terminal_size(1).columns or columns.WIDTH))
     from dscheck.cli.commands import run

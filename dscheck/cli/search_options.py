@@ -5,14 +5,6 @@ import click
 from dscheck.base.options import SEARCHES, STORES
 from dscheck.cli.check_runner import CLUSTER_OPTION, DISK_OPTION, with_options
 from dscheck.engines.registry import ENGINES, UnknownEngine, engine_named
-from dscheck.host.cores import usable_cores
-
-_MAX_PROCESSES = 16  # That check files or rows in parallel.
-
-
-def forked_workers(workers: int | None) -> int:
-    """Return how many processes to fork beside this one, given the value of `--workers`."""
-    return min(usable_cores(), workers or _MAX_PROCESSES) - 1
 
 
 def _validate_engine(_context: click.Context, _option: click.Parameter, name: str) -> str:

@@ -9,6 +9,7 @@ import click
 
 from dscheck.base.options import CheckOptions, NativeOptions, SearchMode
 from dscheck.base.progress import Observer, Progress, quiet
+from dscheck.cli import main_process
 from dscheck.cli.check_runner import LIMIT_OPTIONS, limits_from, parse_overrides, with_options
 from dscheck.cli.console import style_for, write_stderr
 from dscheck.cli.grouped_help import GroupedCommand
@@ -16,7 +17,7 @@ from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import describe_output, open_output, write_output
 from dscheck.cli.output_options import SWEEP_FORMATS, format_options
 from dscheck.cli.progress import progress_display
-from dscheck.cli.search_options import forked_workers, search_options, store_options
+from dscheck.cli.search_options import search_options, store_options
 from dscheck.language.inputs import split_check_names
 from dscheck.pipeline.sweeps.running import DEFAULT_TIMEOUT, sweep_paths
 from dscheck.report.sweeps.as_text import row_as_text, sweep_as_text, sweep_summary
@@ -108,7 +109,6 @@ def sweep(
     with open_output(output, files) as target:
         with interrupts(), progress_display(silent=flags["quiet"]) as observer:
             rows = _FinishedRows(observer)
-            workers = forked_workers(flags["workers"])
             report = sweep_paths(
                 files,
                 varied,
@@ -116,7 +116,7 @@ def sweep(
                 bisected=bisected,
                 observer=rows.observe,
                 row_observer=rows.add,
-                forked_workers=workers,
+                may_fork=main_process.is_own,
             )
         if output is not None or form not in {"text", "json"}:
             _print_diagnostics(report)

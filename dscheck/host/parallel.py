@@ -1,208 +1,187 @@
-"""Runs small tasks speculatively in forked workers.
+"""Worker processes on this machine, each of which exchanges messages with its parent through two pipes.
 
-A task that a worker fails at, or cannot finish quickly, is run again by the parent. Limits, Ctrl-C and internal
-errors are therefore handled in one process, and only one large task uses memory at a time.
+`multiprocessing` takes longer to import than a small check takes to run, and its pools fail as a whole if one worker
+is killed. Here the end of a worker is one more message:
+
+    workers.fork(7, serve)
+    workers.send(7, b"task")
+    workers.receive(1.0)  # [(7, b"result")], or [(7, Ended(-9))]
 """
 
 import os
+import select
 import signal
-import time
+import threading
 import warnings
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable
 from contextlib import ExitStack, suppress
-from math import ceil
-from select import select
-from threading import Event
-from typing import IO, Any, NamedTuple, TypeVar
+from typing import NamedTuple
 
-_WORKER_CPU_SECONDS = 3.0  # CPU seconds that a worker spends on one task.
-_WAIT_SECONDS = 4.0  # Wall-clock seconds that the idle parent waits for a worker before it runs the task itself.
-_STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
-_NUMBER_BYTES = 4
-_LENGTH_BYTES = 8  # Each result in the file of a worker begins with its length.
-
-_Result = TypeVar("_Result")
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
+_LENGTH_BYTES = 8  # Each message begins with its length.
+_READ_BYTES = 1 << 16
 
 
-def run_in_parallel(
-    task_count: int,
-    work: Callable[[int], _Result],
-    speculate: Callable[[int], _Result | None],
-    worker_count: int,
-    stopped: Event,
-    announce: Callable[[_Result], None] = lambda _: None,
-) -> list[_Result]:
-    """Return the result of every task, in order.
+class Ended(NamedTuple):
+    """A worker is gone. `status` is its exit status, the negated number of a signal, or None if it is not known."""
 
-    Args:
-        task_count: The number of tasks. `work` and `speculate` take a task's index.
-        work: Runs a task in this process.
-        speculate: Runs a task in a worker, or returns None to leave it to `work`.
-        worker_count: The number of workers. None are started on systems without `fork`.
-        stopped: Set by `work`, or by this function, when the user interrupts. `work` is still called for the
-            remaining tasks.
-        announce: Receives each result once. Those of workers follow when this process has finished its own task.
-    """
-    results: dict[int, _Result] = {}
+    status: int | None
 
-    def add(finished: Iterable[tuple[int, _Result]]) -> None:
-        for number, result in finished:
-            results[number] = result
-            announce(result)
 
-    if worker_count and task_count > 1 and hasattr(os, "fork"):
-        queue = _TaskQueue(task_count)
-        try:
-            with suppress(OSError):  # Without a temporary folder or a spare process, the parent does the work.
-                for _ in range(min(worker_count, task_count - 1)):
-                    queue.start_worker(speculate)
-            for number in queue.claim():
-                add([(number, work(number))])
-                add(queue.new_results())
-                if stopped.is_set():
-                    break
-            else:
-                queue.wait()
-        except KeyboardInterrupt:
-            stopped.set()
-        finally:
-            add(queue.end())
-    for number in range(task_count):
-        if number not in results:
-            try:
-                add([(number, work(number))])
-            except KeyboardInterrupt:  # It came between the parts of `work` that handle it.
-                stopped.set()
-                results[number] = results[number] if number in results else work(number)
-    return [results[number] for number in range(task_count)]
+Event = tuple[int, bytes | Ended]
+"""The number of a worker, and its message or its end."""
+
+
+class Channel:
+    """One end of the pipes between a worker and its parent. Several threads may send, and one may receive."""
+
+    def __init__(self, reader: int, writer: int) -> None:
+        self.reader = reader
+        self._writer = writer
+        self._sending = threading.Lock()
+        self._received = bytearray()
+
+    def send(self, message: bytes) -> None:
+        """Send a message.
+
+        Raises:
+            OSError: The other process is gone.
+        """
+        rest = memoryview(len(message).to_bytes(_LENGTH_BYTES, "little") + message)
+        with self._sending:
+            while rest:
+                rest = rest[os.write(self._writer, rest) :]
+
+    def receive(self) -> list[bytes] | None:
+        """Wait for data, and return the messages that it completes, or None if the other process is gone."""
+        data = os.read(self.reader, _READ_BYTES)
+        if not data:
+            return None
+        self._received += data
+        messages = []
+        while len(self._received) >= (end := _LENGTH_BYTES + int.from_bytes(self._received[:_LENGTH_BYTES], "little")):
+            messages.append(bytes(self._received[_LENGTH_BYTES:end]))
+            del self._received[:end]
+        return messages
+
+    def close(self) -> None:
+        """Close both pipes."""
+        os.close(self.reader)
+        os.close(self._writer)
 
 
 class _Worker(NamedTuple):
-    """A forked worker: its PID, a pipe that closes when it exits, and the file with its results."""
-
-    process: int
-    exit_pipe: int
-    results: IO[bytes]
+    channel: Channel
+    kill: Callable[[], int]  # Returns the status with which the process has ended.
 
 
-class _TaskQueue:
-    """A queue of task indices that several processes share."""
+def supports_workers() -> bool:
+    """Return whether this system can fork, and wait for several pipes."""
+    return hasattr(os, "fork") and hasattr(select, "poll")
 
-    def __init__(self, task_count: int) -> None:
-        self._task_count = task_count
-        self._workers: list[_Worker] = []
-        self._read_bytes: dict[int, int] = {}  # How much of each worker's file has been read, by its PID.
-        # The pipe holds one token, the next index. A process reads it and writes back its successor.
-        self._read, self._write = os.pipe()
-        self._pass_on(0)
 
-    def _pass_on(self, number: int) -> None:
-        os.write(self._write, number.to_bytes(_NUMBER_BYTES, "little"))
+class Workers:
+    """The workers of this process, by numbers of the caller's choice. Call `close` whatever happens."""
 
-    def claim(self) -> Iterator[int]:
-        """Yield the tasks that this process claims."""
-        while True:
-            number = int.from_bytes(os.read(self._read, _NUMBER_BYTES), "little")
-            self._pass_on(min(number + 1, self._task_count))
-            if number == self._task_count:
-                return
-            yield number
+    def __init__(self) -> None:
+        self._workers: dict[int, _Worker] = {}
 
-    def start_worker(self, speculate: Callable[[int], object]) -> None:
-        """Fork a worker that claims tasks from this queue."""
-        # Until the worker ignores Ctrl-C, that would make it run on as a second parent.
-        mask = signal.pthread_sigmask(signal.SIG_BLOCK, _STOP_SIGNALS)
+    def fork(self, number: int, serve: Callable[[Channel], object]) -> None:
+        """Start a copy of this process, which must have no other threads. `serve` begins with `STOP_SIGNALS` blocked.
+
+        Raises:
+            OSError: The system allows no further process or pipe.
+        """
+        # Until the worker has its own handlers, Ctrl-C would make it run on as a second parent.
+        mask = signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)
         try:
-            self._fork(speculate)
+            self._fork(number, serve)
         finally:
             signal.pthread_sigmask(signal.SIG_SETMASK, mask)
 
-    def _fork(self, speculate: Callable[[int], object]) -> None:
-        from tempfile import TemporaryFile
-
+    def _fork(self, number: int, serve: Callable[[Channel], object]) -> None:
         with ExitStack() as on_failure, warnings.catch_warnings():
-            results = on_failure.enter_context(TemporaryFile())
-            exit_pipe, exit_pipe_writer = os.pipe()
-            on_failure.callback(os.close, exit_pipe)
-            on_failure.callback(os.close, exit_pipe_writer)
-            warnings.simplefilter("ignore", DeprecationWarning)  # The command's other threads hold no locks.
+            ends: list[int] = []
+            for _ in range(2):
+                for end in os.pipe():
+                    ends.append(end)
+                    on_failure.callback(os.close, end)
+            warnings.simplefilter("ignore", DeprecationWarning)  # A watchdog that is about to end holds no locks.
             process = os.fork()
             on_failure.pop_all()
+        down_reader, down_writer, up_reader, up_writer = ends
+        of_parent, of_worker = Channel(up_reader, down_writer), Channel(down_reader, up_writer)
         if process:
-            os.close(exit_pipe_writer)
-            self._workers.append(_Worker(process, exit_pipe, results))
+            of_worker.close()
+            self._workers[number] = _Worker(of_parent, lambda: _kill_forked(process))
             return
         try:
-            os.close(exit_pipe)
-            self._run_worker(speculate, results)
+            # While any copy of the parent's ends is open, a worker cannot notice that the parent is gone.
+            for channel in (of_parent, *(worker.channel for worker in self._workers.values())):
+                channel.close()
+            serve(of_worker)
         finally:
-            os._exit(0)  # Skip the parent's exit handlers.
+            os._exit(1)  # Skip the parent's exit handlers.
 
-    def _run_worker(self, speculate: Callable[[int], object], results: IO[bytes]) -> None:
-        # Ctrl-C reaches the whole process group, and the parent handles it.
-        signal.signal(signal.SIGINT, signal.SIG_IGN)
-        signal.signal(signal.SIGTERM, signal.SIG_DFL)
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, _STOP_SIGNALS)
-        expired = False
+    def spawn(self, number: int, module: str, function: str) -> None:
+        """Start a new interpreter, whose function finds its `Channel` on its standard input and output.
 
-        def expire(*_: object) -> None:
-            nonlocal expired
-            expired = True
-            raise KeyboardInterrupt
+        Raises:
+            OSError: It cannot be started.
+        """
+        from dscheck.host.interpreters import start_interpreter
 
-        signal.signal(signal.SIGPROF, expire)
-        import pickle
-        import resource
+        child = start_interpreter(module, function)
+        assert child.stdin is not None
+        assert child.stdout is not None
+        with child.stdin, child.stdout:
+            channel = Channel(os.dup(child.stdout.fileno()), os.dup(child.stdin.fileno()))
 
-        parent = os.getppid()
-        for number in self.claim():
-            result = None
-            expired = False
-            with suppress(Exception, KeyboardInterrupt):
-                # The kernel kills code that ignores the alarm, such as z3, even if the parent is gone.
-                cpu_limit = ceil(time.process_time() + 2 * _WORKER_CPU_SECONDS)
-                resource.setrlimit(resource.RLIMIT_CPU, (cpu_limit, resource.getrlimit(resource.RLIMIT_CPU)[1]))
-                signal.setitimer(signal.ITIMER_PROF, _WORKER_CPU_SECONDS)
-                result = speculate(number)
-            signal.setitimer(signal.ITIMER_PROF, 0)
-            if os.getppid() != parent:
-                return  # The parent has exited.
-            # A task may catch the interrupt and return a partial result.
-            if result is not None and not expired:
-                data = pickle.dumps((number, result))
-                results.write(len(data).to_bytes(_LENGTH_BYTES, "little") + data)
-                results.flush()
+        def kill() -> int:
+            child.kill()
+            return child.wait()
 
-    def wait(self) -> None:
-        """Wait for the workers, which exit soon after the last task is claimed."""
-        for worker in self._workers:
-            select([worker.exit_pipe], [], [], _WAIT_SECONDS)
+        self._workers[number] = _Worker(channel, kill)
 
-    def new_results(self) -> Iterator[tuple[int, Any]]:
-        """Yield the index and result of each task that a worker has finished since the last call."""
-        import pickle
+    def send(self, number: int, message: bytes) -> None:
+        """Send a message, unless the worker is gone, which `receive` reports."""
+        if worker := self._workers.get(number):
+            with suppress(OSError):
+                worker.channel.send(message)
 
-        for worker in self._workers:
-            while True:
-                # The worker shares the file's position, which `pread` does not move.
-                offset = self._read_bytes.get(worker.process, 0)
-                header = os.pread(worker.results.fileno(), _LENGTH_BYTES, offset)
-                length = int.from_bytes(header, "little")
-                data = os.pread(worker.results.fileno(), length, offset + _LENGTH_BYTES)
-                if len(header) < _LENGTH_BYTES or len(data) < length:  # The last result may be incomplete.
-                    break
-                self._read_bytes[worker.process] = offset + _LENGTH_BYTES + length
-                yield pickle.loads(data)  # noqa: S301  (written by our own forked worker)
+    def kill(self, number: int) -> int | None:
+        """End a worker and wait for it. Return its status, or None if it is already gone."""
+        worker = self._workers.pop(number, None)
+        if worker is None:
+            return None
+        worker.channel.close()
+        return worker.kill()
 
-    def end(self) -> list[tuple[int, Any]]:
-        """Kill the remaining workers, and return their `new_results`."""
-        for worker in self._workers:
-            os.kill(worker.process, signal.SIGKILL)
-            os.waitpid(worker.process, 0)
-            os.close(worker.exit_pipe)
-        remaining = list(self.new_results())
-        for worker in self._workers:
-            worker.results.close()
-        os.close(self._read)
-        os.close(self._write)
-        return remaining
+    def receive(self, seconds: float) -> list[Event]:
+        """Wait at most so long for data from any worker, and return what has happened."""
+        numbers = {worker.channel.reader: number for number, worker in self._workers.items()}
+        pipes = select.poll()
+        for reader in numbers:
+            pipes.register(reader, select.POLLIN)
+        events: list[Event] = []
+        for reader, _ in pipes.poll(seconds * 1000):
+            number = numbers[reader]
+            messages = self._workers[number].channel.receive()
+            if messages is None:
+                events.append((number, Ended(self.kill(number))))
+            else:
+                events += ((number, message) for message in messages)
+        return events
+
+    def close(self) -> None:
+        """End all workers."""
+        for number in list(self._workers):
+            self.kill(number)
+
+
+def _kill_forked(process: int) -> int:
+    try:
+        os.kill(process, signal.SIGKILL)
+        return os.waitstatus_to_exitcode(os.waitpid(process, 0)[1])
+    except (ProcessLookupError, ChildProcessError):  # The command was started with SIGCHLD ignored.
+        return -signal.SIGKILL

@@ -1,6 +1,7 @@
 """The checking pipeline, from source text to results.
 
-`files` reads a spec and lowers its checks, and `check` runs each of them. `show` and `tla` serve other commands.
+`files` finds the specs, `spec_file` reads one and lowers its checks, and `check` runs each of them, as a task of the
+`pool`. `show` and `tla` serve other commands.
 """
 
 from dscheck.pipeline.files import (

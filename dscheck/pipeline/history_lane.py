@@ -25,7 +25,7 @@ from dscheck.engines.thresholds import (
     HISTORY_LATE_FACTOR,
     HISTORY_SECONDS,
 )
-from dscheck.host.cores import usable_cores
+from dscheck.host.cores import allotment, usable_cores
 from dscheck.host.memory import resident_bytes
 from dscheck.results.verdict import Statistics
 from dscheck.search.exploration import Exploration, Notice, PartialResults
@@ -73,7 +73,7 @@ class HistoryLane:
 
     def watch(self) -> SearchEnd | None:
         """Start the proof when it is due, and end the search once the proof has decided the check."""
-        if self._is_waiting and self._is_due():
+        if self._is_waiting and self._is_due() and self._has_core():
             self._is_waiting = False
             self._start()
         if self._ends_search is None and self._process is not None and self._process.has_ended.is_set():
@@ -84,6 +84,23 @@ class HistoryLane:
         # Many threads use up CPU time quickly, and a busy machine uses up real time.
         seconds = min(time.process_time() - self._cpu_start, self._request.elapsed())
         return seconds >= HISTORY_DELAY and (self._is_promising or seconds >= HISTORY_DELAY * HISTORY_LATE_FACTOR)
+
+    def _has_core(self) -> bool:
+        """Return whether the proof may start without making other checks miss their timeout."""
+        if self._check.limits.timeout is None or allotment.threads != 1:
+            return True
+        allotment.has_lacked_core |= self._is_applicable
+        return False
+
+    @cached_property
+    def _is_applicable(self) -> bool:
+        from dscheck.engines.histories.applicability import problem_of
+
+        try:
+            problem_of(self._check.system)
+        except Refused:
+            return False
+        return True
 
     @cached_property
     def _is_promising(self) -> bool:

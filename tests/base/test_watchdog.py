@@ -11,7 +11,7 @@ import z3
 from dscheck import pipeline
 from dscheck.base import limits, smt
 from dscheck.base.options import CheckOptions, Limits
-from dscheck.pipeline import files
+from dscheck.pipeline import spec_file
 from dscheck.results.verdict import EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_UNKNOWN, check_exit_code
 
 SPEC = """protocol P
@@ -83,7 +83,7 @@ def test_the_memory_limit_holds_before_the_search(tmp_path):
 
 
 def test_a_process_above_its_memory_limit_reads_the_file_and_reports_unknown(tmp_path, monkeypatch):
-    read_spec = files.read_spec
+    read_spec = spec_file.read_spec
 
     def read_slowly(source):
         end = time.thread_time() + 0.1  # The watchdog looks several times meanwhile.
@@ -91,7 +91,7 @@ def test_a_process_above_its_memory_limit_reads_the_file_and_reports_unknown(tmp
             pass
         return read_spec(source)
 
-    monkeypatch.setattr(files, "read_spec", read_slowly)
+    monkeypatch.setattr(spec_file, "read_spec", read_slowly)
     assert check_texts(tmp_path, f"{SPEC}check one: expect holds\n", max_memory=1).exit_code() == EXIT_UNKNOWN
 
 
@@ -101,7 +101,7 @@ def test_a_timeout_while_parsing_is_reported(tmp_path, monkeypatch):
         while True:
             pass
 
-    monkeypatch.setattr("dscheck.pipeline.files.read_spec", read)
+    monkeypatch.setattr("dscheck.pipeline.spec_file.read_spec", read)
     report = check_texts(tmp_path, SPEC, timeout=0.05)
     assert report.files[0].diagnostics[0].message == "stopped after 0.05 seconds while the file was read"
     assert report.exit_code() == EXIT_INVALID_INPUT
@@ -111,7 +111,7 @@ def test_a_timeout_while_parsing_is_reported(tmp_path, monkeypatch):
 def test_ctrl_c_before_the_search_keeps_finished_results(tmp_path, monkeypatch, where, request):
     before = signal.signal(signal.SIGINT, signal.default_int_handler)  # in a job in the background it is ignored
     request.addfinalizer(lambda: signal.signal(signal.SIGINT, before))
-    module = files if where == "read_spec" else pipeline.lowering
+    module = spec_file if where == "read_spec" else pipeline.lowering
     step, calls = getattr(module, where), []
 
     def interrupted(*arguments):

@@ -271,7 +271,7 @@ def test_an_internal_error(stub_check, dscheck):
 @pytest.mark.second_tier
 def test_an_internal_error_leaves_the_other_results(dscheck, tmp_path, monkeypatch):
     """Covers an error in one check, in a whole file, and when no error log can be written."""
-    from dscheck.pipeline import files
+    from dscheck.pipeline import spec_file
 
     def fails(checked, plan, *rest):
         if plan.name == "bad":
@@ -286,9 +286,9 @@ def test_an_internal_error_leaves_the_other_results(dscheck, tmp_path, monkeypat
     def no_place(**_):
         raise FileNotFoundError
 
-    stub, read = files.run_check, files.read_spec
-    monkeypatch.setattr(files, "run_check", fails)
-    monkeypatch.setattr(files, "read_spec", fails_at_once)
+    stub, read = spec_file.run_check, spec_file.read_spec
+    monkeypatch.setattr(spec_file, "run_check", fails)
+    monkeypatch.setattr(spec_file, "read_spec", fails_at_once)
     monkeypatch.setattr("tempfile.mkstemp", no_place)
     spec = "protocol P\nshared var x: 0..1 = 0\ninvariant i: x == 0\n"
     checks = [f"check {name}: expect holds\n" for name in ("good", "bad", "last")]

@@ -13,7 +13,7 @@ import pytest
 
 import dscheck as package
 from dscheck.host.terminal import split_command
-from dscheck.pipeline.sweeps import running
+from dscheck.pipeline.sweeps import row_tasks
 from dscheck.report.sweeps.as_text import sweep_as_text
 from tests.support.fixtures.schemas import validate
 from tests.support.fixtures.sweep_specs import ADD, BEHIND_AN_ERROR, BUSY_HANDOVER, COIN, HANDOVER
@@ -162,14 +162,14 @@ def test_a_violated_cell_opens_its_run(dscheck, tab, tmp_path):
 
 
 def test_an_interrupt_keeps_the_finished_rows(dscheck, monkeypatch):
-    decide = running.decide_row
+    decide = row_tasks.decide_row
 
     def interrupted_at_the_second(check, heading):
         if heading.settings["LIMIT"] == "2":
             raise KeyboardInterrupt
         return decide(check, heading)
 
-    monkeypatch.setattr(running, "decide_row", interrupted_at_the_second)
+    monkeypatch.setattr(row_tasks, "decide_row", interrupted_at_the_second)
     code, out, _ = dscheck("sweep", "add.dsc", "--vary", "LIMIT=1..3", "--workers", "1", "--format", "json")
     assert code == 130
     rows = json.loads(out)["tables"][0]["rows"]
@@ -177,9 +177,9 @@ def test_an_interrupt_keeps_the_finished_rows(dscheck, monkeypatch):
 
 
 def test_an_internal_error_leaves_only_its_row_unknown(dscheck, monkeypatch):
-    decide = running.decide_row
+    decide = row_tasks.decide_row
     monkeypatch.setattr(
-        running, "decide_row", lambda check, row: decide(check, row) if 1 / (int(row.settings["LIMIT"]) - 1) else None
+        row_tasks, "decide_row", lambda check, row: decide(check, row) if 1 / (int(row.settings["LIMIT"]) - 1) else None
     )
     code, out, _ = dscheck("sweep", "add.dsc", "--vary", "LIMIT=1,2", "--workers", "1", "--format", "json")
     assert code == 4

@@ -11,7 +11,7 @@ import pytest
 import dscheck as package
 from dscheck.language.analysis import read_spec
 from dscheck.language.inputs import sources
-from dscheck.pipeline.sweeps import running
+from dscheck.pipeline.sweeps import row_tasks, running
 from dscheck.pipeline.sweeps.bisection import find_boundaries, plan_bisection
 from dscheck.pipeline.sweeps.rows import Origin
 from dscheck.results.sweep import SweepCell, SweepRow
@@ -128,27 +128,27 @@ def test_a_refused_row_stops_the_search_with_the_interval_so_far():
 
 @pytest.mark.parametrize(("size", "expected"), [("3", [("enough", "1", "5")]), ("5", [])])
 def test_an_unknown_row_is_on_neither_side(monkeypatch, size, expected):
-    decide = running.decide_row
+    decide = row_tasks.decide_row
 
     def unknown_at_one_size(check, heading):
         is_unknown = heading.settings["SIZE"] == size
         return running.unsearched_row(check, heading, "a limit") if is_unknown else decide(check, heading)
 
-    monkeypatch.setattr(running, "decide_row", unknown_at_one_size)
+    monkeypatch.setattr(row_tasks, "decide_row", unknown_at_one_size)
     report = package.sweep("fill.dsc::c", bisect={"SIZE": (1, 5)}, workers=1)
     assert (report.exit_code(), pairs(report.tables[0])) == (3, expected)
     assert ("stopped" if expected else "no result at 5") in str(report)
 
 
 def test_an_interrupt_keeps_the_interval_so_far(monkeypatch):
-    decide = running.decide_row
+    decide = row_tasks.decide_row
 
     def interrupted_at_three(check, heading):
         if heading.settings["SIZE"] == "3":
             raise KeyboardInterrupt
         return decide(check, heading)
 
-    monkeypatch.setattr(running, "decide_row", interrupted_at_three)
+    monkeypatch.setattr(row_tasks, "decide_row", interrupted_at_three)
     report = package.sweep("fill.dsc::c", bisect={"SIZE": (1, 9)}, workers=1)
     assert (report.exit_code(), pairs(report.tables[0])) == (130, [("enough", "1", "5")])
 
@@ -176,7 +176,7 @@ def test_an_interrupt_keeps_the_interval_so_far(monkeypatch):
     ],
 )
 def test_a_bad_range_is_reported_before_any_search(dscheck, monkeypatch, arguments, word):
-    monkeypatch.setattr(running, "run_in_parallel", None)
+    monkeypatch.setattr(running, "Pool", None)
     code, out, err = dscheck("sweep", *arguments.split())
     assert code == 2
     assert word in " ".join((out + err).split())

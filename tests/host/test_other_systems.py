@@ -5,14 +5,12 @@ import errno
 import sys
 import tempfile
 from pathlib import Path
-from threading import Event
 from types import SimpleNamespace
 
 import pytest
 
 from dscheck.host import files, macos, memory, terminal
 from dscheck.host.interpreter import deep_recursion
-from dscheck.host.parallel import run_in_parallel
 from dscheck.runtime.loading import load_last_used
 
 
@@ -55,7 +53,6 @@ def test_a_read_only_system_is_not_an_error(monkeypatch, tmp_path):
     (tmp_path / "file").touch()
     monkeypatch.setenv("DSCHECK_CACHE", str(tmp_path / "file"))
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path / "missing"))
-    assert run_in_parallel(3, str, str, 2, Event()) == ["0", "1", "2"]
     assert load_last_used() is None
 
 

@@ -21,6 +21,7 @@ from dscheck.engines.histories.applicability import Problem
 from dscheck.engines.histories.proof import Proved, Refuted, prove
 from dscheck.engines.registry import coverage_of_walks
 from dscheck.engines.thresholds import HISTORY_WALK_DEPTH, SCOUT_BYTES
+from dscheck.host.cores import allotment
 from dscheck.host.interpreter import deep_recursion
 from dscheck.host.interpreters import lower_priority, start_interpreter
 from dscheck.host.memory import resident_bytes
@@ -99,6 +100,7 @@ class ProofProcess:
         except (OSError, EOFError, pickle.UnpicklingError, RecursionError):
             self.obstacle = "its process could not be started, or was ended"
         finally:
+            allotment.helper_bytes = 0
             self._core.release()
             self.has_ended.set()
 
@@ -113,7 +115,10 @@ class ProofProcess:
         child.stdin.write(job)
         child.stdin.flush()
         while True:
-            match pickle.load(child.stdout):  # noqa: S301 - written by our own child
+            message = pickle.load(child.stdout)  # noqa: S301 - written by our own child
+            if isinstance(message, _Usage):
+                allotment.helper_bytes = message.resident_bytes
+            match message:
                 case str(obstacle):
                     return obstacle
                 case _Usage(seconds, _) if seconds > budget.seconds:

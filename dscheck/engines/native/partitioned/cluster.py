@@ -8,7 +8,7 @@ import socket
 import threading
 import time
 import zlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from pathlib import Path
 from tempfile import NamedTemporaryFile
@@ -35,9 +35,38 @@ _STOP_TIMEOUT = 5.0  # seconds to wait for a worker to stop
 _idle: list[Any] = []  # actors that no search uses
 
 
-def _runtime_version() -> str:
+def runtime_version() -> str:
     """Identify the runtime. Workers agree on the owner of a state only if their runtimes are equal."""
     return f"{version()} ({zlib.crc32(repr(runtime_recipe()).encode()):08x})"
+
+
+def require_same_version(editions: Iterable[str]) -> None:
+    """Raise `PlaceError` unless each of these is the `runtime_version` of this process."""
+    if others := set(editions) - {runtime_version()}:
+        raise PlaceError(
+            f"a worker has dscheck {min(others)}, not {runtime_version()}", "install the same version on all machines"
+        )
+
+
+def cpus_by_node() -> dict[str, int]:
+    """Return the CPUs of each living machine that offers any, by its node ID.
+
+    Raises:
+        PlaceError: there is none, or the cluster does not respond.
+    """
+    try:
+        offered = {node["NodeID"]: node["Resources"].get("CPU") for node in ray.nodes() if node["Alive"]}
+    except RayError as problem:
+        raise PlaceError(f"the cluster does not respond: {problem}", "check it with `ray status`") from problem
+    if not any(offered.values()):
+        raise PlaceError("no machine of the cluster offers a CPU", "`ray start --address=…` adds one")
+    return {node: max(1, int(cpus)) for node, cpus in offered.items() if cpus}
+
+
+def actor_on(node: str, kind: type, threads: int = 1) -> Any:
+    """Start an actor on one machine. If that has died, its calls fail."""
+    strategy = NodeAffinitySchedulingStrategy(node, soft=False)  # Soft affinity lets Ray choose any machine.
+    return ray.remote(num_cpus=0, max_concurrency=threads, scheduling_strategy=strategy)(kind).remote()
 
 
 class Worker:
@@ -49,7 +78,7 @@ class Worker:
 
     def location(self) -> tuple[str, str]:
         """Return the Ray node ID and the runtime version."""
-        return ray.get_runtime_context().get_node_id(), _runtime_version()
+        return ray.get_runtime_context().get_node_id(), runtime_version()
 
     def host_without(self, file: Path) -> str | None:
         """Return the name of this machine if it does not see a file."""
@@ -113,12 +142,7 @@ class RayPool:
 
     def open(self, settings: PartitionSettings, partitions: int | None) -> None:
         """See `WorkerPool`. Lost workers are replaced on the machines that have the fewest."""
-        try:
-            nodes = [node["NodeID"] for node in ray.nodes() if node["Alive"] and node["Resources"].get("CPU")]
-        except RayError as problem:
-            raise PlaceError(f"the cluster does not respond: {problem}", "check it with `ray status`") from problem
-        if not nodes:
-            raise PlaceError("no machine of the cluster offers a CPU", "`ray start --address=…` adds one")
+        nodes = list(cpus_by_node())
         count = partitions or self._default_count or len(nodes)
         while _idle and len(self.actors) < count:
             self.actors.append(_idle.pop())
@@ -131,15 +155,9 @@ class RayPool:
                 self.actors.append(actor)
         while len(self.actors) < count:
             places.append(min(nodes, key=places.count))
-            # Soft affinity lets Ray choose any machine. If this one has died, the loss restarts the search.
-            strategy = NodeAffinitySchedulingStrategy(places[-1], soft=False)
-            self.actors.append(ray.remote(num_cpus=0, max_concurrency=2, scheduling_strategy=strategy)(Worker).remote())
+            self.actors.append(actor_on(places[-1], Worker, threads=2))
         locations = self._results([actor.location.remote() for actor in self.actors])
-        if others := {edition for _, edition in locations} - {_runtime_version()}:
-            raise PlaceError(
-                f"a worker has dscheck {min(others)}, not {_runtime_version()}",
-                "install the same version on all machines",
-            )
+        require_same_version(edition for _, edition in locations)
         self.machines = len(set(locations))
         if settings.journals is not None:
             self._require_shared(settings.journals)

@@ -10,6 +10,7 @@ from contextlib import contextmanager
 
 from dscheck.engines.errors import PlaceError
 from dscheck.host.cores import usable_cores
+from dscheck.host.installers import installation_advice
 
 # On a machine with TPUs, Ray asks the cloud's metadata service about them unless their number is given as zero.
 NO_ACCELERATORS = {"num_gpus": 0, "resources": {"TPU": 0}}
@@ -25,7 +26,7 @@ def connect(address: str) -> bool:
         address: `HOST:PORT`, `auto`, or `local:N` to start a cluster on this machine.
 
     Raises:
-        PlaceError: Ray cannot start or connect.
+        PlaceError: Ray is missing, or cannot start or connect.
     """
     # For `auto`, Ray takes the address from this variable, and for `local` it would start a head with its defaults.
     is_redirected = address == "auto" and os.environ.get("RAY_ADDRESS") == "local"
@@ -47,6 +48,8 @@ def connect(address: str) -> bool:
                 socket.create_connection((host.strip("[]"), int(port)), _CONNECT_TIMEOUT).close()
             ray.init(address, log_to_driver=False, logging_level=logging.ERROR)
     except Exception as error:  # Ray reports several start-up failures as a bare Exception or an AssertionError
+        if isinstance(error, ModuleNotFoundError) and error.name == "ray":
+            raise PlaceError("a cluster needs Ray, which is not installed", installation_advice("ray")) from None
         reason = getattr(error, "strerror", None) or str(error).strip() or type(error).__name__
         remedy = _LOCAL_HELP if host == "local" else _REMOTE_HELP
         raise PlaceError(f"cannot use the Ray cluster `{address}`: {reason}", remedy) from error

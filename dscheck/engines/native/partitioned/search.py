@@ -2,11 +2,10 @@
 
 import os
 from dataclasses import replace
-from importlib.util import find_spec
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.wording import counted
-from dscheck.engines.errors import CheckpointError, PlaceError
+from dscheck.engines.errors import CheckpointError
 from dscheck.engines.native.ffi import NO_LIMIT, Status
 from dscheck.engines.native.findings import results_of
 from dscheck.engines.native.job import SearchJob
@@ -17,8 +16,7 @@ from dscheck.engines.native.partitioned.ray_startup import connect
 from dscheck.engines.native.partitioned.worker_pool import LocalPool, WorkerPool
 from dscheck.engines.native.queries import native_queries
 from dscheck.engines.native.supervisor import Checkpoints, Supervisor
-from dscheck.host.cores import usable_cores
-from dscheck.host.installers import installation_advice
+from dscheck.host.cores import allotment, usable_cores
 from dscheck.host.memory import resident_bytes, resident_bytes_without_files
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
@@ -98,9 +96,7 @@ def worker_pool_of(job: SearchJob, supervisor: Supervisor) -> WorkerPool:
     options = job.request.options
     if options.cluster is None:
         room = max(0, supervisor.max_memory - resident_bytes())
-        return LocalPool(job.runtime, options.workers or usable_cores(), room)
-    if find_spec("ray") is None:
-        raise PlaceError("a cluster needs Ray, which is not installed", installation_advice("ray"))
+        return LocalPool(job.runtime, allotment.capped(options.workers or usable_cores()), room)
     is_new = connect(options.cluster)  # sets the environment before Ray is imported
     from dscheck.engines.native.partitioned.cluster import RayPool
 

@@ -10,6 +10,7 @@ import sys
 import threading
 import time
 from contextlib import chdir
+from functools import partial
 from itertools import count, product
 from pathlib import Path
 
@@ -17,6 +18,7 @@ import pytest
 
 from tests.engines.native.partitioned.test_cluster import QUIET
 from tests.support.fixtures.native import COUNTERS, SIZES, assert_matches_plain_store, generated, peer, system_of
+from tests.support.fixtures.pool import turns, without_measurements
 
 if [name for _, name in socket.if_nameindex()] != ["lo"] or not QUIET.items() <= os.environ.items():
     pytest.skip("Ray is only started as test_cluster.py does it", allow_module_level=True)
@@ -24,13 +26,16 @@ if [name for _, name in socket.if_nameindex()] != ["lo"] or not QUIET.items() <=
 import ray
 from ray.cluster_utils import Cluster
 
+import dscheck
 from dscheck.base.options import Limits, NativeOptions
 from dscheck.engines.errors import PlaceError
 from dscheck.engines.native.partitioned import cluster
 from dscheck.engines.native.partitioned.cluster import RayPool
+from dscheck.engines.native.partitioned.machines import RayMachines
 from dscheck.engines.native.partitioned.ray_startup import NO_ACCELERATORS, connect, without_metadata_probe
 from dscheck.engines.strategy import explore_system
 from dscheck.host.memory import resident_bytes
+from dscheck.report.serialization.reports import report_as_json
 
 SYSTEM = system_of(COUNTERS)
 LARGER = COUNTERS.replace("0..19", "0..39").replace("x < 19", "x < 39") + "check all: expect deadlock\n"
@@ -69,6 +74,66 @@ def test_a_worker_is_killed_at_a_random_moment(seed, monkeypatch, tmp_path, capf
         f"explored by {2 + seed % 2} workers on 1 machine of the cluster",
         f"a worker was lost; the search {then}",
     )
+
+
+SPECS = Path(__file__).parents[4] / "specs"
+
+
+def assert_same_report_on_cluster(run):
+    here, there = (without_measurements(report_as_json(run(cluster=address))) for address in (None, "local:2"))
+    assert here == there
+
+
+def kill_once(monkeypatch, kill):
+    """Call `kill` on the actor of the first machine when a worker first answers."""
+    receive, killed = RayMachines.receive, []
+
+    def killing(machines, seconds):
+        events = receive(machines, seconds)
+        if events and not killed:
+            killed.append(kill(machines._machines[0].actor))
+        return events
+
+    monkeypatch.setattr(RayMachines, "receive", killing)
+    return killed
+
+
+def kill_workers(actor):
+    def kill(_):
+        for child in Path(f"/proc/self/task/{os.getpid()}/children").read_text().split():
+            os.kill(int(child), signal.SIGKILL)
+
+    ray.get(actor.__ray_call__.remote(kill))
+
+
+@pytest.mark.parametrize("kill", [kill_workers, pytest.param(ray.kill, marks=pytest.mark.slow)])
+def test_a_folder_gives_the_same_report_although_a_worker_is_killed(kill, monkeypatch, tmp_path):
+    (tmp_path / "turns.dsc").write_text(turns(5, 1, 2))
+    (tmp_path / "wrong.dsc").write_text("protocol Wrong\nprocess P[2]:\n    var a: bool = 3\n")
+    killed = kill_once(monkeypatch, kill)
+    assert_same_report_on_cluster(partial(dscheck.check, [tmp_path, SPECS / "lost_update.dsc"]))
+    assert killed
+
+
+def test_a_sweep_gives_the_same_report_although_its_machine_is_lost(monkeypatch):
+    killed = kill_once(monkeypatch, ray.kill)
+    assert_same_report_on_cluster(partial(dscheck.sweep, SPECS / "centralized_lock.dsc", check="two"))
+    assert killed
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["heartbeat", "cristian", "lamport_mutex", "two_phase_commit"])
+def test_reductions_blocks_and_proofs_work_on_the_cluster(name):
+    assert_same_report_on_cluster(partial(dscheck.check, SPECS / f"{name}.dsc"))
+
+
+@pytest.mark.slow
+def test_only_a_check_that_fills_a_machine_is_partitioned(tmp_path):
+    (tmp_path / "turns.dsc").write_text(turns(12, 1))
+    options = ["--cluster", "local:2", "--max-memory", "250M", "--reduce", "none", "--search", "bfs"]
+    large, small = json.loads(command("check", tmp_path, *options).communicate(timeout=600)[0])["files"][0]["checks"]
+    assert (large["outcome"], small["outcome"]) == ("unknown", "holds")
+    assert ["of the cluster" in " ".join(check["notes"]) for check in (large, small)] == [True, False]
 
 
 def test_the_process_that_probes_cloud_metadata_is_not_started():

@@ -4,6 +4,7 @@ import _thread
 import random
 import resource
 import signal
+import sys
 import time
 from contextlib import suppress
 from dataclasses import replace
@@ -19,7 +20,6 @@ from dscheck.cli.commands import run
 from dscheck.cli.progress import progress_line
 from dscheck.engines.errors import CheckpointError, PlaceError
 from dscheck.engines.native import supervisor
-from dscheck.engines.native.partitioned import search as partitioned_search
 from dscheck.engines.native.partitioned.partition import Partition
 from dscheck.engines.native.partitioned.worker_pool import LocalPool, WorkerLost
 from dscheck.engines.reductions import dead_messages, partial_order
@@ -303,7 +303,7 @@ def test_workers_that_are_always_lost_are_an_error():
     ],
 )
 def test_unusable_disks_and_clusters_are_reported(words, message, capsys, monkeypatch):
-    monkeypatch.setattr(partitioned_search, "find_spec", lambda _: None)
+    monkeypatch.setitem(sys.modules, "ray", None)
     assert run(["check", str(PEERS / "central.dsc"), "--set", "N=4", *words]) == 2
     assert message in " ".join(capsys.readouterr().err.split())
 

@@ -1,0 +1,150 @@
+"""The process that runs tasks, and its messages.
+
+The main thread runs one task after another. A second one listens to the parent, and ends the process as soon as the
+parent is gone, even if the task is inside z3. A third sends the results and the memory in use.
+"""
+
+import os
+import pickle
+import signal
+import threading
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from queue import Empty, SimpleQueue
+from types import FrameType
+from typing import Any, NamedTuple
+
+from dscheck.base.interruption import is_interrupted, set_interrupted
+from dscheck.base.limits import is_in_fragile_call
+from dscheck.base.progress import Progress, quiet
+from dscheck.host.cores import allotment
+from dscheck.host.memory import resident_bytes_without_files
+from dscheck.host.parallel import STOP_SIGNALS, Channel
+from dscheck.pipeline.pool.tasks import Work
+
+_REPORT_SECONDS = 0.05
+_GC_THRESHOLD = 300_000  # As in the command.
+
+
+class Start(NamedTuple):
+    """Tells a worker to run a task. `context` is None if that of its previous task applies."""
+
+    context: object
+    work: Work[Any]
+    is_observed: bool
+
+
+class Threads(NamedTuple):
+    """Tells a worker how many threads it may use from now on."""
+
+    number: int
+
+
+class Stop(NamedTuple):
+    """Tells a worker that the user has pressed Ctrl-C."""
+
+
+class Memory(NamedTuple):
+    """Tells the parent how much memory a worker uses."""
+
+    used_bytes: int
+
+
+class Done(NamedTuple):
+    """Tells the parent the result of a task. It is None if the task has raised an exception."""
+
+    result: Any
+    seconds: float
+    has_lacked_core: bool
+
+
+def serve_on_standard_streams() -> None:
+    """Serve in a new interpreter."""
+    import gc
+
+    gc.set_threshold(_GC_THRESHOLD)
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
+    channel = Channel(0, os.dup(1))
+    os.dup2(2, 1)
+    serve(channel, None)
+
+
+def serve(channel: Channel, context: object) -> None:
+    """Run the tasks that arrive, beginning in this context. The process ends with its parent."""
+    _Worker(channel).run(context)
+
+
+class _Worker:
+    def __init__(self, channel: Channel) -> None:
+        self._channel = channel
+        self._tasks: SimpleQueue[Start] = SimpleQueue()
+        # Progress is sent by a thread that no limit interrupts, since half a message would garble the rest.
+        self._outbox: SimpleQueue[bytes] = SimpleQueue()
+        self._is_working = False
+
+    def run(self, context: object) -> None:
+        for loop in (self._listen, self._report):
+            threading.Thread(target=_until_parent_is_gone, args=(loop,), daemon=True).start()
+        for number in STOP_SIGNALS:
+            signal.signal(number, self._interrupt)
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)
+        while True:
+            start = self._tasks.get()
+            context = context if start.context is None else start.context
+            self._outbox.put(self._result_of(start, context))
+
+    def _result_of(self, start: Start, context: object) -> bytes:
+        start_time = time.monotonic()
+        allotment.has_lacked_core = False
+        result = None
+        with suppress(Exception, KeyboardInterrupt):  # The parent repeats the task, and so meets the same exception.
+            try:
+                self._is_working = True
+                result = start.work(context, self._observe if start.is_observed else quiet, is_interrupted())
+            finally:
+                self._is_working = False
+        done = Done(result, time.monotonic() - start_time, allotment.has_lacked_core)
+        try:
+            return pickle.dumps(done)
+        except RecursionError:
+            return pickle.dumps(done._replace(result=None))
+
+    def _observe(self, progress: Progress) -> None:
+        self._outbox.put(pickle.dumps(progress))
+
+    def _interrupt(self, _number: int, frame: FrameType | None) -> None:
+        """Stop the task once. Ctrl-C arrives twice: from the terminal, and from the parent."""
+        if not is_interrupted():
+            set_interrupted(True)
+            if self._is_working and not is_in_fragile_call(frame):
+                raise KeyboardInterrupt
+
+    def _listen(self) -> None:
+        main_thread = threading.main_thread().ident
+        assert main_thread is not None
+        while (messages := self._channel.receive()) is not None:
+            for message in messages:
+                match pickle.loads(message):  # noqa: S301 - written by our own parent
+                    case Start() as start:
+                        self._tasks.put(start)
+                    case Threads(number):
+                        allotment.threads = number
+                    case Stop() if not is_interrupted():
+                        signal.pthread_kill(main_thread, signal.SIGINT)  # Only a signal ends a query of z3.
+
+    def _report(self) -> None:
+        due = time.monotonic() + _REPORT_SECONDS
+        while True:
+            with suppress(Empty):
+                self._channel.send(self._outbox.get(timeout=max(0.0, due - time.monotonic())))
+            if time.monotonic() >= due:
+                due = time.monotonic() + _REPORT_SECONDS
+                self._channel.send(pickle.dumps(Memory(resident_bytes_without_files() + allotment.helper_bytes)))
+
+
+def _until_parent_is_gone(loop: Callable[[], None]) -> None:
+    try:
+        loop()
+    finally:
+        os._exit(1)  # The main thread might not notice an exception.
