@@ -132,7 +132,7 @@ def test_an_unknown_row_is_on_neither_side(monkeypatch, size, expected):
 
     def unknown_at_one_size(check, heading):
         is_unknown = heading.settings["SIZE"] == size
-        return running.unsearched_row(check, heading, "a limit") if is_unknown else decide(check, heading)
+        return row_tasks.unsearched_row(check, heading, "a limit") if is_unknown else decide(check, heading)
 
     monkeypatch.setattr(row_tasks, "decide_row", unknown_at_one_size)
     report = package.sweep("fill.dsc::c", bisect={"SIZE": (1, 5)}, workers=1)
