@@ -324,7 +324,7 @@ class _History:
             self._source.doubt(
                 0, f"has both a keyword and a string {shortened(twice)}, which are read as equal", Cause.AMBIGUOUS
             )
-        header = header_of(events, "total", self._options)
+        header = header_of(events, self._options.order or "total")
         if (unit := self._options.times.unit) is not None and not self._times.resolutions:  # all times are integers
             header = replace(header, unit=unit)
         trace = Trace(self._file, name, why, header, timing.events, notes, time_bases=timing.bases)

@@ -46,10 +46,10 @@ from dscheck.traces.formats.header_fields import (
     REQUIREMENTS,
     expected,
     has_mark,
-    header_duration,
     header_with_field,
     zero_bounds,
 )
+from dscheck.traces.formats.header_settings import header_duration
 from dscheck.traces.formats.json_text import (
     RECORD_DECODER,
     object_or_none,

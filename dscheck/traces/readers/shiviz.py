@@ -140,7 +140,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             ordered, order_facts = reader.in_order(timing.events, options.order)
             declared = mapping.header(reader.header or TraceHeader()).nodes
             named, assumed = with_names(ordered, declared, source.name, among_others=options.run.among_others)
-            header = reader.header or replace(header_of(named, "per-node", options), unit=timing.unit)
+            header = reader.header or replace(header_of(named, options.order or "per-node"), unit=timing.unit)
             header = mapping.header(header, order=options.order)
             header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(named)))))
             assumed = (*assumed, *omitted_node_notes(declared, header.nodes))

@@ -21,6 +21,7 @@ from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.timestamps import TimeDefaults
 from dscheck.traces.rules.bounds import Column
 from dscheck.traces.rules.dates import DateReader, Dates
+from dscheck.traces.rules.field_paths import at_path, paths_in
 from dscheck.traces.rules.levels import (
     KEYS_OF_LOGGERS,
     UNIX_TIME,
@@ -32,17 +33,7 @@ from dscheck.traces.rules.needs import ENTRY, INTERNAL_FIELDS, OF_LINE, OTHER_LI
 from dscheck.traces.rules.node_aliases import NODE, Aliases, UnclearValue, aliases_of, unclear_values
 from dscheck.traces.rules.node_numbers import numbers_of
 from dscheck.traces.rules.shared_outputs import OWN_NODE
-from dscheck.traces.rules.values import (
-    DOTTED_ID,
-    Ranks,
-    Values,
-    as_text,
-    at_path,
-    containing,
-    dotted_ids,
-    paths_in,
-    used_codes,
-)
+from dscheck.traces.rules.values import DOTTED_ID, Ranks, Values, as_text, containing, dotted_ids, used_codes
 
 _RECORDS = ("other", "arguments", "variables")  # the attributes of an event that hold fields, by precedence
 

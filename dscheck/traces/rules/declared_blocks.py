@@ -19,10 +19,10 @@ from dscheck.traces.reading.detection.log_fields import message_text
 from dscheck.traces.reading.detection.node_keys import NODE_KEYS
 from dscheck.traces.reading.entries import layout_of_keys
 from dscheck.traces.reading.entry_blocks import EntryBlock
+from dscheck.traces.rules.field_paths import at_path, paths_in
 from dscheck.traces.rules.matching import Matches
 from dscheck.traces.rules.message_keys import keys_in, pair_pattern
 from dscheck.traces.rules.reports import action_of
-from dscheck.traces.rules.values import at_path, paths_in
 
 _Value = TypeVar("_Value")
 # A key with more values in one block names requests or customers, not nodes, as in `client=10.0.3.7:51234`.

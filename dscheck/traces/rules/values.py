@@ -3,7 +3,7 @@
 import json
 import re
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection
 from decimal import Decimal
 from typing import Any
 
@@ -140,20 +140,3 @@ def _duration(text: str) -> float:
     if text != "0" and (not text or _DURATION.sub("", text)):
         return np.nan
     return float(round(sum(Decimal(number) * UNIT_SPELLINGS[unit] for number, unit in _DURATION.findall(text))))
-
-
-def at_path(value: Any, path: str) -> Any:
-    """Return the member `a.b` of an object, which may be nested or have that very key."""
-    if not isinstance(value, Mapping):
-        return None
-    head, dot, rest = path.partition(".")
-    return at_path(value.get(head), rest) if dot and path not in value else value.get(path)
-
-
-def paths_in(fields: Mapping[str, Any]) -> Iterator[str]:
-    """Yield the keys of an object that have a value, and those of nested objects as `a.b`."""
-    for key, value in fields.items():
-        if value is not None:
-            yield str(key)
-        if isinstance(value, Mapping):
-            yield from (f"{key}.{path}" for path in paths_in(value))

@@ -17,9 +17,9 @@ from dscheck.traces.formats.service_logs.log_envelopes import STREAM
 from dscheck.traces.reading.entries import EntryReader
 from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, fast_path
 from dscheck.traces.rules import extraction
+from dscheck.traces.rules.field_paths import at_path
 from dscheck.traces.rules.needs import Needs
 from dscheck.traces.rules.reading import RuleReader
-from dscheck.traces.rules.values import at_path
 from tests.traces.reading.test_writers_of_exports import attributes
 
 START = datetime(2025, 5, 6, 23, 59, 58, tzinfo=UTC)

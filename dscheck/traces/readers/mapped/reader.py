@@ -242,7 +242,7 @@ class MappedReader:
 
     def _completed_header(self, declared: TraceHeader, events: Sequence[Event], timing: Timing) -> TraceHeader:
         """Return the header with the nodes of all events, after those that the mapping declares."""
-        inferred = replace(header_of(events, declared.order, self._context.options), unit=timing.unit)
+        inferred = replace(header_of(events, self._context.options.order or declared.order), unit=timing.unit)
         header = self._header(inferred)
         header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *inferred.nodes))))
         if self.mapping.sort or self._converter.is_sorted:

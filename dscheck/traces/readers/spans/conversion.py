@@ -319,7 +319,7 @@ def trace_of_spans(
     _alternate_tied_steps(moment for _, moment, _ in ordered)
     for _, moment, place in ordered:
         events.append(builder.event(moment, place))
-    header = replace(header_of(events.events(), "per-node", options), unit=unit)
+    header = replace(header_of(events.events(), options.order or "per-node"), unit=unit)
     notes: tuple[str, ...] = states.notes()
     if maps_attributes(mapping):
         notes = (*notes, *mapping_notes(mapping, {"name", *(key for span in spans for key in span.attributes)}))

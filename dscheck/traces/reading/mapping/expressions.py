@@ -21,7 +21,7 @@ from dscheck.traces.events.event import REPORTED_LEADER, Place
 from dscheck.traces.events.recorded_values import Map
 from dscheck.traces.formats.clock_parsing import clock_in_text
 from dscheck.traces.formats.fields import typed
-from dscheck.traces.formats.header_fields import constant
+from dscheck.traces.formats.header_settings import constant
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.service_logs.log_lines import FILE, LogRecord, nested_object
 from dscheck.traces.formats.tagged_values import encode

@@ -24,7 +24,8 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import ENTRY, REPORTED_LEADER, OrderKind, Place, TraceHeader
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.formats.fields import FIELDS, KINDS, typed
-from dscheck.traces.formats.header_fields import REPLICATED_LOG, check_setting, constant, header_with, header_with_field
+from dscheck.traces.formats.header_fields import REPLICATED_LOG, header_with_field
+from dscheck.traces.formats.header_settings import check_setting, constant, header_with
 from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.traces.formats.tagged_values import decoded_if_valid
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults

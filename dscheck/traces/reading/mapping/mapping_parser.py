@@ -9,13 +9,7 @@ from dscheck.base.wording import hint
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import ENTRY, INDEX, Place
 from dscheck.traces.formats.fields import FIELDS, KINDS
-from dscheck.traces.formats.header_fields import (
-    HEADER_NAMES,
-    constant,
-    is_header_field,
-    may_be_a_path,
-    setting,
-)
+from dscheck.traces.formats.header_settings import HEADER_NAMES, constant, is_header_field, may_be_a_path, setting
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.timestamps import (
     NO_DEFAULTS,

@@ -9,7 +9,7 @@ from typing import Any
 from dscheck.base.record import record
 from dscheck.traces.errors import shortened
 from dscheck.traces.formats.fields import typed
-from dscheck.traces.formats.header_fields import constant
+from dscheck.traces.formats.header_settings import constant
 from dscheck.traces.formats.tagged_values import decoded_if_valid
 from dscheck.traces.formats.timestamps import Seconds
 from dscheck.traces.reading.detection.log_fields import RECURRING, typed_once
