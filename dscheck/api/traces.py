@@ -13,25 +13,25 @@ from dscheck.base.options import names_in, setting_texts
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.compatibility import with_derived_attributes
-from dscheck.traces.durations import Duration
+from dscheck.traces.events.durations import Duration
 from dscheck.traces.events.event import OrderKind, Trace
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.sources import keeping_pipes
-from dscheck.traces.formats.timestamps import TimeDefaults, TimeUnit
-from dscheck.traces.input_files import (
+from dscheck.traces.logs.go_tests.cache import GoCache
+from dscheck.traces.logs.meaning.mapping.named_mappings import mapping_names
+from dscheck.traces.logs.readers import read_traces as read_files
+from dscheck.traces.logs.runs.grouping import Runs, raised, with_repeat_doubts
+from dscheck.traces.logs.syntax.files.input_files import (
     absolute_name,
     group_rotations,
     skipped_files_notes,
     trace_files,
     working_directory,
 )
+from dscheck.traces.logs.syntax.files.sources import keeping_pipes
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.times.timestamps import TimeDefaults, TimeUnit
 from dscheck.traces.options import DEFAULT_CONTEXT, UNSET, IsolationLevel, VerifyOptions
-from dscheck.traces.readers import read_traces as read_files
-from dscheck.traces.readers.go_cache import GoCache
-from dscheck.traces.reading.mapping.named_mappings import mapping_names
+from dscheck.traces.runner.trace_inputs import TraceLike, trace_sources
 from dscheck.traces.runner.verification import verify as verify_traces
-from dscheck.traces.runs.grouping import Runs, raised, with_repeat_doubts
-from dscheck.traces.trace_inputs import TraceLike, trace_sources
 from dscheck.traces.verdict import TraceReport
 
 FileName = str | PathLike[str]

@@ -23,9 +23,7 @@ from dscheck.traces.checks.histories import guesses_types, may_start_with_data
 from dscheck.traces.checks.replayed_times import logged_times_suffice
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, Trace
-from dscheck.traces.events.packed_events import kinds_of
-from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.formats.header_fields import (
+from dscheck.traces.events.header_fields import (
     ANY_INITIAL,
     GUESSED,
     GUESSED_TYPES,
@@ -34,23 +32,25 @@ from dscheck.traces.formats.header_fields import (
     resolve_spec_path,
     with_specs,
 )
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.saved_replays import with_saved_replays
-from dscheck.traces.formats.sources import keeping_pipes
-from dscheck.traces.formats.time_bases import header_with_time_bases
-from dscheck.traces.input_files import skipped_files_notes, trace_files
+from dscheck.traces.events.packed_events import kinds_of
+from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.lifetimes.crashes import may_depend_on_other_lines
+from dscheck.traces.logs.go_tests.cache import GoCache
+from dscheck.traces.logs.go_tests.saved_replays import with_saved_replays
+from dscheck.traces.logs.meaning.node_logs import header_with_node_logs
+from dscheck.traces.logs.meaning.summary import node_notes
+from dscheck.traces.logs.readers import read_traces
+from dscheck.traces.logs.readers.writers import WRITERS, itf, json_lines, shiviz
+from dscheck.traces.logs.runs import Part
+from dscheck.traces.logs.runs.grouping import Runs, raised, with_repeat_doubts
+from dscheck.traces.logs.syntax.files.input_files import skipped_files_notes, trace_files
+from dscheck.traces.logs.syntax.files.sources import keeping_pipes
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.times.time_bases import header_with_time_bases
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.readers import read_traces
-from dscheck.traces.readers.go_cache import GoCache
-from dscheck.traces.readers.writers import WRITERS, itf, json_lines, shiviz
-from dscheck.traces.reading.node_logs import header_with_node_logs
-from dscheck.traces.reading.summary import node_notes
 from dscheck.traces.runner.supervision import unreadable
 from dscheck.traces.runner.two_times import TWO_TIMES
 from dscheck.traces.runner.verification import verify
-from dscheck.traces.runs import Part
-from dscheck.traces.runs.grouping import Runs, raised, with_repeat_doubts
 
 _SUFFIXES = {".jsonl": json_lines.NAME, ".itf.json": itf.NAME}
 

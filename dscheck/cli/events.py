@@ -18,21 +18,21 @@ from dscheck.report.text.traces_as_text import unreadable_as_text
 from dscheck.results.verdict import EXIT_INVALID_INPUT, EXIT_MET
 from dscheck.traces.declared.fields import read_rule_file
 from dscheck.traces.declared.translation import Translator
-from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError
+from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Event, Place, TimeBase, Trace
-from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.service_logs.log_envelopes import date_text
-from dscheck.traces.formats.sources import open_source
-from dscheck.traces.formats.timestamps import LOCAL, NO_YEAR, SECOND, UTC, Timestamp
-from dscheck.traces.input_files import trace_files
 from dscheck.traces.lifetimes.origins import ORIGIN
-from dscheck.traces.readers import read_traces
-from dscheck.traces.reading.mapping.mapping_parser import mapping_of
-from dscheck.traces.rules.listing import listing
-from dscheck.traces.rules.needs import INTERNAL_FIELDS
-from dscheck.traces.rules.reading import RuleReader
+from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
+from dscheck.traces.logs.readers import read_traces
+from dscheck.traces.logs.syntax.fields import FIELDS
+from dscheck.traces.logs.syntax.files.input_files import trace_files
+from dscheck.traces.logs.syntax.files.sources import open_source
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.service_logs.log_envelopes import date_text
+from dscheck.traces.logs.syntax.times.timestamps import LOCAL, NO_YEAR, SECOND, UTC, Timestamp
+from dscheck.traces.logs.templates.listing import listing
+from dscheck.traces.logs.templates.needs import INTERNAL_FIELDS
+from dscheck.traces.logs.templates.reader import RuleReader
 from dscheck.traces.runner.supervision import unreadable
 
 _MAX_FIELDS = 12

@@ -13,12 +13,12 @@ from dscheck.cli.check_runner import last_value, single_option
 from dscheck.cli.console import os_error_text
 from dscheck.host.terminal import dscheck_command
 from dscheck.traces.events.event import ORDERS
-from dscheck.traces.formats.json_text import STRICT_RECORD_DECODER
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.tagged_values import decode
-from dscheck.traces.formats.timestamps import TIME_UNITS, TimeDefaults
-from dscheck.traces.readers import READERS
-from dscheck.traces.reading.mapping.named_mappings import mapping_names
+from dscheck.traces.events.tagged_values import decode
+from dscheck.traces.logs.meaning.mapping.named_mappings import mapping_names
+from dscheck.traces.logs.readers import READERS
+from dscheck.traces.logs.syntax.json_text import STRICT_RECORD_DECODER
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.times.timestamps import TIME_UNITS, TimeDefaults
 
 _FORMATS = ", ".join(reader.name for reader in READERS)
 READING_OPTIONS = (

@@ -20,7 +20,7 @@ from dscheck.cli.output_options import TRACE_FORMATS, format_options
 from dscheck.cli.trace_options import READING_OPTIONS, initial_value, pairs_from, reading_from, reject_specs
 from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
 from dscheck.traces.checks import NAMES, could_precede
-from dscheck.traces.durations import Duration, has_unit, in_unit
+from dscheck.traces.events.durations import Duration, has_unit, in_unit
 from dscheck.traces.histories.models.catalogue import MODELS
 from dscheck.traces.options import DEFAULT_CONTEXT, DELIVERY_WORDS, ISOLATION_LEVELS, UNSET, WORKLOADS, VerifyOptions
 from dscheck.traces.runner.verification import verify as verify_traces

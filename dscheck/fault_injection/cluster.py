@@ -20,7 +20,7 @@ from dscheck.fault_injection.results import Job, RunEnded, RunOutcome
 from dscheck.fault_injection.run_log import Line, RunLog
 from dscheck.fault_injection.sessions import Session, describe_exit, end_orphans
 from dscheck.fault_injection.shared_output import SharedOutput
-from dscheck.traces.formats.service_logs.run_logs import RUNNER
+from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 
 STDIN_NAME = "stdin"
 _POLL_SECONDS = 0.02  # for exits and signals; output ends a wait immediately

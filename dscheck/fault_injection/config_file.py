@@ -24,7 +24,7 @@ from dscheck.fault_injection.own_lines import DOWN, OWN_EVENTS, STOPPED, own_lin
 from dscheck.fault_injection.toml_table import Table
 from dscheck.fault_injection.verifier import Verifier
 from dscheck.language.rules.templates import problem_of, template_of
-from dscheck.traces.formats.service_logs.run_logs import RUNNER
+from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 
 _VALUE_KEYS = ("verify", "ready", "progress", "fail_on", "rest", "patience", "may_exit", "private_network", "trace")
 _PROCESS_TABLES = ("services", "nodes", "clients")

@@ -9,9 +9,9 @@ from dscheck.fault_injection.config import LinePattern, RunConfig
 from dscheck.fault_injection.own_lines import DOWN, OWN_EVENTS, STARTED
 from dscheck.fault_injection.run_log import Line
 from dscheck.language.rules.templates import Template
-from dscheck.traces.formats.service_logs.key_values import DamagedLine
-from dscheck.traces.formats.service_logs.log_lines import LinePart, StackTraces
-from dscheck.traces.reading.entries import entry_of_text
+from dscheck.traces.logs.meaning.entries import entry_of_text
+from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
+from dscheck.traces.logs.syntax.service_logs.log_lines import LinePart, StackTraces
 
 
 class Observations:

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from dscheck.fault_injection.config import LinePattern
 from dscheck.language.rules.template_patterns import SKIP
 from dscheck.language.rules.templates import HOLE
-from dscheck.traces.formats.service_logs.run_logs import RUNNER
+from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 
 STARTED = "started"
 DOWN = "down"

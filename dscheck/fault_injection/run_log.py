@@ -7,8 +7,8 @@ from operator import attrgetter
 from pathlib import Path
 
 from dscheck.base.record import mutable
-from dscheck.traces.exact_order import EXACT_ORDER
-from dscheck.traces.formats.service_logs.run_logs import RUNNER
+from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
+from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 
 MICROSECONDS = 1_000_000  # in a second
 UNKNOWN_WRITER = "?"  # a short-lived child that was reaped before its line was read

@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 from dscheck.fault_injection.run_log import UNKNOWN_WRITER, Line
 from dscheck.host import linux
-from dscheck.traces.formats.sources import plain_text
+from dscheck.traces.logs.syntax.files.sources import plain_text
 
 _CREDENTIALS = struct.Struct("iII")  # the process, user and group ids
 _BUFFER_SIZE = 4 << 20  # The kernel reduces it to net.core.wmem_max.

@@ -5,7 +5,7 @@ from typing import Any
 
 from dscheck.base.diagnostics import UserError
 from dscheck.base.wording import hint
-from dscheck.traces.durations import NANOSECONDS, has_unit, in_unit
+from dscheck.traces.events.durations import NANOSECONDS, has_unit, in_unit
 
 
 class Table:

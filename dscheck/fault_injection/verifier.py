@@ -13,7 +13,6 @@ from dscheck.report.text.assumptions import WARNING, caveats_of_passes
 from dscheck.report.text.status import TextOptions
 from dscheck.report.text.style import Style, plain
 from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
-from dscheck.traces.exact_order import EXACT_ORDER
 from dscheck.traces.finding import (
     AWAITED_EVENTS,
     EXAMINES_END,
@@ -23,7 +22,8 @@ from dscheck.traces.finding import (
     TraceOutcome,
     is_of_rule,
 )
-from dscheck.traces.formats.service_logs.run_logs import RUNNER
+from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
+from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.rule_runs import rule_run_for
 from dscheck.traces.runner.unexamined_options import END_NOT_CHECKED, EXAMINE_THE_END

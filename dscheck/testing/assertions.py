@@ -23,17 +23,17 @@ from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import EXIT_INTERRUPTED, CheckResult, FileResult, Outcome, Report
 from dscheck.testing.assumption_log import log_assumptions
-from dscheck.traces.durations import Duration
 from dscheck.traces.errors import TraceError
+from dscheck.traces.events.durations import Duration
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.header_fields import resolve_spec_path
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.formats.header_fields import resolve_spec_path
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.input_files import trace_files
+from dscheck.traces.logs.syntax.files.input_files import trace_files
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import UNSET, IsolationLevel
-from dscheck.traces.outgrown import as_argument, with_advice_spelled
-from dscheck.traces.trace_inputs import OneRun, TraceLike, trace_sources
+from dscheck.traces.runner.trace_inputs import OneRun, TraceLike, trace_sources
 from dscheck.traces.verdict import TraceReport
+from dscheck.traces.wording.outgrown import as_argument, with_advice_spelled
 
 Setting = int | bool | str
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from dscheck.traces.causality.versions.events import Unconfirmed
 from dscheck.traces.events.event import Place, TimeBase, Trace, UnreadText
-from dscheck.traces.time_formatting import format_duration, format_timestamp
+from dscheck.traces.wording.time_formatting import format_duration, format_timestamp
 
 _UNORDERED = "The files of {nodes} cannot be ordered by timestamp."
 _UNFORCED = "Neither `seq` nor a timestamp orders the files of {nodes} at {place}, so another order is possible."

@@ -44,12 +44,12 @@ from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.events.recorded_values import SCALAR_TYPES
 from dscheck.traces.events.snapshots import Snapshots
-from dscheck.traces.formats.fields import FIELDS, KINDS
-from dscheck.traces.formats.signals import mentions_leader
-from dscheck.traces.formats.tagged_values import encode
-from dscheck.traces.readers import read_traces
-from dscheck.traces.readers.json_lines import FORMAT, header_in, with_unread_zeros
-from dscheck.traces.readers.writers import json_lines
+from dscheck.traces.events.tagged_values import encode
+from dscheck.traces.logs.readers import read_traces
+from dscheck.traces.logs.readers.json_lines import FORMAT, header_in, with_unread_zeros
+from dscheck.traces.logs.readers.writers import json_lines
+from dscheck.traces.logs.syntax.fields import FIELDS, KINDS
+from dscheck.traces.logs.syntax.signals import mentions_leader
 
 NodeId = str | int
 ExceptionTypes = type[BaseException] | tuple[type[BaseException], ...]

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.traces.readers import read_traces
+from dscheck.traces.logs.readers import read_traces
 
 pytestmark = pytest.mark.second_tier
 

@@ -11,7 +11,7 @@ from dscheck.fault_injection.own_lines import WORKLOAD_ENDS
 from dscheck.fault_injection.results import LOG_NAME, RunOutcome
 from dscheck.fault_injection.run_log import MICROSECONDS, Line
 from dscheck.fault_injection.verifier import Verifier
-from dscheck.traces.exact_order import EXACT_ORDER
+from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
 from tests.support.fixtures.run_files import RULES, needs_linux, write_run_file
 
 pytestmark = needs_linux

@@ -16,11 +16,11 @@ from dscheck.report.text.status import TextOptions
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.traces.checks import NAMES
 from dscheck.traces.errors import TraceError
-from dscheck.traces.formats.sources import source_of
 from dscheck.traces.histories.models.catalogue import MODELS
+from dscheck.traces.logs.readers import read_source
+from dscheck.traces.logs.readers.writers.json_lines import write
+from dscheck.traces.logs.syntax.files.sources import source_of
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
-from dscheck.traces.readers import read_source
-from dscheck.traces.readers.writers.json_lines import write
 from dscheck.traces.runner.verification import verify
 from tests.support.fixtures.schemas import validate
 

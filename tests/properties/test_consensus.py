@@ -8,7 +8,7 @@ from dscheck.model.lowering import persistent_messages
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.simulation import simulate
+from dscheck.traces.simulation.random_runs import simulate
 from tests.support.oracles.unreduced_search import compared, systems
 from tests.support.oracles.voting import (
     by_dscheck,

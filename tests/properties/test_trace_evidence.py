@@ -23,9 +23,9 @@ VIOLATIONS = tomllib.loads(Path(__file__).with_name("trace_violations.toml").rea
 CLOCK = {"clock": {"unit": "ms", "skew": SKEW}}
 PAST_EVERY_THRESHOLD = 70_000  # events: more than bulk reading, restorable fields and chunked arrays start at
 LOWERED_THRESHOLDS = {
-    "formats.bulk_reading.BULK_FROM": 1,
-    "formats.bulk_reading.LEADING_LINES": 1,
-    "formats.bulk_reading.MIN_RUN": 2,
+    "logs.syntax.bulk_reading.BULK_FROM": 1,
+    "logs.syntax.bulk_reading.LEADING_LINES": 1,
+    "logs.syntax.bulk_reading.MIN_RUN": 2,
     "events.packed_events.MAX_RESTORABLE_EVENTS": 1,
     "events.packed_events._BATCH_SIZE": 3,
     "events.packed_events._CHUNK_SIZE": 3,

@@ -4,8 +4,8 @@ import json
 from typing import Any
 
 from dscheck.traces.events.event import Trace
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.readers.json_lines import read_records
+from dscheck.traces.logs.readers.json_lines import read_records
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 
 
 def records_in(text: str, **header: Any) -> list[dict[str, Any]]:

@@ -9,8 +9,8 @@ import pytest
 from dscheck.traces.checks import causality, clock_bounds, delivery, mutual_exclusion, single_leader
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.readers import read_traces
+from dscheck.traces.logs.readers import read_traces
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from tests.support.fixtures.log_mappings import ETCD_RAFT, EWD998, FS_LOCK, POBSERVE
 
 CORPUS = Path(os.environ.get("DSCHECK_TRACE_CORPUS", ""))

@@ -20,8 +20,8 @@ from hypothesis import strategies as st
 from dscheck.traces.checks import causality, delivery, mutual_exclusion, single_leader
 from dscheck.traces.events.event import Event, OrderKind, Trace
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.readers import read_traces
+from dscheck.traces.logs.readers import read_traces
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from tests.support.generators.executions import NODES, causes, claims_hold, executions, renumbered, trace_of, without
 
 pytestmark = pytest.mark.second_tier

@@ -12,8 +12,8 @@ from dscheck.report.diagrams.viewer.report_page import report_as_html
 from dscheck.report.exports.github import report_as_github
 from dscheck.report.exports.junit import report_as_junit
 from dscheck.report.exports.sarif import report_as_sarif
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.readers.excerpts import entries_at
+from dscheck.traces.logs.readers.excerpts import entries_at
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from tests.support.rule_logs import verified
 
 SPECS = Path(__file__).parents[2] / "specs"
@@ -68,7 +68,7 @@ def test_compressed_standard_input_is_quoted(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("limit", [0, 1 << 20])
 def test_record_of_a_long_or_short_document_is_quoted(tmp_path, monkeypatch, limit):
-    monkeypatch.setattr("dscheck.traces.readers.excerpts._MAX_DOCUMENT_BYTES", limit)
+    monkeypatch.setattr("dscheck.traces.logs.readers.excerpts._MAX_DOCUMENT_BYTES", limit)
     records = [{"timestamp": f"@{n}", "textPayload": f"job {n} done", "logName": "app", "resource": {}} for n in (1, 7)]
     assert quotes(verified(tmp_path, RULES, json.dumps(records, indent=2))) == ["job 7 done"]
 

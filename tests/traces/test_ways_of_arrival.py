@@ -11,7 +11,7 @@ from threading import Thread
 import pytest
 
 from dscheck.cli.commands import run
-from dscheck.traces.formats import pipe_copies
+from dscheck.traces.logs.syntax.files import pipe_copies
 
 ROOT = Path(__file__).parents[2]
 LOGS = "tests/cases/logs"

@@ -9,7 +9,7 @@ from dscheck.report.errors import NoSuchResult
 from dscheck.results.verdict import Report
 from dscheck.traces.events.event import EVERYWHERE, Event
 from dscheck.traces.events.recorded_values import Map
-from dscheck.traces.readers.writers import itf
+from dscheck.traces.logs.readers.writers import itf
 from dscheck.traces.verdict import TraceReport
 
 

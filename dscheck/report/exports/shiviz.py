@@ -8,7 +8,7 @@ from dscheck.report.diagrams.picture import Figure, figures_of
 from dscheck.results.spacetime import Diagram, arrows_by_event
 from dscheck.results.verdict import Report
 from dscheck.traces.events.event import Event, Trace, TraceHeader
-from dscheck.traces.readers.writers import shiviz
+from dscheck.traces.logs.readers.writers import shiviz
 from dscheck.traces.verdict import TraceReport
 
 

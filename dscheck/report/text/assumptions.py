@@ -119,7 +119,7 @@ def notes_on_files(report: "Report | TraceReport") -> tuple[str, ...]:
     if isinstance(report, Report):
         files = counted(len(report.skipped), "file")
         return (f"{files} without a spec skipped: {listed(report.skipped, 3)}",) if report.skipped else ()
-    from dscheck.traces.input_files import skipped_files_notes
+    from dscheck.traces.logs.syntax.files.input_files import skipped_files_notes
 
     apart = [separate_runs_note(report)] if report.apart else []
     return (*apart, *skipped_files_notes(report.skipped))

@@ -19,15 +19,15 @@ from dscheck.traces.checks import CHECKS, CONFORMANCE, chosen_checks, mutual_exc
 from dscheck.traces.conformance.event_classes import NATIVE_FIELDS
 from dscheck.traces.events.confused_values import ConfusedValues
 from dscheck.traces.events.event import REPORTED_LEADER, Trace
+from dscheck.traces.events.header_fields import header_with_field
 from dscheck.traces.events.snapshots import Snapshots
 from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
-from dscheck.traces.formats.header_fields import header_with_field
-from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.logs.readers.json_lines import read_records
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import UNSET, VerifyOptions
-from dscheck.traces.outgrown import OUTGROWN, PROMISED
-from dscheck.traces.readers.json_lines import read_records
 from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.verdict import TraceReport, TraceResult
+from dscheck.traces.wording.outgrown import OUTGROWN, PROMISED
 
 _UNCONTESTED = "one node"
 # A fault can keep one run from electing a leader or completing an operation. Some other run must then do so.

@@ -30,17 +30,17 @@ from dscheck.traces.checks import CONFORMANCE, NAMES
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, TraceHeader
+from dscheck.traces.events.header_fields import resolve_spec_path
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.formats.header_fields import resolve_spec_path
-from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.sources import open_source
 from dscheck.traces.histories.models.catalogue import MODELS
-from dscheck.traces.input_files import trace_files
+from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
+from dscheck.traces.logs.meaning.mapping.named_mappings import mapping_names
+from dscheck.traces.logs.readers import choose, itf, json_lines, read_source, shiviz
+from dscheck.traces.logs.syntax.files.input_files import trace_files
+from dscheck.traces.logs.syntax.files.sources import open_source
+from dscheck.traces.logs.syntax.json_text import object_or_none, objects_in_array, starts_array_of_objects
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.readers import choose, itf, json_lines, read_source, shiviz
-from dscheck.traces.reading.mapping.mapping_parser import mapping_of
-from dscheck.traces.reading.mapping.named_mappings import mapping_names
 from dscheck.traces.verdict import TraceReport, TraceResult
 
 _OUTCOMES = (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED)

@@ -10,11 +10,11 @@ from dscheck.testing.pytest_support.expected_trace import is_other_toml
 from dscheck.testing.pytest_support.selection import RECORDED, SIDECAR, sidecar_of
 from dscheck.traces.account import Cause
 from dscheck.traces.errors import NothingRecognized, TraceError
-from dscheck.traces.formats.json_text import object_or_none
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.sources import open_source
-from dscheck.traces.readers import READERS, choose, json_lines, read_source
-from dscheck.traces.readers.spans import jaeger, otlp
+from dscheck.traces.logs.readers import READERS, choose, json_lines, read_source
+from dscheck.traces.logs.readers.spans import jaeger, otlp
+from dscheck.traces.logs.syntax.files.sources import open_source
+from dscheck.traces.logs.syntax.json_text import object_or_none
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.verdict import TraceReport
 
 _EVENT_KINDS = ("send", "recv", "invoke")

@@ -13,9 +13,9 @@ from itertools import pairwise
 from dscheck.traces.causality.columns import Columns
 from dscheck.traces.causality.happens_before import HappensBefore, message_cycle
 from dscheck.traces.causality.messages import Matching, SendOf
-from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.finding import Fault
+from dscheck.traces.wording.event_descriptions import placed, witness
 
 NOT_FIFO = "not in FIFO order"
 NOT_CAUSAL = "not in causal order"

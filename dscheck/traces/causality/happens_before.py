@@ -16,12 +16,12 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, once_per_trace, require_memory
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, matched_messages
 from dscheck.traces.causality.vector_rules import VectorResult, check_vectors
-from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Fact, Trace
+from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.finding import Fault
-from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.wording.event_descriptions import placed, witness
 
 Basis = Literal["vector clocks", "messages", "program order"]
 

@@ -14,11 +14,11 @@ from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certa
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, recorded_intervals
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Event, Fact, Trace
+from dscheck.traces.events.header_fields import RECORDER, has_mark, header_value, header_with_field, header_with_order
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, sequence_numbers, times_of
-from dscheck.traces.facts import with_facts
-from dscheck.traces.formats.header_fields import RECORDER, has_mark, header_value, header_with_field, header_with_order
 from dscheck.traces.options import VerifyOptions
+from dscheck.traces.wording.facts import with_facts
 
 _RECORD_TIMES = TimeRemedy("Record `ts` for all operations.")
 _AFTER_SORTING = "--order {} applies to the events after sorting, which assumes that the clocks agree."

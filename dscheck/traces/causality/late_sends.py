@@ -15,8 +15,8 @@ from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.causality.happens_before import matching_of, may_log_sends_late, message_cycle
 from dscheck.traces.causality.known_order import KnownOrder, is_declared_total
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, has_known_unit, recorded_intervals
-from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.arrays import np
+from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Event, Fact, Trace
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed

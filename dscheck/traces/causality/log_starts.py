@@ -6,7 +6,7 @@ from typing import NamedTuple
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.messages import BROADCAST_PEERS
-from dscheck.traces.durations import NANOSECONDS
+from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Event, Fact, NodeLog, Place, Trace
 from dscheck.traces.events.packed_events import times_of
 

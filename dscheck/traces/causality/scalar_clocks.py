@@ -15,11 +15,11 @@ from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happ
 from dscheck.traces.causality.messages import Matching, SendOf
 from dscheck.traces.causality.time_intervals import has_declared_error, truncations
 from dscheck.traces.causality.vector_rules import BACKWARDS, DUPLICATE
-from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import ABSENT, PackedEvents
 from dscheck.traces.finding import Fault
+from dscheck.traces.wording.event_descriptions import placed, witness
 
 NOT_AFTER_SEND = "receipt not after its sending"
 NOT_AFTER_CAUSE = "effect not after its cause"

@@ -13,9 +13,9 @@ from dscheck.traces.causality.history_order import rests_on_timestamps
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import TimeBase, Trace
+from dscheck.traces.events.header_fields import header_with_order
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, packed, times_of
-from dscheck.traces.formats.header_fields import header_with_order
 
 
 def strictest_orders(trace: Trace) -> Iterator[Trace]:

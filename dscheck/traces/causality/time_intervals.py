@@ -9,11 +9,11 @@ from dscheck.base.record import record
 from dscheck.traces.causality.columns import columns_of, int64_array, once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore
 from dscheck.traces.causality.whole_seconds import coarse_events, is_coarse_reading, second_of
-from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import TimeBase, Trace
 from dscheck.traces.events.packed_events import marks_of, nodes_in, times_of
-from dscheck.traces.time_formatting import EPOCH_SECONDS
+from dscheck.traces.wording.time_formatting import EPOCH_SECONDS
 
 FOREVER = (1 << 63) - 1  # the end of an unbounded interval; its negation is the start
 _MAX_ERROR = 1 << 61  # A larger error makes the interval unbounded, so that sums of errors fit in 64 bits.

@@ -23,12 +23,12 @@ from dscheck.traces.causality.happens_before import (
 from dscheck.traces.causality.messages import Ends
 from dscheck.traces.causality.possible_sends import possible_sends
 from dscheck.traces.causality.versions.comparison import dominates
-from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected, unconfirmed, unknown
-from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.wording.event_descriptions import placed, witness
 
 _UNKNOWN_SENDER = "unknown sender"
 _MAX_ROUNDS = 12  # of estimating clock offsets

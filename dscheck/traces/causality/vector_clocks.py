@@ -29,11 +29,11 @@ from dscheck.traces.causality.vector_rules import (
 )
 from dscheck.traces.causality.vector_sums import clock_sum
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.finding import Fault, Witness
+from dscheck.traces.wording.event_descriptions import placed, witness
 
 _MAX_CLOCKS_FOR_HINT = 50_000  # Finding an earlier wrong merge copies the clocks, and cannot change the verdict.
 

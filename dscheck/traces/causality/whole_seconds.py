@@ -15,8 +15,8 @@ from dataclasses import replace
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import once_per_trace
-from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import CoarseLines, Place, Trace
 from dscheck.traces.events.packed_events import Numbering, at_nodes, packed
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, unconfirmed, warned

@@ -60,12 +60,12 @@ from dscheck.traces.causality.versions.operations import paired_operations
 from dscheck.traces.causality.versions.records import VERSION_FIELDS, unknown_functions
 from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.compatibility import counts_by_reason
-from dscheck.traces.event_descriptions import counted_with, listed_values, placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, accepted, assuming, rejected, unknown
+from dscheck.traces.wording.event_descriptions import counted_with, listed_values, placed, witness
 
 CHECK = "causality"
 EFFECT_FIRST = "effect before cause"

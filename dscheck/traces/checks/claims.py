@@ -33,12 +33,12 @@ from dscheck.traces.events.event import (
     Trace,
     is_observation,
 )
+from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of, nodes_in, of_other_nodes, packed
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.events.role_names import ARROW
 from dscheck.traces.exclusion.sections import Section, acquires_and_releases, leases_by_lock, lock_uses
-from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.reading.detection.log_fields import is_role
+from dscheck.traces.logs.meaning.detection.log_fields import is_role
 from dscheck.traces.real_time.lease_overlap import events_beyond_lease, released_sections
 
 _CLAIMED_NAMES = ("role", "hold")

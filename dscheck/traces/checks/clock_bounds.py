@@ -25,8 +25,7 @@ from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders,
 from dscheck.traces.checks.causality import logical_clocks_allow
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, words_of
 from dscheck.traces.checks.mutual_exclusion import unrecorded_holders
-from dscheck.traces.durations import in_unit
-from dscheck.traces.event_descriptions import counted_with, placed
+from dscheck.traces.events.durations import in_unit
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.exclusion.sections import Section, acquires_and_releases, leases_by_lock
@@ -51,6 +50,7 @@ from dscheck.traces.real_time.lease_overlap import (
     released_sections,
 )
 from dscheck.traces.real_time.proofs import contradiction, describe_step, steps_of
+from dscheck.traces.wording.event_descriptions import counted_with, placed
 
 CHECK = "clock-bounds"
 

@@ -23,7 +23,6 @@ from dscheck.traces.causality.known_order import (
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.checks.definition import TraceCheck
-from dscheck.traces.event_descriptions import described, placed
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import marks_of
@@ -32,7 +31,8 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import RealTime, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
 from dscheck.traces.real_time.proofs import clock_witness, describe_step, describe_steps, steps_of, witnesses
-from dscheck.traces.time_formatting import format_duration
+from dscheck.traces.wording.event_descriptions import described, placed
+from dscheck.traces.wording.time_formatting import format_duration
 
 CHECK = "could-precede"
 IMPOSSIBLE = "impossible"

@@ -7,8 +7,8 @@ from dscheck.base.diagnostics import UserError
 from dscheck.base.record import record
 from dscheck.traces.account import Subject
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.header_fields import HEADER_FIELDS, header_value
 from dscheck.traces.finding import TraceFinding
-from dscheck.traces.formats.header_fields import HEADER_FIELDS, header_value
 from dscheck.traces.options import VerifyOptions
 
 RunCheck = Callable[[Trace, VerifyOptions], TraceFinding]

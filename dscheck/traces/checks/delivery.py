@@ -56,9 +56,9 @@ from dscheck.traces.checks.causality import logical_clocks_allow
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.checks.windows import IF_LINES_ARE_MISSING
 from dscheck.traces.checks.windows.messages import unsent_deliveries
-from dscheck.traces.event_descriptions import counted_with, placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import (
     Evidence,
@@ -72,10 +72,10 @@ from dscheck.traces.finding import (
     rejected,
     with_omissions,
 )
-from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.options import DELIVERY_WORDS, DeliveryWord, VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
+from dscheck.traces.wording.event_descriptions import counted_with, placed, witness
 
 CHECK = "delivery"
 UNSENT = "received but not sent"

@@ -31,7 +31,6 @@ from dscheck.traces.checks.histories import (
     search_seconds,
     unannounced_writes,
 )
-from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import (
     FAILED,
@@ -67,6 +66,7 @@ from dscheck.traces.histories.models.object_type import Assumptions
 from dscheck.traces.histories.models.registers import REGISTER
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER, steps_in, transaction_caveats
 from dscheck.traces.options import STRICT, IsolationLevel, VerifyOptions
+from dscheck.traces.wording.event_descriptions import listed_values
 
 CHECK = "isolation"
 UNTRACEABLE = "no dependency graph"

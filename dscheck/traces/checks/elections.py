@@ -33,9 +33,9 @@ from dscheck.traces.events.event import (
 )
 from dscheck.traces.events.packed_events import marks_of, packed
 from dscheck.traces.events.role_names import ARROW, is_idle_role, is_leader, is_member_role
-from dscheck.traces.formats.tagged_values import encode
-from dscheck.traces.reading.detection.log_fields import is_role
-from dscheck.traces.reading.mapping.expressions import as_text
+from dscheck.traces.events.tagged_values import encode
+from dscheck.traces.logs.meaning.detection.log_fields import is_role
+from dscheck.traces.logs.meaning.mapping.expressions import as_text
 
 SERVICE = "service"  # the `Status.synonym` of a group that comes from container names, as `db` does from `db-1`
 _MAX_VARYING_WORDS = 2  # One statement may print a different name or reason in each of two lines.

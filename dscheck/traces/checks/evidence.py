@@ -42,9 +42,9 @@ from dscheck.traces.checks import (
 )
 from dscheck.traces.checks.histories import guesses_types, of_two_types, with_lossy_value
 from dscheck.traces.checks.reading_doubts import dependent_ties, unless_tie_decides, with_layout_remedy
-from dscheck.traces.event_descriptions import counted_with, listed_values
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import ALIKE, CONFUSED, LOSSY, REPORTED_LEADER, Event, Fact, Trace
+from dscheck.traces.events.header_fields import RECORDER, has_mark, header_value
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
 from dscheck.traces.events.lossy_values import (
     equals_no_copy,
@@ -76,13 +76,13 @@ from dscheck.traces.finding import (
     unknown,
     with_omissions,
 )
-from dscheck.traces.formats.header_fields import RECORDER, has_mark, header_value
-from dscheck.traces.formats.time_bases import MIXED_AT, scale_name, time_bases_of
-from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
+from dscheck.traces.logs.syntax.times.time_bases import MIXED_AT, scale_name, time_bases_of
+from dscheck.traces.logs.syntax.times.timestamps import LOCAL, NO_DATE, NO_YEAR
+from dscheck.traces.logs.syntax.unordered_lines import UnorderedLines
 from dscheck.traces.options import UNSET, VerifyOptions
-from dscheck.traces.time_formatting import format_duration
-from dscheck.traces.unordered_lines import UnorderedLines
+from dscheck.traces.wording.event_descriptions import counted_with, listed_values
+from dscheck.traces.wording.time_formatting import format_duration
 
 INPUT = "input"  # the name of findings about the input as a whole
 UNPARSED = "unparsed lines"

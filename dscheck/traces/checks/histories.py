@@ -12,8 +12,8 @@ from dscheck.host.terminal import shell_command
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.history_order import after_skipped_number
 from dscheck.traces.checks.definition import words_of
-from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import GROUP_SYNONYMS, Trace
+from dscheck.traces.events.header_fields import ANY_INITIAL, GUESSED_TYPES, has_mark, header_value
 from dscheck.traces.events.history import (
     COMPARE,
     INDETERMINATE,
@@ -31,6 +31,7 @@ from dscheck.traces.events.history import (
 )
 from dscheck.traces.events.packed_events import kinds_of, packed
 from dscheck.traces.events.recorded_values import Truth, frozen, parts_of
+from dscheck.traces.events.tagged_values import as_saved, may_be_saved_as_text
 from dscheck.traces.finding import (
     Evidence,
     Omission,
@@ -42,9 +43,6 @@ from dscheck.traces.finding import (
     unconfirmed,
     unknown,
 )
-from dscheck.traces.formats.fields import typed
-from dscheck.traces.formats.header_fields import ANY_INITIAL, GUESSED_TYPES, has_mark, header_value
-from dscheck.traces.formats.tagged_values import as_saved, may_be_saved_as_text
 from dscheck.traces.histories.drains import with_expanded_drains
 from dscheck.traces.histories.linearizability.data_independence import shapes_of
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label
@@ -93,7 +91,9 @@ from dscheck.traces.histories.starting_values import (
     is_tested,
     with_starting_values,
 )
+from dscheck.traces.logs.syntax.fields import typed
 from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.traces.wording.event_descriptions import listed_values
 
 _DEFAULT_SEARCH_SECONDS = 60.0
 MALFORMED = "malformed history"

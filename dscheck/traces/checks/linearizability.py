@@ -33,9 +33,9 @@ from dscheck.traces.checks.operation_order import (
     violation_in_known_order,
 )
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.history import TRANSACTION, operation_names
 from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, unconfirmed, unknown
-from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.histories.drains import keeps_drains_in_order
 from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide
 from dscheck.traces.histories.linearizability.formatting import format_order, key_label

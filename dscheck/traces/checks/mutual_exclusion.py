@@ -24,8 +24,8 @@ from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.windows import IF_LINES_ARE_MISSING
 from dscheck.traces.checks.windows.gaps import is_service_log
 from dscheck.traces.checks.windows.holds import before_releases, with_cut_holds
-from dscheck.traces.event_descriptions import listed_values, placed, witness
 from dscheck.traces.events.event import NOTHING, Event, Trace
+from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.history import HistoryError, history_of, operation_names
 from dscheck.traces.events.packed_events import marks_of, packed
 from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion, undecided, worst_of
@@ -38,7 +38,6 @@ from dscheck.traces.exclusion.sections import (
     section_assumptions,
 )
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
-from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.histories.models.locks import ACQUIRE, RELEASE, was_refused
 from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
@@ -50,7 +49,8 @@ from dscheck.traces.real_time.lease_overlap import (
     released_sections,
 )
 from dscheck.traces.real_time.proofs import steps_of
-from dscheck.traces.time_formatting import format_duration
+from dscheck.traces.wording.event_descriptions import listed_values, placed, witness
+from dscheck.traces.wording.time_formatting import format_duration
 
 CHECK = "mutual-exclusion"
 ACQUIRED_TWICE = "acquired twice"

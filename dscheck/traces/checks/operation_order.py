@@ -13,7 +13,7 @@ from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.history_order import in_known_order, why_order_is_refuted, why_unordered
 from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.definition import RunCheck
-from dscheck.traces.durations import NANOSECONDS
+from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import HistoryError, history_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, doubted, unconfirmed, unknown

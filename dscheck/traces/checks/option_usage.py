@@ -7,9 +7,9 @@ from dscheck.traces.checks import causality, checks_for, chosen_checks
 from dscheck.traces.checks.definition import is_given, words_of
 from dscheck.traces.checks.workload_choice import is_built_in
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.header_fields import has_settings, header_value
 from dscheck.traces.events.history import operation_names
 from dscheck.traces.events.packed_events import kinds_of, marks_of
-from dscheck.traces.formats.header_fields import has_settings, header_value
 from dscheck.traces.options import VerifyOptions
 
 _OF_SPECS = ("check", "set", "hidden", "ignore", "processes")  # header fields that need a spec

@@ -7,7 +7,7 @@ from dscheck.traces.checks import single_leader
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import marks_of, nodes_in
 from dscheck.traces.finding import NEEDED_FIELD, TraceFinding, TraceOutcome, doubted
-from dscheck.traces.unordered_lines import UnorderedLines, tied_events
+from dscheck.traces.logs.syntax.unordered_lines import UnorderedLines, tied_events
 
 
 def dependent_ties(trace: Trace, doubt: UnorderedLines, check: str) -> set[Place]:
@@ -42,7 +42,7 @@ def with_layout_remedy(trace: Trace, finding: TraceFinding) -> TraceFinding:
     """Show how to state the time or the node, if a finding is unknown because the log lacks it."""
     if finding.outcome is not TraceOutcome.UNKNOWN:
         return finding
-    from dscheck.traces.reading.layout_advice import layout_remedy
+    from dscheck.traces.logs.meaning.layout_advice import layout_remedy
 
     timed = marks_of(trace.events, "time")
     remedy = ""

@@ -1,4 +1,4 @@
-"""Withholds the findings that rest on the times at which Go has replayed a cached test. See `readers.go_cache`."""
+"""Withholds the findings that rest on the times at which Go has replayed a cached test. See `logs.go_tests.cache`."""
 
 from typing import NamedTuple
 
@@ -8,11 +8,11 @@ from dscheck.traces.causality.whole_seconds import without_fraction
 from dscheck.traces.checks import CONFORMANCE, clock_bounds, could_precede, mutual_exclusion, single_leader, subjects_of
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
-from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.readers.go_cache import REPLAYED, GoCache, noticed_cache
+from dscheck.traces.logs.go_tests.cache import REPLAYED, GoCache, noticed_cache
 
 CACHED_TEST = "cached test"  # the kind of a withheld finding
 _OF_EXCLUSION = (mutual_exclusion.CHECK, single_leader.CHECK)

@@ -30,15 +30,15 @@ from dscheck.traces.checks.elections import (
     statuses_of_elections,
     unrelated_roles,
 )
-from dscheck.traces.event_descriptions import listed_values, placed, shortened, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import NOTHING, RESIGNED, Trace
+from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.exclusion.checker import UNFINISHED, Exclusion, exclusion, undecided, worst_of
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
-from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.time_formatting import format_duration
+from dscheck.traces.wording.event_descriptions import listed_values, placed, shortened, witness
+from dscheck.traces.wording.time_formatting import format_duration
 
 CHECK = "single-leader"
 TWO_LEADERS = "two leaders of a term"

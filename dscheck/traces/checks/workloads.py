@@ -46,7 +46,6 @@ from dscheck.traces.checks.workload_choice import (
     workload_named,
 )
 from dscheck.traces.checks.workload_findings import CHECK, finding_of, unread_keys
-from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import NEVER, Operation, OperationTable
 from dscheck.traces.events.recorded_values import frozen
@@ -54,6 +53,7 @@ from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcom
 from dscheck.traces.histories.models.object_type import ignored_argument
 from dscheck.traces.histories.workloads.workload import NO_COUNT, NOT_CONVERGED, Observation, Severity, Workload
 from dscheck.traces.options import WORKLOADS, VerifyOptions
+from dscheck.traces.wording.event_descriptions import listed_values
 
 _GAPS = Doubt(Cause.INCOMPLETE, "The header declares `gaps`, so operations may be missing.", "Record them all.")
 

@@ -67,9 +67,9 @@ from dscheck.traces.conformance.steps import Actor, Steps, channels_of, messages
 from dscheck.traces.conformance.timed.observability import is_time_observable
 from dscheck.traces.conformance.timed.settings import TimeSettings
 from dscheck.traces.conformance.validation import Validation
-from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ENTRY, EVERYWHERE, NETWORK, Event, Fact, Trace
+from dscheck.traces.events.header_fields import RECORDER, REPLICATED_LOG, has_mark
 from dscheck.traces.events.packed_events import sequence_numbers
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import (
@@ -89,8 +89,8 @@ from dscheck.traces.finding import (
     unknown,
     without_data,
 )
-from dscheck.traces.formats.header_fields import RECORDER, REPLICATED_LOG, has_mark
-from dscheck.traces.unordered_lines import tied_places
+from dscheck.traces.logs.syntax.unordered_lines import tied_places
+from dscheck.traces.wording.event_descriptions import listed_values
 
 EFFORT = 50_000
 _UNPRINTED_EFFORT = 10_000  # Hidden steps make each state more expensive.

@@ -7,10 +7,10 @@ from dscheck.base.wording import counted
 from dscheck.model.system import System
 from dscheck.traces.conformance.event_classes import EventClasses, flat_value
 from dscheck.traces.conformance.grouping import GroupedSteps
-from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of
-from dscheck.traces.formats.fields import FIELDS
+from dscheck.traces.logs.syntax.fields import FIELDS
+from dscheck.traces.wording.event_descriptions import listed_values
 
 STEP_KINDS = ("internal", "send", "recv")
 _STEP_FIELDS = {"node", "seq", "kind", "args", "vars", "vars_before", "src"}

@@ -15,7 +15,7 @@ from typing import Any
 
 from dscheck.traces.events.event import ENTRY, Event
 from dscheck.traces.events.packed_events import column_of
-from dscheck.traces.formats.tagged_values import decode
+from dscheck.traces.events.tagged_values import decode
 
 # All that `EventTranslator` and `RecordedStep` take from an event, apart from its place in a step.
 _COMPARED_FIELDS = ("node", "kind", "peer", "action", "arguments", "variables", "before")

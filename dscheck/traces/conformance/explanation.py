@@ -35,7 +35,6 @@ from dscheck.traces.conformance.send_causes import (
 )
 from dscheck.traces.conformance.steps import Process
 from dscheck.traces.conformance.unprinted_steps import UnprintedSteps
-from dscheck.traces.event_descriptions import described, witness
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import column_of, sequence_numbers
 from dscheck.traces.finding import (
@@ -49,7 +48,8 @@ from dscheck.traces.finding import (
     Witness,
     unconfirmed,
 )
-from dscheck.traces.unordered_lines import tied_places
+from dscheck.traces.logs.syntax.unordered_lines import tied_places
+from dscheck.traces.wording.event_descriptions import described, witness
 
 NAME = "conformance"
 _MAX_LINE_LENGTH = 300

@@ -26,7 +26,7 @@ from dscheck.traces.conformance.moves import Configuration, Moves, delivery_of
 from dscheck.traces.conformance.quorum_deliveries import is_bypassed
 from dscheck.traces.conformance.spec_text import MAX_VALUES, recorded_text
 from dscheck.traces.conformance.steps import Process, process_set
-from dscheck.traces.event_descriptions import counted_with, shortened
+from dscheck.traces.wording.event_descriptions import counted_with, shortened
 
 _OUT_OF_ORDER = "the sends are recorded in another order than the spec puts them in the FIFO channel"
 _OTHER_SENDS = "this event does not fit the other recorded sends of its node"

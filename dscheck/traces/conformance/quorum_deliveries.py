@@ -22,7 +22,7 @@ from dscheck.traces.conformance.constraints import RecordedStep, ends_of
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.steps import Process, Steps, process_set
 from dscheck.traces.events.event import Trace
-from dscheck.traces.formats.header_fields import has_settings
+from dscheck.traces.events.header_fields import has_settings
 
 # The delivered messages that quorum handlers may count: sender, receiver and content.
 Votes = frozenset[tuple[Process, Process, Value]]

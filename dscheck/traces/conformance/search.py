@@ -25,7 +25,7 @@ from dscheck.traces.conformance.moves import Configuration, Move, Moves, StepFil
 from dscheck.traces.conformance.properties import Properties, PropertyViolation
 from dscheck.traces.conformance.step_order import Cut, StepOrder
 from dscheck.traces.conformance.steps import Actor
-from dscheck.traces.long_runs import report_progress
+from dscheck.traces.events.progress import report_progress
 
 TOO_MANY = "too many"  # a kind of unknown finding
 _STATES_BEFORE_DIVING = 20  # of one prefix length

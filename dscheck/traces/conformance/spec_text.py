@@ -13,9 +13,9 @@ from dscheck.semantics.display_names import owned
 from dscheck.traces.conformance.constraints import EventConstraint, Mismatch, RecordedStep, SentMessage
 from dscheck.traces.conformance.name_matching import Naming
 from dscheck.traces.conformance.steps import Process
-from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.events.event import EVERYWHERE, Event
 from dscheck.traces.events.recorded_values import text_of
+from dscheck.traces.wording.event_descriptions import shortened
 
 MAX_VALUES = 4  # in one explanation
 _MAX_NODES = 8

@@ -14,13 +14,13 @@ from dscheck.model.analysis.step_log import LOG, Logged, append_to_log, with_log
 from dscheck.model.domains import Bag, Domain, Id, Int, List, Message, Set, Value, element_of
 from dscheck.model.effects import Choose, Effect, Effects, LetIn, Note, Write
 from dscheck.model.expressions import Expression, Literal, tuple_of
+from dscheck.model.known_parameters import with_known
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.starts import noted_start
 from dscheck.model.system import TALLY, Rule, System, Variable
 from dscheck.search.stepper import Edge, Formulas
 from dscheck.semantics.step import Binding, EvaluatedNote, Transition
 from dscheck.traces.conformance.multicast_log import Multicast, with_multicast_log
-from dscheck.traces.known_parameters import with_known
 
 Process = tuple[str, int]  # process set and index
 Actor = Process | None  # None for the network

@@ -11,8 +11,8 @@ from dscheck.language.rules.lowering import read_rules
 from dscheck.language.rules.templates import Template
 from dscheck.language.rules.terms import RuleFile
 from dscheck.traces.events.event import ENTRY, INDEX, REPORTED_LEADER
-from dscheck.traces.formats.clock_parsing import clock_in_text
-from dscheck.traces.formats.fields import FIELDS, LIKELY_MEANT, expected_of, likely_word, typed
+from dscheck.traces.logs.syntax.clock_parsing import clock_in_text
+from dscheck.traces.logs.syntax.fields import FIELDS, LIKELY_MEANT, expected_of, likely_word, typed
 
 _MAX_DIGITS = 18  # of a number that certainly fits into 64 bits
 _OBJECTS = ("args", "vars", "vars_before")

@@ -9,7 +9,7 @@ from dscheck.language.rules.event_fields import DeclaredField
 from dscheck.language.rules.matches import Match
 from dscheck.traces.declared.fields import value_of
 from dscheck.traces.errors import shortened
-from dscheck.traces.formats.fields import FIELDS
+from dscheck.traces.logs.syntax.fields import FIELDS
 
 
 def as_records(columns: Mapping[str, Iterable[Any]]) -> list[dict[str, Any]]:

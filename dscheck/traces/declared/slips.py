@@ -11,7 +11,7 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import TraceFinding, advised, unconfirmed
 from dscheck.traces.lifetimes.origins import ORIGIN
-from dscheck.traces.rules.reports import RECOVER
+from dscheck.traces.logs.templates.reports import RECOVER
 
 _MAX_LISTED = 4
 _WORD = re.compile(r"[a-z]{3,}")

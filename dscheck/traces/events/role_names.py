@@ -2,7 +2,7 @@
 
 import re
 
-from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.base.lazy_pattern import lazy_pattern
 
 LEADER_WORDS = ("leader", "leading", "master", "primary")
 _NEGATIONS = (

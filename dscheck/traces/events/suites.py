@@ -57,7 +57,7 @@ class Suite(NamedTuple):
 
 
 class Replays(NamedTuple):
-    """The outputs of cached Go tests in one file, numbered from 1. See `readers.go_replays`.
+    """The outputs of cached Go tests in one file, numbered from 1. See `logs.go_tests.replays`.
 
     Attributes:
         by_line: the replay of each line up to the last replayed one, or 0.

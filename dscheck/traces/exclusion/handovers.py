@@ -17,8 +17,8 @@ from functools import cached_property
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.columns import int64_array, once_per_trace
 from dscheck.traces.causality.time_intervals import has_known_unit
-from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.events.packed_events import at_nodes, packed
 from dscheck.traces.exclusion.sections import Section

@@ -11,12 +11,12 @@ from functools import cached_property
 from itertools import islice, product
 from typing import Any
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.events.history import COMPARE, NEVER, Operation, OperationTable
 from dscheck.traces.events.recorded_values import Truth
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.models.object_type import Call
 from dscheck.traces.histories.models.registers import APPEND, EMPTY, WRITE
-from dscheck.traces.lazy_pattern import lazy_pattern
 
 MAX_COMBINATIONS = 32
 _MAX_CHANCE_MATCH = 3  # characters with which unrelated strings may well end alike

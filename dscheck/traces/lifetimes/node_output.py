@@ -15,21 +15,21 @@ from typing import Any, NamedTuple
 
 from dscheck.host.interpreter import gc_paused
 from dscheck.traces.causality.columns import once_per_trace
-from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.arrays import np
+from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Event, Fact, LogSpan, LogSpans, Place, TimeBase, Trace
 from dscheck.traces.events.node_names import nodes_by_number
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.events.reported_faults import REPORTED_BY_FIELDS
-from dscheck.traces.formats.time_columns import runs_of_minutes
-from dscheck.traces.formats.timestamps import SECOND, TimeDefaults
-from dscheck.traces.input_files import group_rotations, restart_number
 from dscheck.traces.lifetimes.origins import ORIGIN, origins_of
 from dscheck.traces.lifetimes.restarts import Line, is_within, split_at_restarts, successions
-from dscheck.traces.reading.node_logs import time_of_line
-from dscheck.traces.rules.needs import OTHER_LINE
-from dscheck.traces.rules.printed_lines import PrintedLine, PrintedLines, WantedLines
-from dscheck.traces.rules.reports import RECOVER
+from dscheck.traces.logs.meaning.node_logs import time_of_line
+from dscheck.traces.logs.syntax.files.input_files import group_rotations, restart_number
+from dscheck.traces.logs.syntax.times.time_columns import runs_of_minutes
+from dscheck.traces.logs.syntax.times.timestamps import SECOND, TimeDefaults
+from dscheck.traces.logs.templates.needs import OTHER_LINE
+from dscheck.traces.logs.templates.printed_lines import PrintedLine, PrintedLines, WantedLines
+from dscheck.traces.logs.templates.reports import RECOVER
 
 _BANNER_TIME = 2 * SECOND  # A process may print `loading config` for this long before its start-up line.
 _RECOVERY_TIME = 10 * SECOND  # After a kill it may first print `replaying the WAL`, which takes longer.

@@ -12,13 +12,13 @@ from dscheck.traces.events.event import Fact, Place, Trace
 from dscheck.traces.events.packed_events import at_nodes, nodes_in, packed
 from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, unconfirmed, warned
-from dscheck.traces.formats.service_logs.log_lines import PID
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.lifetimes.killed_processes import KilledProcesses, Survivor
 from dscheck.traces.lifetimes.node_output import NodeOutput
 from dscheck.traces.lifetimes.origins import origins_of
 from dscheck.traces.lifetimes.restarts import Line, successions
 from dscheck.traces.lifetimes.silences import crash_after, with_presumed_crashes
+from dscheck.traces.logs.syntax.service_logs.log_lines import PID
 from dscheck.traces.rules.guessed_nodes import OtherNodes
 
 

@@ -12,13 +12,13 @@ from dscheck.traces.causality.late_sends import max_lag
 from dscheck.traces.checks import single_leader
 from dscheck.traces.events.event import CRASH, Event, Fact, Trace
 from dscheck.traces.events.packed_events import packed
-from dscheck.traces.facts import with_facts
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, assuming, doubted, unconfirmed, warned
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.lifetimes.killed_processes import KilledProcesses, OutlivedCrash, follows_election
 from dscheck.traces.lifetimes.node_output import NodeOutput, direction_of, is_later
 from dscheck.traces.lifetimes.restarts import Line
 from dscheck.traces.lifetimes.subjects import with_inserted
+from dscheck.traces.wording.facts import with_facts
 
 
 def crash_after(node: str, line: Line) -> Event:

@@ -21,10 +21,10 @@ from dscheck.traces.causality.possible_sends import has_partial_vectors, possibl
 from dscheck.traces.causality.time_intervals import truncations
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Omission
-from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.real_time.difference_constraints import Bounds, Distances, NegativeCycle, Times, solve
 
 

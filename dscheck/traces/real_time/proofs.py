@@ -7,11 +7,11 @@ from itertools import pairwise
 
 from dscheck.base.record import record
 from dscheck.base.wording import counted
-from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import Fault, Witness
 from dscheck.traces.real_time.bounds_on_time import BoundKind, TimeSystem
-from dscheck.traces.time_formatting import format_duration, format_timestamp
+from dscheck.traces.wording.event_descriptions import placed, witness
+from dscheck.traces.wording.time_formatting import format_duration, format_timestamp
 
 _MAX_STEPS = 6  # Further steps are only counted.
 _OF_SKEW = frozenset({BoundKind.NOT_LATER, BoundKind.NOT_EARLIER})

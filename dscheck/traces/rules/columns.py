@@ -13,15 +13,16 @@ from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder
 from dscheck.traces.causality.known_order import KnownOrder, known_order
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, recorded_intervals, truncations
-from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import packed
-from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.timestamps import TimeDefaults
+from dscheck.traces.logs.syntax.fields import FIELDS
+from dscheck.traces.logs.syntax.times.timestamps import TimeDefaults
+from dscheck.traces.logs.templates.field_paths import at_path, paths_in
+from dscheck.traces.logs.templates.needs import ENTRY, INTERNAL_FIELDS, OF_LINE, OTHER_LINE, REPEAT
 from dscheck.traces.rules.bounds import Column
 from dscheck.traces.rules.dates import DateReader, Dates
-from dscheck.traces.rules.field_paths import at_path, paths_in
 from dscheck.traces.rules.levels import (
     KEYS_OF_LOGGERS,
     UNIX_TIME,
@@ -29,7 +30,6 @@ from dscheck.traces.rules.levels import (
     Scale,
     possible_scales,
 )
-from dscheck.traces.rules.needs import ENTRY, INTERNAL_FIELDS, OF_LINE, OTHER_LINE, REPEAT
 from dscheck.traces.rules.node_aliases import NODE, Aliases, UnclearValue, aliases_of, unclear_values
 from dscheck.traces.rules.node_numbers import numbers_of
 from dscheck.traces.rules.shared_outputs import OWN_NODE

@@ -10,8 +10,8 @@ from typing import Any, NamedTuple
 from dscheck.language.rules.terms import Value
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
-from dscheck.traces.formats.time_bases import time_bases_of, time_range
-from dscheck.traces.formats.timestamps import DAY, LOCAL, SECOND, UTC, TimeDefaults, Timestamp, parse_time
+from dscheck.traces.logs.syntax.times.time_bases import time_bases_of, time_range
+from dscheck.traces.logs.syntax.times.timestamps import DAY, LOCAL, SECOND, UTC, TimeDefaults, Timestamp, parse_time
 from dscheck.traces.rules.bounds import Column
 from dscheck.traces.rules.values import as_text
 

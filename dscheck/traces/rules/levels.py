@@ -7,7 +7,7 @@ from dscheck.base.level_names import level_named
 from dscheck.language.rules.terms import ALL_LINES, Field, Operation, RuleFile, Term, Value, terms_of
 from dscheck.traces.events.event import Place
 from dscheck.traces.finding import Omission, TraceFinding, warned
-from dscheck.traces.rules.needs import may_mean_lines
+from dscheck.traces.logs.templates.needs import may_mean_lines
 
 Scale = Mapping[str, str]  # the level of each number
 _OF_SYSLOG = ("debug", "info", "notice", "warning", "error", "critical", "alert", "emergency")

@@ -2,7 +2,7 @@
 
 from dscheck.language.rules.terms import Claim, Operation, Quantified, Term, subterms
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
-from dscheck.traces.readers.delimited import PARALLEL_TESTS
+from dscheck.traces.logs.readers.delimited import PARALLEL_TESTS
 
 
 def unless_tests_interfere(finding: TraceFinding, claim: Claim) -> TraceFinding:

@@ -23,7 +23,7 @@ from dscheck.language.rules.terms import (
 from dscheck.traces.checks.replayed_times import TimeUse, is_shared, unless_replayed
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.finding import TraceFinding
-from dscheck.traces.readers.go_cache import GoCache
+from dscheck.traces.logs.go_tests.cache import GoCache
 from dscheck.traces.rules.columns import Log
 from dscheck.traces.rules.evaluation import Evaluation
 

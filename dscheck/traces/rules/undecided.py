@@ -7,10 +7,9 @@ from dscheck.base.wording import listed
 from dscheck.language.rules.terms import Field, Operation, Quantified, Term, Value, is_timestamp, subterms, uses
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.known_order import or_total_order
-from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.events.arrays import Marks, np
-from dscheck.traces.formats.time_bases import scale_name
-from dscheck.traces.formats.timestamps import parse_time
+from dscheck.traces.logs.syntax.times.time_bases import scale_name
+from dscheck.traces.logs.syntax.times.timestamps import parse_time
 from dscheck.traces.rules.bounds import exactly
 from dscheck.traces.rules.columns import Containing, Log, OfField, View
 from dscheck.traces.rules.evaluation import Evaluation
@@ -19,6 +18,7 @@ from dscheck.traces.rules.parts import extended, members_of
 from dscheck.traces.rules.stops import hang_or_stop
 from dscheck.traces.rules.trees import Bindings
 from dscheck.traces.rules.values import MISSING
+from dscheck.traces.wording.event_descriptions import shortened
 
 _A_DATE = "a date such as 2025-04-02 08:00:00"
 _CAPTURE_A_PART = "Capture only that part of the value, or compare it with `==`."

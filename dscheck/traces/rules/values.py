@@ -7,8 +7,8 @@ from collections.abc import Collection
 from decimal import Decimal
 from typing import Any
 
-from dscheck.traces.durations import UNIT_SPELLINGS
 from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.durations import UNIT_SPELLINGS
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.rules.bounds import Column
 

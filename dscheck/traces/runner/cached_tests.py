@@ -1,4 +1,4 @@
-"""Decides the findings that a cached Go test has left unknown, by a second reading. See `readers.go_cache`."""
+"""Decides the findings that a cached Go test has left unknown, by a second reading. See `logs.go_tests.cache`."""
 
 from dataclasses import replace
 

@@ -27,13 +27,12 @@ from dscheck.traces.checks.option_usage import checks_implied_by_options, unused
 from dscheck.traces.checks.replayed_times import CACHED_TEST
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, LogSpans, Place, Trace
+from dscheck.traces.events.header_fields import REPLICATED_LOG, header_value, header_with_field, resolve_spec_path
 from dscheck.traces.events.packed_events import nodes_in
-from dscheck.traces.facts import with_facts
 from dscheck.traces.finding import MATCHED_RUN, TraceFinding, TraceOutcome, without_data
-from dscheck.traces.formats.header_fields import REPLICATED_LOG, header_value, header_with_field, resolve_spec_path
 from dscheck.traces.lifetimes.crashes import with_crash_effects
+from dscheck.traces.logs.meaning.summary import node_notes
 from dscheck.traces.options import VerifyOptions, names_a_spec
-from dscheck.traces.reading.summary import node_notes
 from dscheck.traces.runner import reviews
 from dscheck.traces.runner.cases import Case, LoggedLines, NodeLines
 from dscheck.traces.runner.diagrams import with_diagrams
@@ -43,6 +42,7 @@ from dscheck.traces.runner.stacks import options_for_companions, result_of_stack
 from dscheck.traces.runner.supervision import Supervisor
 from dscheck.traces.runner.validation import require_valid_header
 from dscheck.traces.verdict import TraceResult, Unreadable
+from dscheck.traces.wording.facts import with_facts
 
 if TYPE_CHECKING:
     from dscheck.traces.runner.declared_runs import Declarations

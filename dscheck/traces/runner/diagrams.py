@@ -11,18 +11,18 @@ from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import is_program_log
 from dscheck.traces.causality.known_order import in_causal_order
 from dscheck.traces.checks import mutual_exclusion, single_leader
-from dscheck.traces.event_descriptions import applying, natural_order, shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ENTRY, Event, Fact, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import MATCHED_RUN, STUCK, TraceFinding, TraceOutcome, is_of_rule
 from dscheck.traces.histories.models.object_type import format_value
-from dscheck.traces.readers.go_cache import has_replay_time
-from dscheck.traces.readers.log_formats import LOG_FORMATS
+from dscheck.traces.logs.go_tests.cache import has_replay_time
+from dscheck.traces.logs.readers.log_formats import LOG_FORMATS
 from dscheck.traces.runner.source_lines import with_source_lines
-from dscheck.traces.time_formatting import format_time_in
 from dscheck.traces.verdict import TraceResult
+from dscheck.traces.wording.event_descriptions import applying, natural_order, shortened
+from dscheck.traces.wording.time_formatting import format_time_in
 
 if TYPE_CHECKING:
     from dscheck.traces.conformance.matched_run import MatchedMessage, MatchedRun
@@ -349,7 +349,7 @@ def _causes_first(chosen: _Events, messages: Sequence[tuple[int, int]]) -> list[
 
 def _drawn(event: Event, lanes: tuple[str, ...], note: str, *, clocks: bool, variables: bool) -> DiagramEvent:
     """Build a labelled event. Valid vector clocks can be omitted, because the arrows imply them."""
-    from dscheck.traces.readers.writers.shiviz import described
+    from dscheck.traces.logs.readers.writers.shiviz import described
 
     values: dict[str, str] = {}
     if event.msg is None and event.kind in ("send", "recv"):

@@ -15,18 +15,18 @@ from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.line_order_conflicts import largest_conflict
-from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError
+from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Place, Trace
-from dscheck.traces.exact_order import declares_exact_order
 from dscheck.traces.finding import OVERLAP_LINES, TraceFinding, TraceOutcome, advised, assuming, unconfirmed
-from dscheck.traces.formats.sources import can_read_again, open_source
+from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
+from dscheck.traces.logs.syntax.files.sources import can_read_again, open_source
+from dscheck.traces.logs.syntax.service_logs.exact_order import declares_exact_order
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.runner.preparation import with_clock_options
 from dscheck.traces.runner.run_cases import RunCase
-from dscheck.traces.time_formatting import format_duration
 from dscheck.traces.verdict import TraceResult
+from dscheck.traces.wording.time_formatting import format_duration
 
 FALSE_ORDER = "false order"
 _PIPES = "a tool such as Compose or honcho has merged one pipe for each node"

@@ -13,10 +13,10 @@ from collections.abc import Collection
 from typing import NamedTuple
 
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.service_logs.log_lines import leading_time
-from dscheck.traces.formats.timestamps import parse_time
-from dscheck.traces.readers.excerpts import entries_at
+from dscheck.traces.logs.readers.excerpts import entries_at
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.service_logs.log_lines import leading_time
+from dscheck.traces.logs.syntax.times.timestamps import parse_time
 
 HONCHO_PREFIX = re.compile(r"^\d\d:\d\d:\d\d [\w-]+\.\d+ +\| ", re.MULTILINE)
 _AROUND = 100  # lines on each side of a violation

@@ -10,18 +10,18 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.events.suites import Suite
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.sources import is_on_disk
-from dscheck.traces.input_files import is_directory
+from dscheck.traces.logs.go_tests.cache import noticed_cache
+from dscheck.traces.logs.meaning.mapping.mapped_headers import with_mapped_header
+from dscheck.traces.logs.readers import read_traces
+from dscheck.traces.logs.runs import Part
+from dscheck.traces.logs.runs.grouping import Runs, files_of, name_of, with_repeat_doubts
+from dscheck.traces.logs.syntax.files.input_files import is_directory
+from dscheck.traces.logs.syntax.files.sources import is_on_disk
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.readers import read_traces
-from dscheck.traces.readers.go_cache import noticed_cache
-from dscheck.traces.reading.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.runner.preparation import with_promoted_variables
 from dscheck.traces.runner.supervision import Supervisor
-from dscheck.traces.runs import Part
-from dscheck.traces.runs.grouping import Runs, files_of, name_of, with_repeat_doubts
-from dscheck.traces.runs.trial_merge import Log, SeparateRun, outline_of
+from dscheck.traces.runner.trial_merge import Log, SeparateRun, outline_of
 from dscheck.traces.verdict import TraceResult
 
 if TYPE_CHECKING:

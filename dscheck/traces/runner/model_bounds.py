@@ -17,7 +17,7 @@ from dscheck.language.checked import CheckedSpec, ConstantMeaning, walk_with_cal
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.system import System
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.outgrown import OUTGROWN, PROMISED, as_options
+from dscheck.traces.wording.outgrown import OUTGROWN, PROMISED, as_options
 
 Validate = Callable[[Mapping[str, int]], TraceFinding]
 _MAX_DOUBLINGS = 8

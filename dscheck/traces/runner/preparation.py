@@ -8,16 +8,16 @@ from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Sub
 from dscheck.traces.causality.time_intervals import truncated_clocks
 from dscheck.traces.checks.claims import field_value, with_unchecked_claims
 from dscheck.traces.checks.elections import group_of, has_falling_term, may_lead
-from dscheck.traces.durations import NANOSECONDS, has_unit, in_unit
 from dscheck.traces.errors import TraceError
+from dscheck.traces.events.durations import NANOSECONDS, has_unit, in_unit
 from dscheck.traces.events.event import EVERYWHERE, GROUP_NAMES, REPORTED_LEADER, Event, Fact, Trace, is_observation
+from dscheck.traces.events.header_fields import has_durations, header_value, header_with_field
 from dscheck.traces.events.packed_events import CHECKED_VARIABLES, ROLE_SYNONYMS, marks_of, nodes_in, packed
 from dscheck.traces.events.recorded_values import plain
-from dscheck.traces.facts import with_facts
-from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field
-from dscheck.traces.formats.time_bases import has_plain_times
+from dscheck.traces.logs.syntax.times.time_bases import has_plain_times
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.time_formatting import EPOCH_SECONDS
+from dscheck.traces.wording.facts import with_facts
+from dscheck.traces.wording.time_formatting import EPOCH_SECONDS
 
 
 def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:

@@ -13,14 +13,14 @@ from dscheck.results.spacetime import DiagramEvent
 from dscheck.traces.checks import CHECKS, CONFORMANCE
 from dscheck.traces.events.event import Place
 from dscheck.traces.finding import DURATIONS, TraceFinding, TraceOutcome, Witness, is_of_rule
-from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.service_logs.log_lines import TEXT
+from dscheck.traces.logs.go_tests.cache import has_replay_time
+from dscheck.traces.logs.meaning.entries import LogEntry
+from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
+from dscheck.traces.logs.readers.excerpts import entries_at
+from dscheck.traces.logs.readers.log_formats import LOG_FORMATS
+from dscheck.traces.logs.syntax.fields import FIELDS
+from dscheck.traces.logs.syntax.service_logs.log_lines import TEXT
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.readers.excerpts import entries_at
-from dscheck.traces.readers.go_cache import has_replay_time
-from dscheck.traces.readers.log_formats import LOG_FORMATS
-from dscheck.traces.reading.entries import LogEntry
-from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.rules.values import as_text
 from dscheck.traces.runner.diagrams import with_labels
 from dscheck.traces.verdict import TraceReport, TraceResult

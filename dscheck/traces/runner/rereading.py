@@ -5,11 +5,11 @@ from dataclasses import replace
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
-from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.logs.runs import Part
+from dscheck.traces.logs.runs.grouping import Runs, files_of, name_of, raised, with_empty_rotations
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.runner.inputs import Inputs, to_join
 from dscheck.traces.runner.limits import VerificationLimits
-from dscheck.traces.runs import Part
-from dscheck.traces.runs.grouping import Runs, files_of, name_of, raised, with_empty_rotations
 
 _READ_WITHOUT_SPEC = (
     "Some files were read before the spec was known, so their skipped lines and the order of their simultaneous events "

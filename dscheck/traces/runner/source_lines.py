@@ -9,8 +9,8 @@ from pathlib import Path
 
 from dscheck.results.timeline import OperationEnd, Timeline
 from dscheck.traces.errors import TraceError
-from dscheck.traces.formats.sources import STANDARD_INPUT, open_source
-from dscheck.traces.readers.exports.documents import BATCH
+from dscheck.traces.logs.readers.exports.documents import BATCH
+from dscheck.traces.logs.syntax.files.sources import STANDARD_INPUT, open_source
 
 _NEARBY = 100  # Operations on each side of the focus.
 _MAX_TIMELINES = 10

@@ -14,14 +14,14 @@ from dscheck.base.wording import similar_path
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.progress import progress_to
 from dscheck.traces.finding import TraceFinding, unknown
-from dscheck.traces.formats.sources import STANDARD_INPUT
 from dscheck.traces.histories.models.object_type import ModelError
-from dscheck.traces.long_runs import progress_to
-from dscheck.traces.multiline_names import with_one_line_names
+from dscheck.traces.logs.syntax.files.sources import STANDARD_INPUT
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.limits import VerificationLimits
 from dscheck.traces.verdict import Unreadable
+from dscheck.traces.wording.multiline_names import with_one_line_names
 
 _REPEAT = "run the command again"
 

@@ -7,7 +7,7 @@ which it is, so an acceptance stands only if the other time does not contradict 
 from dataclasses import replace
 
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.durations import has_unit, in_unit
+from dscheck.traces.events.durations import has_unit, in_unit
 from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted
 from dscheck.traces.options import VerifyOptions

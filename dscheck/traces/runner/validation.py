@@ -11,12 +11,10 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import NAMES
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.checks.evidence import INPUT
-from dscheck.traces.durations import NANOSECONDS, has_unit, in_unit
 from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.events.durations import NANOSECONDS, has_unit, in_unit
 from dscheck.traces.events.event import ORDERS, Place, Trace
-from dscheck.traces.events.packed_events import nodes_in
-from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
-from dscheck.traces.formats.header_fields import (
+from dscheck.traces.events.header_fields import (
     ANY_INITIAL,
     GUESSED,
     GUESSED_TYPES,
@@ -26,9 +24,11 @@ from dscheck.traces.formats.header_fields import (
     OF_TRACE,
     expected,
 )
+from dscheck.traces.events.packed_events import nodes_in
+from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
 from dscheck.traces.histories.models.catalogue import MODELS, object_named
+from dscheck.traces.logs.readers import json_lines
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions, names_a_spec
-from dscheck.traces.readers import json_lines
 
 _CHOICES: dict[str, Collection[str]] = {
     "order": ORDERS,
@@ -145,7 +145,7 @@ def _header_place(trace: Trace, file: str) -> Place:
 def _unknown_keys(trace: Trace) -> Iterator[tuple[str, Any]]:
     metadata: Iterable[str] = ()
     if "itf" in trace.format:  # Its header keeps that format's metadata, unless it is restored from a converted trace.
-        from dscheck.traces.readers import itf
+        from dscheck.traces.logs.readers import itf
 
         metadata = itf.HEADER_KEYS if itf.FIRST in trace.header.other else ()
     if not metadata or trace.files:  # Another file may add a header of its own.

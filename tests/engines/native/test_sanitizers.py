@@ -38,7 +38,7 @@ REDUCTION_TESTS = (
     "test_permuted_times.py",
 )
 TRACE_TESTS = (
-    "formats/test_bulk_reading.py",
+    "logs/syntax/test_bulk_reading.py",
     "histories/test_native_linearizability.py",
     "histories/test_isolation_oracle.py",
 )

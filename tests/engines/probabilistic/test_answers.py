@@ -7,7 +7,7 @@ import pytest
 
 import dscheck
 from dscheck.engines.probabilistic import solving
-from dscheck.traces.simulation import simulate
+from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.markov import with_bounds_only
 from tests.support.oracles.unreduced_search import systems
 

@@ -7,10 +7,10 @@ from pathlib import Path
 from typing import Any
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.formats.reading import ReadNeeds, ReadOptions
-from dscheck.traces.formats.sources import Source
-from dscheck.traces.readers import read_source
-from dscheck.traces.reading.thresholds import Thresholds, fast_path
+from dscheck.traces.logs.meaning.thresholds import Thresholds, fast_path
+from dscheck.traces.logs.readers import read_source
+from dscheck.traces.logs.syntax.files.sources import Source
+from dscheck.traces.logs.syntax.read_options import ReadNeeds, ReadOptions
 
 
 def outcome(data: bytes, options: ReadOptions, thresholds: Thresholds, form: str | None = "log") -> Any:
@@ -141,7 +141,7 @@ def random_log(generator: random.Random) -> tuple[bytes, ReadOptions]:
     return text.encode(), ReadOptions(mapping=generator.choice(MAPPINGS), needs=ReadNeeds(unread=unread))
 
 
-SYSTEMS = Path(__file__).parents[2] / "traces/reading/mapping/failovers"
+SYSTEMS = Path(__file__).parents[2] / "traces/logs/meaning/mapping/failovers"
 SYSTEM_LINES = [
     "2026-03-14 10:00:01.204 INFO apply request took too long",
     "2026-03-14 10:00:01.204 WARN failed to send a heartbeat to 8e9e05c52164694d",

@@ -11,7 +11,7 @@ from dscheck.traces.causality.known_order import is_declared_total, known_order
 from dscheck.traces.causality.late_sends import with_early_sends, with_timely_sends
 from dscheck.traces.causality.versions.comparison import Version, is_merge_of
 from dscheck.traces.events.event import Fact
-from dscheck.traces.facts import with_facts
+from dscheck.traces.wording.facts import with_facts
 from tests.support.short_traces import trace_in
 
 MILLISECONDS = {"clock": {"unit": "ms"}}

@@ -9,7 +9,7 @@ import pytest
 
 import dscheck
 from dscheck.cli.commands import run
-from dscheck.traces.reading.thresholds import AT_ONCE, fast_path
+from dscheck.traces.logs.meaning.thresholds import AT_ONCE, fast_path
 from tests.support.fixtures.tiered_cases import default, tiered
 
 TAKE = "lock=jobs hold=true"

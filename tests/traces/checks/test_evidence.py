@@ -12,7 +12,7 @@ from dscheck.cli.commands import run
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.input_files import group_rotations
+from dscheck.traces.logs.syntax.files.input_files import group_rotations
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
 
 ACCEPTED, REJECTED, UNKNOWN, _ = TraceOutcome

@@ -17,12 +17,12 @@ import pytest
 import dscheck
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import packed
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.sources import source_of
-from dscheck.traces.input_files import group_rotations
-from dscheck.traces.readers import read_source
-from dscheck.traces.runs import node_order
-from dscheck.traces.runs.grouping import Runs
+from dscheck.traces.logs.readers import read_source
+from dscheck.traces.logs.runs import node_order
+from dscheck.traces.logs.runs.grouping import Runs
+from dscheck.traces.logs.syntax.files.input_files import group_rotations
+from dscheck.traces.logs.syntax.files.sources import source_of
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from tests.support.oracles.file_layouts import Layout, possible_orders, random_layout, term_falls
 
 Events = tuple[int, ...]

@@ -9,8 +9,8 @@ import pytest
 import dscheck
 from dscheck.traces.checks import causality
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.readers.json_lines import read_records
+from dscheck.traces.logs.readers.json_lines import read_records
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from tests.support.generators.executions import trace_of
 from tests.traces.causality.test_known_order import partly_recorded, random_run
 

@@ -11,17 +11,17 @@ import pytest
 import dscheck
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
-from dscheck.traces.formats.clock_parsing import clock_in_text
-from dscheck.traces.formats.header_fields import KINDS
-from dscheck.traces.formats.reading import NO_OPTIONS
-from dscheck.traces.formats.skipped_lines import SkippedLines
-from dscheck.traces.formats.sources import source_of
-from dscheck.traces.formats.time_bases import time_bases_of
-from dscheck.traces.readers import read_source
-from dscheck.traces.readers.json_lines import read_records
-from dscheck.traces.readers.writers import shiviz
-from dscheck.traces.runs import Part
-from dscheck.traces.runs.joining import joined
+from dscheck.traces.events.header_fields import KINDS
+from dscheck.traces.logs.readers import read_source
+from dscheck.traces.logs.readers.json_lines import read_records
+from dscheck.traces.logs.readers.writers import shiviz
+from dscheck.traces.logs.runs import Part
+from dscheck.traces.logs.runs.joining import joined
+from dscheck.traces.logs.syntax.clock_parsing import clock_in_text
+from dscheck.traces.logs.syntax.files.sources import source_of
+from dscheck.traces.logs.syntax.read_options import NO_OPTIONS
+from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
+from dscheck.traces.logs.syntax.times.time_bases import time_bases_of
 
 HEADER = {"format": "dscheck-trace/1"}
 # For each field, a value and the words by which a note names it.

@@ -11,9 +11,9 @@ import dscheck
 from dscheck.cli.commands import run
 from dscheck.traces.checks import replicated_log
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.logs.readers.json_lines import read_records
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.readers.json_lines import read_records
 
 CHECK = replicated_log.CHECK
 

@@ -15,7 +15,7 @@ from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
-from dscheck.traces.simulation import simulate
+from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.conformance_inputs import (
     SPECS,
     TRACEABLE,

@@ -8,10 +8,10 @@ import pytest
 import dscheck
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.sources import Source
-from dscheck.traces.readers import json_lines
-from dscheck.traces.simulation import simulate
+from dscheck.traces.logs.readers import json_lines
+from dscheck.traces.logs.syntax.files.sources import Source
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.conformance_inputs import systems_of
 from tests.traces.conformance.test_properties_along_traces import FREE
 

@@ -11,7 +11,7 @@ from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.simulation import simulate
+from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.conformance_inputs import SPECS, TRACEABLE, system_of, systems_of
 from tests.support.fixtures.sweeps import seed_blocks
 from tests.support.oracles.conformance import is_behaviour

@@ -3,7 +3,7 @@
 import pytest
 
 from dscheck.cli.commands import run
-from dscheck.traces.reading.thresholds import THRESHOLDS
+from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.generators.heartbeat_logs import write_logs
 from tests.support.generators.lease_logs import log_line

@@ -5,11 +5,11 @@ from random import Random
 import pytest
 
 from dscheck.traces.conformance.checker import conforms
-from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.readers import json_lines
-from dscheck.traces.readers.writers.json_lines import event_record
-from dscheck.traces.simulation import simulate
+from dscheck.traces.logs.readers import json_lines
+from dscheck.traces.logs.readers.writers.json_lines import event_record
+from dscheck.traces.logs.syntax.fields import FIELDS
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.simulation.random_runs import simulate
 from tests.traces.conformance.test_conformance_cases import TOTAL, act, recv, send, steps_of, verdict
 from tests.traces.conformance.test_unread_data import VALUES
 

@@ -11,9 +11,9 @@ from dscheck.traces.conformance.endings.ending import Ending
 from dscheck.traces.conformance.moves import Habits
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.finding import PRESUMED_DOWN
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.sources import Source
-from dscheck.traces.readers import json_lines
+from dscheck.traces.logs.readers import json_lines
+from dscheck.traces.logs.syntax.files.sources import Source
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from tests.support.fixtures.conformance_inputs import systems_of
 
 FAN = """

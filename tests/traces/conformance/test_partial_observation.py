@@ -13,7 +13,7 @@ from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.simulation import simulate
+from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.conformance_inputs import delivers_before_sending, ordered_by_lines, systems_of
 from tests.support.oracles.conformance import is_behaviour
 from tests.traces.conformance.test_conformance import mutations

@@ -22,9 +22,9 @@ from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.readers import read_traces
-from dscheck.traces.simulation import simulate
+from dscheck.traces.logs.readers import read_traces
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.conformance_inputs import CORPUS, SPECS, needs_corpus
 
 pytestmark = pytest.mark.second_tier

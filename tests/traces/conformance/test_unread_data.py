@@ -7,9 +7,9 @@ import pytest
 
 import dscheck
 from dscheck.traces.conformance.checker import conforms
-from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.readers import json_lines
+from dscheck.traces.logs.readers import json_lines
+from dscheck.traces.logs.syntax.fields import FIELDS
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from tests.support.fixtures.conformance_inputs import systems_of
 from tests.support.fixtures.tiered_cases import default, tiered
 from tests.traces.conformance.test_conformance_cases import CRASH, PUTS, SPECS, TOTAL, act, recv, send, verdict

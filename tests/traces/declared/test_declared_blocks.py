@@ -16,11 +16,11 @@ from dscheck.base.source import SourceFile
 from dscheck.traces.declared.fields import read_rule_file
 from dscheck.traces.declared.translation import Translator
 from dscheck.traces.declared.views import DeclaredRun
-from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.lifetimes.node_output import NodeOutput
-from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, fast_path
-from dscheck.traces.rules.event_table import EventTable
-from dscheck.traces.rules.reading import RuleReader
+from dscheck.traces.logs.meaning.thresholds import AT_ONCE, NEVER, fast_path
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.templates.event_table import EventTable
+from dscheck.traces.logs.templates.reader import RuleReader
 
 LINES = 300
 LAYOUTS = [

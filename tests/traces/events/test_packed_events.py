@@ -19,13 +19,13 @@ from dscheck.traces.checks import NAMES
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import EventList, PackedEvents, nodes_in
 from dscheck.traces.events.recorded_values import fast_decode
-from dscheck.traces.formats import bulk_reading
-from dscheck.traces.formats.fields import KINDS, EventBuilder
-from dscheck.traces.formats.json_text import DECODER
-from dscheck.traces.formats.reading import ReadNeeds, ReadOptions
-from dscheck.traces.formats.sources import source_of
+from dscheck.traces.logs.readers import read_source
+from dscheck.traces.logs.syntax import bulk_reading
+from dscheck.traces.logs.syntax.fields import KINDS, EventBuilder
+from dscheck.traces.logs.syntax.files.sources import source_of
+from dscheck.traces.logs.syntax.json_text import DECODER
+from dscheck.traces.logs.syntax.read_options import ReadNeeds, ReadOptions
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.readers import read_source
 from dscheck.traces.runner.verification import verify
 from tests.support.fixtures.log_samples import NATIVE
 

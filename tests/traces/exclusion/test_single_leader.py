@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 
 import dscheck
 from dscheck.traces.checks import single_leader
-from dscheck.traces.formats import bulk_reading
-from dscheck.traces.readers.writers.json_lines import event_record
+from dscheck.traces.logs.readers.writers.json_lines import event_record
+from dscheck.traces.logs.syntax import bulk_reading
 from tests.support.fixtures.log_reading import one
 
 

@@ -10,13 +10,13 @@ import dscheck
 from dscheck.traces.checks import sequential
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.histories.linearizability.partitioning import partition
 from dscheck.traces.histories.linearizability.result import is_linearization
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
+from dscheck.traces.logs.readers import read_traces
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.readers import read_traces
 from tests.support.fixtures.history_traces import check
 from tests.support.oracles.operation_pairing import checked_history
 

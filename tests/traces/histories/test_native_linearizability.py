@@ -9,8 +9,8 @@ from functools import cache
 import pytest
 
 from dscheck.base.limits import WorkBudget
+from dscheck.traces.events.progress import progress_to
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.formats import bulk_reading
 from dscheck.traces.histories.linearizability import checker, native_search, zones
 from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide
 from dscheck.traces.histories.linearizability.native_search import NativeTrials, search_natively
@@ -18,7 +18,7 @@ from dscheck.traces.histories.linearizability.partitioning import partition
 from dscheck.traces.histories.linearizability.result import is_linearization
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions, Item
-from dscheck.traces.long_runs import progress_to
+from dscheck.traces.logs.syntax import bulk_reading
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.runner import verification
 from tests.support.fixtures.history_traces import check, history_trace, sequential_trace

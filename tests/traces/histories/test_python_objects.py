@@ -16,8 +16,8 @@ from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.recorded_values import Unserializable, frozen
 from dscheck.traces.histories.models.object_type import ModelError
 from dscheck.traces.histories.models.python_values import matches
+from dscheck.traces.logs.readers.writers.json_lines import write
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.readers.writers.json_lines import write
 from tests.support.fixtures.history_notation import history
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
 from tests.support.generators.simulated_histories import simulated_trace

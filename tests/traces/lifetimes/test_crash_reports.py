@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from dscheck.traces.reading.thresholds import AT_ONCE, fast_path
+from dscheck.traces.logs.meaning.thresholds import AT_ONCE, fast_path
 from tests.support.fixtures.tiered_cases import default, tiered
 
 OWN = """

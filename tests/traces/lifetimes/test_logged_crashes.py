@@ -9,7 +9,7 @@ from click.testing import CliRunner
 
 import dscheck
 from dscheck.cli.convert import convert
-from dscheck.traces.reading.thresholds import AT_ONCE, fast_path
+from dscheck.traces.logs.meaning.thresholds import AT_ONCE, fast_path
 from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.rule_logs import verified_files
 

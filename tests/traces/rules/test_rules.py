@@ -13,8 +13,9 @@ from dscheck.cli.commands import run
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.language.inputs import find_specs
 from dscheck.testing.pytest_support.expected_trace import difference, expected_of
-from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, fast_path
-from dscheck.traces.rules import evaluation, extraction
+from dscheck.traces.logs.meaning.thresholds import AT_ONCE, NEVER, fast_path
+from dscheck.traces.logs.templates import extraction
+from dscheck.traces.rules import evaluation
 from dscheck.traces.runner import verification
 from tests.support.rule_logs import verdict, verified
 

@@ -8,8 +8,9 @@ import pytest
 
 import dscheck
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.origins import WRITER, ScopedName
-from dscheck.traces.runs import namesakes, trial_merge
+from dscheck.traces.logs.runs import namesakes
+from dscheck.traces.logs.syntax.origins import WRITER, ScopedName
+from dscheck.traces.runner import trial_merge
 from tests.support.rule_logs import verified_files
 
 

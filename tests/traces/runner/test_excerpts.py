@@ -12,7 +12,7 @@ from dscheck.report.exports.junit import report_as_junit
 from dscheck.report.exports.sarif import report_as_sarif
 from dscheck.report.serialization.reports import report_as_json
 from dscheck.traces.checks.definition import WrongQuestion
-from dscheck.traces.exact_order import EXACT_ORDER
+from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
 from dscheck.traces.runner.excerpts import lines, rejections
 from dscheck.traces.runner.excerpts.masking import masked
 from tests.support.rule_logs import verified, verified_files

@@ -6,7 +6,7 @@ import re
 import pytest
 
 import dscheck
-from dscheck.traces.exact_order import EXACT_ORDER
+from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
 
 EVENTS = 'event grant = "{node} grants {id}"\nevent use = "{node} uses {id}"\n'
 RULE = EVENTS + "rule granted: forall u in use: exists g in grant: g.id == u.id and g -> u\n"

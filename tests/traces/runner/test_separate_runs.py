@@ -6,7 +6,7 @@ from random import Random
 import pytest
 
 import dscheck
-from dscheck.traces.runs import trial_merge
+from dscheck.traces.runner import trial_merge
 
 
 def sections(one, other, name):

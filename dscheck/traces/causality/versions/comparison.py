@@ -10,9 +10,9 @@ from itertools import chain
 
 from dscheck.base.record import record
 from dscheck.base.wording import listed
-from dscheck.traces.event_descriptions import entries, placed, witness
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import Fault
+from dscheck.traces.wording.event_descriptions import entries, placed, witness
 
 
 @record

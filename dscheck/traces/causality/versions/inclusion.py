@@ -12,9 +12,9 @@ from dscheck.traces.causality.versions.comparison import Version, format_dot, gr
 from dscheck.traces.causality.versions.events import Key, Unconfirmed, VersionedEvents
 from dscheck.traces.causality.versions.records import names_a_read, sibling_dots, version_entries
 from dscheck.traces.causality.versions.writes import NumberedWrite, Writes
-from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import Fault
+from dscheck.traces.wording.event_descriptions import placed, witness
 
 UNRECORDED = "unrecorded writes"
 

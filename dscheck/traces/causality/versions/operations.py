@@ -6,10 +6,10 @@ Unlike a history, such a trace may lack events and may reuse ids, so nothing is 
 from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.causality.versions.records import names_a_read
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.header_fields import MERGED, has_mark
 from dscheck.traces.events.history import OPERATION_KINDS, recorded_id
 from dscheck.traces.events.packed_events import kinds_of
-from dscheck.traces.formats.header_fields import MERGED, has_mark
-from dscheck.traces.input_files import group_rotations
+from dscheck.traces.logs.syntax.files.input_files import group_rotations
 
 
 @once_per_trace

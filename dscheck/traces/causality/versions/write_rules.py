@@ -7,9 +7,9 @@ from dscheck.traces.causality.versions.comparison import Version, at_most, forma
 from dscheck.traces.causality.versions.events import Key, VersionedEvents
 from dscheck.traces.causality.versions.records import context_of_dot, nonzero, version_of
 from dscheck.traces.causality.versions.writes import Writes
-from dscheck.traces.event_descriptions import entries, placed, witness
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import Fault
+from dscheck.traces.wording.event_descriptions import entries, placed, witness
 
 
 class WriteRules:

@@ -11,8 +11,8 @@ from dscheck.traces.causality.log_starts import starts_of
 from dscheck.traces.events.event import Event, EventKind, Trace
 from dscheck.traces.events.history import NEVER, OPEN, OPERATION_KINDS, Operation, OperationTable
 from dscheck.traces.events.packed_events import EventList, nodes_in, packed
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER
-from dscheck.traces.services import service_of
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER
+from dscheck.traces.logs.syntax.service_names import service_of
 
 Changes = dict[int, Sequence[Event]]  # the events that replace the one at each position
 

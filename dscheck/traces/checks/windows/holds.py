@@ -12,13 +12,13 @@ from dscheck.traces.causality.log_starts import (
     starts_before,
     starts_of,
 )
-from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of, packed, times_of
 from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, undecided
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.wording.event_descriptions import placed, witness
 
 _NOT_ACQUIRED = Doubt(
     Cause.INCOMPLETE,

@@ -14,11 +14,11 @@ from dscheck.traces.causality.log_starts import (
     other_ends,
     starts_of,
 )
-from dscheck.traces.event_descriptions import placed
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import Omission
+from dscheck.traces.wording.event_descriptions import placed
 
 _REMEDY = f"Collect the logs from the start of the run, or pass --gaps to check the other messages. {IF_COMPLETE}"
 

@@ -34,9 +34,9 @@ from dscheck.traces.conformance.send_causes import (
     step_behind_missing,
 )
 from dscheck.traces.conformance.steps import Process
-from dscheck.traces.event_descriptions import witness
 from dscheck.traces.events.event import Event, Place
 from dscheck.traces.finding import MATCHED_RUN, STUCK, TraceFinding, Witness
+from dscheck.traces.wording.event_descriptions import witness
 
 OPEN = "open"  # in the data of the rejection: what is left undone, the most telling first
 MID_STEP = "mid_step"  # also there: whether the sends of some step are missing

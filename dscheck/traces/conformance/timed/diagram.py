@@ -8,7 +8,7 @@ from dscheck.base.time_units import UNITS
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind, EventMark, TimerSpan
 from dscheck.traces.conformance.constraints import ends_of
 from dscheck.traces.conformance.timed.execution import Execution, Span, length_text
-from dscheck.traces.event_descriptions import natural_order
+from dscheck.traces.wording.event_descriptions import natural_order
 
 _AROUND = 3  # moves that are drawn before and after each annotated one
 _MAX_MOVES = 24  # Up to this number, all moves between the annotated ones are drawn.

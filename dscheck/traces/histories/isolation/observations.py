@@ -8,6 +8,7 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from dscheck.traces.events.history import FAILED, OK, READ, TRANSACTION, Operation, OperationTable
+from dscheck.traces.events.progress import report_progress
 from dscheck.traces.histories.isolation.anomalies import NO_STEP, InvalidRead
 from dscheck.traces.histories.linearizability.formatting import key_label
 from dscheck.traces.histories.models.object_type import Assumptions, format_value
@@ -19,7 +20,6 @@ from dscheck.traces.histories.models.transactions import (
     micro_operations,
     plain_micro_operations,
 )
-from dscheck.traces.long_runs import report_progress
 
 Steps = list[MicroOperation] | None  # None if the micro-operations of an unsuccessful transaction were not recorded
 UNTRACED_READ = "untraced read"  # the function of a micro-operation that is ignored

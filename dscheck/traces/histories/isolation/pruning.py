@@ -14,10 +14,10 @@ from collections.abc import Sequence
 
 from dscheck.base.limits import WorkBudget
 from dscheck.traces.events.arrays import Marks, Matrix, Numbers, np
+from dscheck.traces.events.progress import report_progress
 from dscheck.traces.histories.isolation.anomalies import NO_STEP, NOBODY, Relation
 from dscheck.traces.histories.isolation.dependencies import OpenVersions
 from dscheck.traces.histories.isolation.graph import Choice, LevelGraph, VersionColumns, edge_rows
-from dscheck.traces.long_runs import report_progress
 
 _WINDOW = 8192  # nodes; reachability takes one bit per node for each of them
 _NEIGHBOURS = range(1, -9, -1)  # the versions compared with a node, relative to the first one that follows it

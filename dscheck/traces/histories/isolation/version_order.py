@@ -14,10 +14,10 @@ from itertools import count, pairwise
 from math import inf
 
 from dscheck.base.limits import BudgetExhausted, WorkBudget
+from dscheck.traces.events.progress import report_progress
 from dscheck.traces.histories.isolation.anomalies import NO_STEP, NOBODY, Cycle, Relation, mildness
 from dscheck.traces.histories.isolation.dependencies import OpenVersions
 from dscheck.traces.histories.isolation.graph import Choice, Edge, LevelGraph
-from dscheck.traces.long_runs import report_progress
 
 _Guesses = frozenset[int]
 _GUESSES_BETWEEN_REPORTS = 2_000

@@ -11,12 +11,12 @@ from collections.abc import Sequence
 from math import inf
 
 from dscheck.base.limits import WorkBudget
+from dscheck.traces.events.progress import report_progress
 from dscheck.traces.histories.linearizability.native_search import NATIVE_FROM, search_natively
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.problem import EncodedHistory
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.search import LinearizationSearch
-from dscheck.traces.long_runs import report_progress
 
 MAX_NODES = 5_000_000
 NODES_BEFORE_NATIVE = 1_600

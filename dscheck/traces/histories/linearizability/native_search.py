@@ -10,10 +10,10 @@ from dscheck.base.limits import WorkBudget
 from dscheck.host.cores import usable_cores
 from dscheck.traces.events.arrays import Numbers, dense_codes, np
 from dscheck.traces.events.history import NEVER
+from dscheck.traces.events.progress import report_progress
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.models.object_type import Call, State, Transition
-from dscheck.traces.long_runs import report_progress
 from dscheck.traces.native import linearizer
 from dscheck.traces.native.library import native_library
 from dscheck.traces.native.linearizer import Decision, Linearizer, ObjectHistories, Result

@@ -17,7 +17,7 @@ from dscheck.traces.histories.linearizability.order_replay import (
 from dscheck.traces.histories.linearizability.partitioning import Partition, objects_of
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.models.object_type import format_value
-from dscheck.traces.time_formatting import UNITS_PER_SECOND
+from dscheck.traces.wording.time_formatting import UNITS_PER_SECOND
 
 WINDOW = 500  # Operations that a result keeps around a violation, unless a diagram was requested.
 MAX_OPERATIONS = 200_000  # Operations that a requested diagram keeps.

@@ -5,12 +5,12 @@ from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Value
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Write
 from dscheck.model.expressions import Bound, Expression, Invoke, Read
+from dscheck.model.known_parameters import with_known
 from dscheck.model.layout import State
 from dscheck.model.system import Rule, System
 from dscheck.search.stepper import Formulas, Stepper, StepperFactory
 from dscheck.semantics.evaluate import Failed, StepFailed, evaluate, scope_of
 from dscheck.semantics.step import initial_states
-from dscheck.traces.known_parameters import with_known
 
 RESULT = "result"
 _BOUNDS = ("range", "capacity")

@@ -5,13 +5,13 @@ from collections.abc import Collection, Iterable, Sequence
 from math import inf
 
 from dscheck.traces.events.event import Place
-from dscheck.traces.exact_order import declares_exact_order
-from dscheck.traces.formats.service_logs.run_logs import RUNNER
-from dscheck.traces.formats.timestamps import parse_time
+from dscheck.traces.logs.go_tests.cache import has_replay_time
+from dscheck.traces.logs.meaning.entries import LogEntry
+from dscheck.traces.logs.readers.excerpts import entries_at, last_lines_with, line_count
+from dscheck.traces.logs.syntax.service_logs.exact_order import declares_exact_order
+from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
+from dscheck.traces.logs.syntax.times.timestamps import parse_time
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.readers.excerpts import entries_at, last_lines_with, line_count
-from dscheck.traces.readers.go_cache import has_replay_time
-from dscheck.traces.reading.entries import LogEntry
 from dscheck.traces.runner.excerpts.outline import Outline, OutlinedEvent
 from dscheck.traces.runner.quotations import whole_message
 

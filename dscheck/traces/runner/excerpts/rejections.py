@@ -17,16 +17,16 @@ from dscheck.traces.finding import (
     TraceOutcome,
     is_of_rule,
 )
+from dscheck.traces.logs.go_tests.cache import has_replay_time
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.readers.go_cache import has_replay_time
 from dscheck.traces.runner.excerpts.lines import Line, ends_of, faults_before, instant_of, last_lines_of, lines_around
 from dscheck.traces.runner.excerpts.masking import masked
 from dscheck.traces.runner.excerpts.outline import Outline
 from dscheck.traces.runner.excerpts.selection import MAX_LENGTH, Focus, repetitions, selected
 from dscheck.traces.runner.excerpts.writers import assign_writers, mark_faults
 from dscheck.traces.runner.quotations import VALUE, formats_of, logged_times
-from dscheck.traces.time_formatting import format_duration
 from dscheck.traces.verdict import TraceReport, TraceResult
+from dscheck.traces.wording.time_formatting import format_duration
 
 _MAX_FILES = 16
 _MAX_NODES = 5  # whose histories are followed

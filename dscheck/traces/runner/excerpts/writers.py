@@ -8,10 +8,10 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Collection, Sequence
 
-from dscheck.traces.formats.file_names import node_of_file
-from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER
-from dscheck.traces.formats.service_logs.run_logs import RUNNER
-from dscheck.traces.reading.detection.writers import FIRST_WORD
+from dscheck.traces.logs.meaning.detection.writers import FIRST_WORD
+from dscheck.traces.logs.syntax.files.file_names import node_of_file
+from dscheck.traces.logs.syntax.service_logs.log_lines import FILE, LOGGER
+from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.runner.excerpts.lines import Line
 from dscheck.traces.runner.excerpts.outline import STARTS
 

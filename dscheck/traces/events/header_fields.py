@@ -1,0 +1,166 @@
+"""The fields of a trace header, and their validation.
+
+One table serves the native reader, the checks, and the `header.NAME = VALUE` lines of mapping files.
+docs/dscheck-trace.schema.json describes the same fields.
+"""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
+from math import inf
+from pathlib import Path
+from typing import Any
+
+from dscheck.base.wording import listed
+from dscheck.traces.events.durations import NANOSECONDS
+from dscheck.traces.events.event import ORDERS, Event, OrderKind, TraceHeader
+from dscheck.traces.events.packed_events import nodes_in
+
+FORMAT_FAMILY = "dscheck-trace/"
+# Without these fields of a header, a violation could be missed.
+REQUIREMENTS = frozenset({"spec", "model", "order", "delivery", "lease", "clock", "delay", "init"})
+
+
+# The fields that configure the checks, and their types, which are keys of `_VALIDATORS`.
+HEADER_FIELDS = {
+    "check": "text",
+    "set": "values by name",
+    "hidden": "texts",
+    "sends_only": "truth",
+    "ignore": "texts",
+    "words": "texts by name",
+    "processes": "texts by name",
+    "model": "text",
+    "delivery": "texts",
+    "lease": "count",
+    "crashes": "truth",
+    "sort": "time",
+    "expect": "text",
+    "by": "text",
+    "line": "number",
+}
+
+
+def header_of(events: Sequence[Event], order: OrderKind) -> TraceHeader:
+    """Build the header for a format that has none."""
+    return TraceHeader(order, nodes_in(events))
+
+
+def _is_text(value: Any) -> bool:
+    return isinstance(value, str)
+
+
+# The types of the fields that are attributes of `TraceHeader`.
+OF_TRACE = {
+    "order": "order",
+    "unit": "unit",
+    "gaps": "truth",
+    "skew": "count",
+    "drift_ppm": "rate",
+    "delay_min": "count",
+    "delay_max": "count",
+    "spec": "text",
+    "nodes": "names",
+    "init": "values",
+}
+GUESSED = "guessed"  # the field in which `dscheck convert` saves `Trace.is_guessed`
+ANY_INITIAL = "any_initial"  # that in which it saves that the keys of a store may start with any value
+GUESSED_TYPES = "guessed_types"  # that in which it saves that a history comes from a log or a table
+MERGED = "merged"  # that in which it saves `FileOrigins.merges_histories`
+RECORDER = "recorder"  # says that `TraceRecorder` wrote the trace, and therefore generated its vector clocks
+REPLICATED_LOG = "replicated_log"  # says that the field `entry` is what a replica applies
+KINDS = OF_TRACE | HEADER_FIELDS
+
+
+def _is_whole(value: Any, least: float = -inf, beyond: float = inf) -> bool:
+    return isinstance(value, int) and not isinstance(value, bool) and least <= value < beyond
+
+
+_VALIDATORS: dict[str, tuple[str, Callable[[Any], bool]]] = {
+    "order": (f"one of {', '.join(ORDERS)}", lambda value: value in ORDERS),
+    "unit": (f"one of {', '.join(NANOSECONDS)}", lambda value: value in tuple(NANOSECONDS)),
+    "truth": ("one of true, false", lambda value: isinstance(value, bool)),
+    "text": ("a string", _is_text),
+    "number": ("an integer", _is_whole),
+    "count": ("a non-negative integer", lambda value: _is_whole(value, 0, 1 << 63)),
+    "rate": ("less than a million and non-negative", lambda value: _is_whole(value, 0, 1_000_000)),
+    "time": ("`time`", lambda value: value == "time"),
+    "names": (
+        "an array of names",
+        lambda value: isinstance(value, list) and all(isinstance(item, str | int) for item in value),
+    ),
+    "texts": ("an array of strings", lambda value: isinstance(value, list | tuple) and all(map(_is_text, value))),
+    "values": ("an object", lambda value: isinstance(value, Mapping)),
+    "texts by name": (
+        "an object of strings",
+        lambda value: isinstance(value, Mapping) and all(map(_is_text, value.values())),
+    ),
+    "values by name": (
+        "an object of numbers, strings and Booleans",
+        lambda value: (
+            isinstance(value, Mapping) and all(isinstance(item, str | int | float) for item in value.values())
+        ),
+    ),
+}
+
+
+def header_value(header: TraceHeader, name: str) -> Any:
+    """Return the value of a field in `HEADER_FIELDS`, or None if it is absent or invalid."""
+    value = header.other.get(name)
+    return value if value is not None and _VALIDATORS[HEADER_FIELDS[name]][1](value) else None
+
+
+def has_durations(header: TraceHeader) -> bool:
+    """Whether a skew, a delay or a lease of the header depends on its unit."""
+    return any((header.skew, header.delay_min, header.delay_max, header_value(header, "lease")))
+
+
+def has_mark(header: TraceHeader, mark: str) -> bool:
+    """Whether the writer of a trace has set a field such as `GUESSED`."""
+    return bool(header.other.get(mark))
+
+
+def has_settings(header: TraceHeader) -> bool:
+    """Whether the header records the settings of a spec, as that of a generated run does."""
+    return "settings" in header.other
+
+
+def zero_bounds(header: TraceHeader) -> list[str]:
+    """Return those of `clock` and `delay` that were written as 0 instead of an object."""
+    return [name for name in ("clock", "delay") if header.other.get(name) == 0]
+
+
+def header_with_field(header: TraceHeader, name: str, value: Any) -> TraceHeader:
+    """Return a copy of the header with a field of `HEADER_FIELDS` set."""
+    return replace(header, other={**header.other, name: value})
+
+
+def header_with_order(header: TraceHeader, order: OrderKind) -> TraceHeader:
+    """Return a copy of the header that declares the order of its events. `sort` would take that declaration back."""
+    return replace(header, order=order, other={name: value for name, value in header.other.items() if name != "sort"})
+
+
+def omitted_node_notes(declared: tuple[str, ...], nodes: Iterable[str]) -> tuple[str, ...]:
+    """Return a note on the nodes of a log that its header omits, if that declares any."""
+    omitted = sorted(set(nodes).difference(declared)) if declared else []
+    taken = "which is taken for another node" if len(omitted) == 1 else "which are taken for other nodes"
+    return (f"The header does not name {listed(omitted, 8)}, {taken}.",) if omitted else ()
+
+
+def expected(name: str, value: Any) -> str | None:
+    """Describe the expected type of a field if `value` is invalid; return None if it is valid or null."""
+    words, fits = _VALIDATORS[KINDS[name]]
+    return None if value is None or fits(value) else words
+
+
+def with_specs(header: TraceHeader, named: Callable[[str], str]) -> TraceHeader:
+    """Apply `named` to the `spec` and `model` of a header. It must leave names that are not files unchanged."""
+    spec = header.spec
+    model = header_value(header, "model")
+    other = header.other if model is None else {**header.other, "model": named(model)}
+    return replace(header, spec=None if spec is None else named(spec), other=other)
+
+
+def resolve_spec_path(file: str, spec: str) -> str:
+    """Resolve the path of a spec relative to a trace file if it exists there, and otherwise leave it unchanged."""
+    near = Path(file).parent / spec
+    return str(near) if near.is_file() else spec

@@ -1,0 +1,33 @@
+"""Decides what the lines of a log mean. Their syntax is in `syntax.service_logs`.
+
+`entries` drives steps 1 to 3. For the built-in checks, `readers.mapped` drives the others. Take the line
+`db-1  | 10:00:01 INFO elected state=LEADER term=2`:
+
+1. `prefilter` passes it on, since it has a word that `relevance` derives from the fields, rules and signals in use.
+2. `log_envelopes` separates the container `db-1` from the text of the service.
+3. `log_lines.parse_line` makes a record of `@time`, `@text`, `state` and `term`.
+4. `detection.log_fields.native_record` finds `role`, `term` and `timestamp`. The rules in `mapping` may replace them.
+5. `guards` doubt the line if it has a second reading, or unread text with one of the `syntax.signals`.
+6. `detection.node_keys` names the node, and `syntax.fields.EventBuilder` builds the event.
+
+For rules, templates replace steps 4 and 5, and `detection.writers` applies step 6 to the whole file.
+
+`syntax.skipped_lines` counts every other line, and collects the doubts. Once a shape of line is frequent, one of the
+`plans` repeats what steps 3 to 5 decided for it. `readers.text_log` replaces step 3 by a regular expression, which
+a named mapping in `mapping/systems` may supply.
+
+| A new logger's | goes in |
+|---|---|
+| prefix from a collector | `log_lines.split_prefix` |
+| order of time, level and name | `log_lines._split_preamble` |
+| form of date | `syntax.times.time_layouts.LAYOUTS` |
+| place of the level or the message | `preambles` |
+| batch or wrapper of a collector | `readers.exports.records` |
+| label for a writer | `syntax.writer_labels` |
+| name for a field | `log_fields.ALIASES` |
+| spelling of a level | `dscheck.base.level_names` |
+| object around its fields | `log_fields.lift_nested_fields` |
+| phrase for an event or for lost lines | `syntax.signals` |
+
+The prefilter and the plans follow from these. `thresholds` switches them off, to test them against the general reader.
+"""

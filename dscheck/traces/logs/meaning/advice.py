@@ -1,0 +1,72 @@
+"""The help for a log that the checks cannot interpret: the keys that it has, and those that the checks need."""
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from typing import Any, NamedTuple
+
+from dscheck.base.wording import listed
+from dscheck.traces.events.event import Place
+from dscheck.traces.logs.syntax.writer_labels import flattened
+
+_REMEDY = "declare events with --rules (`dscheck events` lists templates), or name the fields with --mapping"
+_NEEDED = "keys needed: node, and then role, term; or lock, hold; or kind, f, key, value; or kind, msg_id, peer"
+_MAX_RECORDS = 1000
+_ALWAYS_SAMPLED = 200
+_MAX_PER_SHAPE = 20
+_MAX_KEYS = 30
+_MAX_KEY_LENGTH = 60
+SAMPLE_LINES = 50  # events sampled at the start of a file, besides the first event that lacks a time or a level
+
+
+class SampleLine(NamedTuple):
+    """An event as it was logged, with the timestamp that was found in it and the labels of its stream."""
+
+    place: Place
+    fields: Mapping[str, Any]
+    text: str
+    time: Any
+    stream: tuple[tuple[str, str], ...]
+
+
+class Advice(str):  # noqa: SLOT000 - it is pickled with its attribute
+    """The value of `Trace.advice`, with the lines from which `layout_advice` proposes a mapping."""
+
+    samples: tuple[SampleLine, ...] = ()
+
+
+def with_samples(text: str, samples: Iterable[SampleLine]) -> Advice:
+    """Return the advice of one file."""
+    advice = Advice(text)
+    advice.samples = tuple(samples)
+    return advice
+
+
+def joined_advice(of_files: list[str]) -> Advice:
+    """Return the advice of a run."""
+    samples = (line for advice in of_files if isinstance(advice, Advice) for line in advice.samples)
+    return with_samples(max(of_files, key=len), samples)
+
+
+class RecordSample:
+    """A bounded sample of the records of a log that favours unusual keys over routine ones."""
+
+    def __init__(self) -> None:
+        self.records: list[Mapping[str, Any]] = []
+        self._shapes: Counter[tuple[str, ...]] = Counter()
+
+    def add(self, record: Mapping[str, Any]) -> None:
+        """Offer a record to the sample."""
+        if len(self.records) < _MAX_RECORDS:
+            shape = tuple(record)
+            if self._shapes[shape] < _MAX_PER_SHAPE or len(self.records) < _ALWAYS_SAMPLED:
+                self._shapes[shape] += 1
+                self.records.append(record)
+
+
+def mapping_advice(sample: RecordSample) -> str:
+    """Return three lines: what to do, the keys of a log, and those that the checks need."""
+    paths = dict.fromkeys(path for record in sample.records for path, _ in flattened(record))
+    # A key with `@` stands for a part of the line, such as its time.
+    logged = (path for path in paths if not path.startswith("@"))
+    keys = [path for path in logged if len(path) <= _MAX_KEY_LENGTH and path.isprintable()]
+    return f"{_REMEDY}\nkeys seen: {listed(keys, _MAX_KEYS) or 'none'}\n{_NEEDED}"

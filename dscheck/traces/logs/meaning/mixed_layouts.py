@@ -1,0 +1,166 @@
+"""Puts the signs of life in a log on the time scale of its roles.
+
+The libraries of one Go program write their times differently: klog without a year or a zone, zap as Unix time or with
+an offset. A line without a role only shows that the process was running, so it should not make the roles incomparable.
+"""
+
+from collections.abc import Iterator
+from contextlib import suppress
+from datetime import UTC, datetime
+from functools import lru_cache
+from itertools import chain
+
+from dscheck.base.lazy_pattern import lazy_pattern
+from dscheck.traces.logs.meaning.detection.log_fields import Entry
+from dscheck.traces.logs.meaning.detection.system_logs import LINE
+from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
+from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
+from dscheck.traces.logs.syntax.service_logs.log_envelopes import without_delay, written_time
+from dscheck.traces.logs.syntax.service_logs.log_lines import LEVEL, TIME, leading_time, parse_line, split_prefix
+from dscheck.traces.logs.syntax.times import timestamps
+from dscheck.traces.logs.syntax.times.timestamps import SECOND, TimeDefaults, parse_time
+
+_HELD_BACK = "Lock owner: "
+_OVERTAKING = "cleared rewind state after becoming the leader"
+_KLOG = lazy_pattern(r"[IWEF](\d{4})?(\d\d)(\d\d) (\d\d:[\d:.,]+)(Z?)")
+_OFFSET = lazy_pattern(r"(?<=\d) ?[+-]\d\d:?\d\d\Z")
+_FRACTION = lazy_pattern(r"\d[.,]\d")
+_STRUCTURED = lazy_pattern(r"\s*(?:\{|[\w.]+=)")
+_TIME_KEYS = ("ts", "asctime", "@timestamp", "timestamp", "time", "T", "t")
+_LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "L", "v")
+_LINE_KEYS = ("log", "message", "MESSAGE", "msg")
+_TO_ONES = str.maketrans("023456789", "111111111")
+_MAX_FORWARDERS = 4
+_MAX_SUFFIX = 50  # characters after the seconds of a date
+
+
+def with_comparable_times(entries: Iterator[Entry], mapping: FieldMapping, given: TimeDefaults) -> Iterator[Entry]:
+    """Correct the times that a named mapping has found. Without terms, they alone order the leaders."""
+    if "term" not in mapping.fields:
+        entries = _with_whole_dates(_with_own_times(entries), given)
+    if _HELD_BACK in str(mapping.detect):
+        entries = _with_held_back_lines(entries, given)
+    return _with_one_scale(entries, given)
+
+
+def _with_own_times(entries: Iterator[Entry]) -> Iterator[Entry]:
+    """Correct the time of collection by the timestamps of a line of JSON or logfmt."""
+    for entry in entries:
+        collected, line = entry.logged.get(TIME), str(entry.logged.get(LINE, ""))
+        if collected and entry.native.get("ts") == collected:
+            corrected = {TIME: collected}
+            for own in _own_times(line):
+                corrected = without_delay(corrected, own)
+            entry.native["ts"] = corrected[TIME]
+        yield entry
+
+
+def _own_times(line: str) -> Iterator[str]:
+    """Yield the timestamps of a record and of the line that it forwards.
+
+    A record with a time and a level comes from a logger, so a timestamp in its message is data.
+    """
+    with suppress(DamagedLine):
+        for _ in range(_MAX_FORWARDERS):
+            if not _STRUCTURED.match(line):
+                return
+            record = parse_line(line)
+            if own := next(filter(None, map(record.get, _TIME_KEYS)), ""):
+                yield str(own)
+                if not record.keys().isdisjoint(_LEVEL_KEYS):
+                    return
+            prefix, line = split_prefix(str(next(filter(None, map(record.get, _LINE_KEYS)), "")))
+            yield from map(str, filter(None, (prefix.get(TIME), written_time(line))))
+
+
+def _with_whole_dates(entries: Iterator[Entry], given: TimeDefaults) -> Iterator[Entry]:
+    """Extend the time that a rule found to the whole date in the line, such as one that ends in `PM` or `GMT+1`.
+
+    A date in klog's form loses its year unless the lines that omit it are given one.
+    """
+    for entry in entries:
+        text, line = str(entry.native.get("ts", "")), str(entry.logged.get(LINE, ""))
+        if (klog := _KLOG.fullmatch(text)) and klog[1] and not given.year:
+            entry.native["ts"] = text[0] + text[klog.end(1) :]
+        elif ":" in text and not klog:
+            rest = line.partition(text)[2][:_MAX_SUFFIX].partition("\t")[0].partition('"')[0]
+            entry.native["ts"] = text + _end_of_date(text.translate(_TO_ONES), rest)
+        yield entry
+
+
+@lru_cache(maxsize=1024)
+def _end_of_date(shape: str, rest: str) -> str:
+    """Return the start of `rest` that belongs to a date of this shape."""
+    whole = leading_time(f"{shape}{rest} .") if rest and not LEVEL.match(rest.lstrip()) else None
+    return whole.removeprefix(shape) if whole and whole.startswith(shape) else ""
+
+
+def _with_held_back_lines(entries: Iterator[Entry], given: TimeDefaults) -> Iterator[Entry]:
+    """Give a line that Patroni has held back the time of the line that overtook it.
+
+    Its logger delays `_HELD_BACK` until the next line of the same thread. The promoting thread may write in the
+    meantime, which would look like a step of the clock.
+    """
+    overtaking: dict[str, str] = {}  # by node
+    for entry in entries:
+        node, text = str(entry.native["node"]), str(entry.native.get("ts", ""))
+        line = str(entry.logged.get(LINE, ""))
+        if (previous := overtaking.pop(node, "")) and _HELD_BACK in line and "role" not in entry.native:
+            if _lead(previous, text, given) > 0:
+                entry.native["ts"] = previous
+        elif _OVERTAKING in line:
+            overtaking[node] = text
+        yield entry
+
+
+def _with_one_scale(entries: Iterator[Entry], given: TimeDefaults) -> Iterator[Entry]:
+    """Rewrite the time of each entry without a role, if only one of it and the latest role's is in klog's form."""
+    first = []
+    for entry in entries:
+        first.append(entry)
+        if "role" in entry.native:
+            break
+    else:
+        yield from first
+        return
+    model, previous = str(entry.native.get("ts", "")), ""
+    for entry in chain(first, entries):
+        text = str(entry.native.get("ts", ""))
+        if "role" in entry.native:
+            model = text
+        elif text:
+            if not (given.zone and given.year) and (converted := _like(model, text, given.zone)):
+                entry.native["ts"] = text = converted
+            # A time without a fraction may seem to precede the one before it only for that reason.
+            if not _FRACTION.search(text) and _FRACTION.search(previous) and 0 < _lead(previous, text, given) < SECOND:
+                entry.native["ts"] = text = previous
+        previous = text
+        yield entry
+
+
+def _like(model: str, text: str, zone: str | None) -> str | None:
+    """Return a time in the layout of `model`, or None if it has that layout or cannot be converted."""
+    klog = _KLOG.fullmatch(text)
+    if bool(klog) == bool(_KLOG.fullmatch(model)):
+        return None
+    complete = model if klog else text
+    found = parse_time(complete)
+    if found is None or found.scale != timestamps.UTC:
+        return None
+    offset = None if zone else _OFFSET.search(complete)
+    if offset:
+        found = parse_time(complete[: offset.start()]) or found
+    date = datetime.fromtimestamp(found.time // SECOND, UTC)
+    if klog is None:
+        digits = f"{found.time % SECOND + SECOND}"[1 : 11 - len(str(found.resolution))]
+        year = date.year if (form := _KLOG.fullmatch(model)) and form[1] else ""
+        return f"I{year}{date:%m%d %H:%M:%S}{digits and '.'}{digits}Z"
+    own_year, month, day, time, is_utc = klog.groups()
+    closest = date.year + round((date.month - int(month)) / 12)
+    return f"{own_year or closest}-{month}-{day}T{time}{is_utc or (offset[0] if offset else '' if zone else 'Z')}"
+
+
+def _lead(previous: str, text: str, given: TimeDefaults) -> int:
+    """Return the nanoseconds by which the previous time is later than this one; 0 if they cannot be compared."""
+    before, own = parse_time(previous, given), parse_time(text, given)
+    return before.time - own.time if before and own and before.scale == own.scale else 0

@@ -1,0 +1,134 @@
+"""Reads a few entries of a log again, by their line numbers."""
+
+import json
+from collections import defaultdict, deque
+from collections.abc import Collection, Iterable, Iterator
+from contextlib import suppress
+from itertools import chain, islice
+
+from dscheck.traces.errors import PipeNotKept, TraceError
+from dscheck.traces.logs.meaning.entries import LogEntry, all_lines
+from dscheck.traces.logs.readers import EXPORTS, choose
+from dscheck.traces.logs.readers.exports.documents import BATCH
+from dscheck.traces.logs.readers.log_formats import LOG_FORMATS, entry_reader
+from dscheck.traces.logs.syntax.files.sources import LineBlock, Source, open_source, source_of
+from dscheck.traces.logs.syntax.json_text import object_or_none, starts_array_of_objects
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
+
+_MAX_DOCUMENT_BYTES = 2 << 20
+_MAX_RECORD_LINES = 500
+_CONTEXT = 8  # lines before an entry, which may hold its timestamp or the first parts of a split line
+
+
+def entries_at(
+    file: str, lines: Collection[int], formats: Collection[str], options: ReadOptions
+) -> dict[int, LogEntry]:
+    """Return the entry at each line that has exactly one. There are none if the file is no longer readable.
+
+    Args:
+        formats: those of all files of its run.
+    """
+    try:
+        source = open_source(file)
+        form = min(formats) if len(formats) == 1 else choose(source, None, options)[0].name
+        if form not in LOG_FORMATS:
+            return {}
+        if _is_document(source, form):
+            return _entries_of_document(source, form, options, lines)
+        nearby = {near for line in lines for near in range(max(1, line - _CONTEXT), line + 1)}
+        excerpt = dict(_excerpt(source.line_blocks("backslashreplace"), nearby))
+        wanted = {at: line for at, line in enumerate(excerpt, 1) if line in lines}
+        entries = _entries(source_of("\n".join(excerpt.values()) + "\n", str(file)), form, options, wanted)
+        return {wanted[at]: entry for at, entry in entries.items()}
+    except (TraceError, PipeNotKept):
+        return {}
+
+
+def line_count(file: str) -> int:
+    """Return the number of lines of a file, or 0 if it is no longer readable."""
+    try:
+        return sum(block.line_count for block in open_source(file).line_blocks("backslashreplace", limit_length=False))
+    except (TraceError, PipeNotKept):
+        return 0
+
+
+def last_lines_with(file: str, texts: Collection[str], stop: int, count: int) -> dict[str, list[int]]:
+    """Return for each text the numbers of the last `count` lines before line `stop` that contain it."""
+    found: dict[str, deque[int]] = {text: deque(maxlen=count) for text in texts}
+    with suppress(TraceError, PipeNotKept):  # The file is no longer readable.
+        for block in open_source(file).line_blocks("backslashreplace", limit_length=False):
+            if block.first_line >= stop:
+                break
+            wanted = block if block.numbers.stop <= stop else block.split(stop - block.first_line)[0]
+            for text, numbers in found.items():
+                numbers.extend(sorted(islice(_lines_backwards(wanted, text.encode()), count)))
+    return {text: list(numbers) for text, numbers in found.items()}
+
+
+def _lines_backwards(block: LineBlock, text: bytes) -> Iterator[int]:
+    """Yield the numbers of the lines that contain a text, beginning with the last."""
+    number = block.numbers.stop
+    end = len(block.data)
+    while (at := block.data.rfind(text, 0, end)) >= 0:
+        number -= block.data.count(b"\n", at, end)
+        end = block.data.rfind(b"\n", 0, at) + 1
+        yield number
+
+
+def _is_document(source: Source, form: str) -> bool:
+    """Return whether a line cannot be read without the rest of its file."""
+    if form in EXPORTS:
+        return bool(BATCH.search(source.head)) or object_or_none(source.head.partition("\n")[0]) is None
+    return starts_array_of_objects(source.head)
+
+
+def _entries_of_document(
+    source: Source, form: str, options: ReadOptions, lines: Collection[int]
+) -> dict[int, LogEntry]:
+    """Parse a short document again. Of a long one, for which that is too slow, cut out the indented records."""
+    blocks = source.line_blocks("backslashreplace", limit_length=False)
+    start: list[LineBlock] = []
+    size = 0
+    while size <= _MAX_DOCUMENT_BYTES:
+        if (block := next(blocks, None)) is None:
+            return _entries(Source(source.name, (one.data for one in start)), form, options, lines)
+        start.append(block)
+        size += len(block.data)
+    spans = {line: range(line, line + _MAX_RECORD_LINES) for line in lines}
+    ends = (span for line, span in spans.items() if line + 1 not in spans)
+    texts = dict(_excerpt(chain(start, blocks), {*lines, *chain.from_iterable(ends)}))
+    entries = {}
+    for line, span in spans.items():
+        if texts.get(line, "").strip() != "{":
+            continue
+        with suppress(ValueError, TraceError):  # The record is too long, or needs the objects around it.
+            record, _ = json.JSONDecoder().raw_decode("".join(texts.get(number, "") for number in span).lstrip())
+            if alone := _entries(source_of(json.dumps([record]), source.name), form, options, (1,)):
+                entries[line] = alone[1]
+    return entries
+
+
+def _excerpt(blocks: Iterable[LineBlock], lines: Collection[int]) -> Iterator[tuple[int, str]]:
+    """Yield some lines. Blocks without any are not split, and the rest of the file is not read."""
+    pending = sorted(lines, reverse=True)
+    for block in blocks:
+        end = block.first_line + block.line_count
+        if pending and pending[-1] < end:
+            texts = dict(block.lines())
+            while pending and pending[-1] < end:
+                number = pending.pop()
+                yield number, texts[number]
+        if not pending:
+            return
+
+
+def _entries(source: Source, form: str, options: ReadOptions, lines: Collection[int]) -> dict[int, LogEntry]:
+    reader = entry_reader(source, form, options, SkippedLines(source.name, permitted=True))
+    reader.go.expose(["Action"])  # A rule may cite a record of `go test -json` that prints nothing, such as `fail`.
+    found = defaultdict(list)
+    for line in reader.lines(all_lines):
+        if line[0] in lines:
+            found[line[0]].append(line)
+    entries = {number: reader.entry(own[0]) for number, own in found.items() if len(own) == 1}
+    return {number: entry for number, entry in entries.items() if entry is not None}

@@ -1,0 +1,475 @@
+"""Finds the moments at which spans and span events take or give up a lock or a role.
+
+A span is an interval, and its name decides which moment counts: a lock is held only after `acquire` has returned, and
+no longer once `release` has begun. Any other span with a lock is the critical section itself.
+
+A span named just `lock` acquires if the trace has releases, and may otherwise be the critical section. A nested span
+with the same lock extends the section of its ancestor. Ambiguous names, simultaneous roles without terms, and dropped
+events or attributes make the result unknown.
+"""
+
+from bisect import bisect_left
+from collections import Counter
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import chain, pairwise
+from typing import Any
+
+from dscheck.base.lazy_pattern import lazy_pattern
+from dscheck.base.wording import listed
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
+from dscheck.traces.errors import shortened
+from dscheck.traces.events.event import GROUP_NAMES, RESIGNED, Place
+from dscheck.traces.logs.readers.spans.attributes import (
+    attribute_sets,
+    attribute_value,
+    end_of,
+    lists_locks,
+    may_lead,
+    may_record_state,
+    meaning_of,
+    role_attributes,
+    unread_part,
+)
+from dscheck.traces.logs.readers.spans.names import (
+    ACQUIRES,
+    CHANGES_ROLE,
+    HOLDS,
+    MODIFIERS,
+    ONLY_MENTIONS,
+    RELEASES,
+    Mention,
+    Moment,
+    announces_leader,
+    has_other_object,
+    is_acquire,
+    is_denied,
+    is_release,
+    is_vague,
+    may_change_role,
+    only_holds,
+    only_mentions_lock,
+    succeeds,
+    time_of,
+    use_of,
+    with_releases_by_holders,
+    without_repeated_steps,
+    without_vain_steps,
+    words_in,
+)
+from dscheck.traces.logs.readers.spans.record import Span, SpanDoubt
+from dscheck.traces.logs.readers.spans.roles import (
+    TimedRole,
+    attempts_in,
+    contested_leader_span,
+    group_of,
+    moment_of_role,
+    unconfirmed_claim,
+    ungrouped_end,
+    without_terms,
+)
+
+_ANY_TERM = lazy_pattern(r"(?:.*[._])?(?:term|epoch|ballot)|.*[a-z](?:Term|Epoch|Ballot)")
+_MAX_LISTED = 10
+UNIX_TIME = 10**15  # a lower bound, in microseconds or nanoseconds
+
+
+class AboutSpans(Assumption):
+    """A note that follows from the spans alone. Another file may settle it, so a merge derives it again."""
+
+    __slots__ = ()
+
+
+class SpanStates:
+    """The lock and role fields of the events that spans yield.
+
+    Attributes:
+        fields: the native fields to add at each moment.
+        doubts: sentences about spans that have more than one reading.
+    """
+
+    def __init__(self, spans: Sequence[Span]) -> None:
+        self.fields: dict[Moment, dict[str, Any]] = {}
+        self.doubts: list[SpanDoubt] = []
+        self._sources: dict[str, str] = {}  # the field of each attribute that was read
+        self._spans = spans
+        self._role_keys = {key for span in spans for part in attribute_sets(span) for key in role_attributes(part)}
+        if any("role" in span.mapped_fields for span in spans):
+            self._role_keys.add("role")
+        records = [record for position, span in enumerate(spans) for record in self._records(position, span)]
+        self._read_locks([record for record in records if "lock" in record.fields], spans)
+        if any("role" in record.fields for record in records):
+            self._read_roles(records)
+        has_unix_times = any(span.start > UNIX_TIME for span in spans)
+        suspects = spans if self.fields else filter(lists_locks, spans)
+        timed = {id(record.span) for record in records if record.first != record.last}
+        parts = (unread_part(span, has_state=id(span) in timed, has_unix_times=has_unix_times) for span in suspects)
+        if doubt := next(filter(None, parts), None):
+            self.doubts.append(doubt)
+
+    def notes(self) -> tuple[str, ...]:
+        """Name the attributes that were read, and those that were not although they resemble a lock or a role."""
+        used = {name for fields in self.fields.values() for name in fields}
+        sources = {key: field for key, field in self._sources.items() if field in used}
+        keys = {key for span in self._spans for part in attribute_sets(span) for key in part.keys() - span.mapped_keys}
+        notes = []
+        if read := ", ".join(f"`{key}` as `{field}`" for key, field in sources.items()):
+            notes.append(AboutSpans(AssumptionKind.READING, f"Read the attributes {read}."))
+        if unread := [f"`{key}`" for key in sorted(keys - sources.keys()) if may_record_state(key)]:
+            text = (
+                f"It is assumed that these attributes record no lock or role: {listed(unread, _MAX_LISTED)}. "
+                "A mapping file can name those that do, as in `role = NAME`."
+            )
+            notes.append(AboutSpans(AssumptionKind.READING, text, EVERY_SUBJECT))
+        return tuple(notes)
+
+    def _records(self, position: int, span: Span) -> Iterator[Mention]:
+        own = self._fields(span.name, span.attributes)
+        shared = {name: value for name, value in own.items() if name in ("lock", *GROUP_NAMES)}
+        if own:
+            yield Mention(span, (position, "start"), (position, "end"), words_in(span.name), own)
+        for number, (_, name, attributes) in enumerate(span.events):
+            fields = self._fields(name, attributes)
+            words = words_in(name)
+            if may_lead(fields.get("role", "")) and _wins_one_term(span, own):
+                fields.setdefault("term", own["term"])  # the span itself sets it only at its end
+            if fields or (shared and words & (ACQUIRES | RELEASES)):
+                record = Mention(span, (position, number), (position, number), words, shared | fields)
+                is_explicit = "lock" in fields or ("hold" in fields and not (fields["hold"] and is_release(record)))
+                if "lock" in shared and not is_explicit and has_other_object(record):
+                    self._doubt_once(
+                        span.place,
+                        f"The event {shortened(name)} ({span.place}) may concern the lock of its span, or not.",
+                        "Give it the attribute `hold`, or use a name such as `lock released`.",
+                    )
+                yield record
+
+    def _doubt_once(self, place: Place, problem: str, remedy: str) -> None:
+        self.doubts = self.doubts or [SpanDoubt(Cause.AMBIGUOUS, problem, remedy, place)]
+
+    def _fields(self, name: str, attributes: Mapping[str, Any]) -> dict[str, Any]:
+        fields: dict[str, Any] = {}
+        for _, field, key in sorted(filter(None, map(meaning_of, attributes))):
+            value = attribute_value(field, key, attributes[key])
+            if value is None and key in self._role_keys and key.endswith("role") and isinstance(attributes[key], str):
+                leads = any(map(may_lead, role_attributes(attributes).values()))
+                value = None if leads else attributes[key] or None  # `--word` may make it a leader's
+            if field not in fields and value is not None:
+                fields[field] = value
+                self._sources[key] = field
+        if "role" not in fields and announces_leader(name):
+            fields["role"] = "leader"
+        return fields
+
+    def _set(self, moment: Moment, **fields: Any) -> None:
+        self.fields.setdefault(moment, {}).update(fields)
+
+    def _read_locks(self, records: Sequence[Mention], spans: Sequence[Span]) -> None:
+        records = without_repeated_steps(with_releases_by_holders(without_vain_steps(records)))
+        released = {record.fields["lock"] for record in records if is_release(record)}
+        # A span such as `hold lock` has an end, so it describes a section better than an acquire without a release.
+        spanned = {use_of(record) for record in records if record.first != record.last and record.words & HOLDS}
+        sections = []
+        unclear = []
+        entries = []  # the acquires that such a span ends
+        explicit: dict[tuple[str, str], list[tuple[int, bool]]] = {}  # the times at which `hold` is set
+        for record in records:
+            lock = record.fields["lock"]
+            self._set(record.first, lock=lock)
+            if is_release(record):
+                self._set(record.first, hold=False)
+                explicit.setdefault(use_of(record), []).append((time_of(record.span, record.first), False))
+            elif is_acquire(record, is_released=lock in released):
+                if not succeeds(record):
+                    continue
+                if lock in released or use_of(record) not in spanned or record.words & HOLDS:
+                    self._set(record.last, lock=lock, hold=True)
+                    explicit.setdefault(use_of(record), []).append((time_of(record.span, record.last), True))
+                else:
+                    entries.append(record)
+            elif record.first != record.last and record.words.isdisjoint(ONLY_MENTIONS):
+                sections.append(record)
+            elif not only_mentions_lock(record):
+                unclear.append(record)
+        for changes in explicit.values():
+            changes.sort()
+        self._doubt_verb(records, released)
+        own = [record for record in sections if _is_own_section(record, explicit.get(use_of(record), ()))]
+        parents = {span.key: span.causes[0] for span in spans if span.parent and span.causes} if own else {}
+        self._doubt_unclear([record for record in unclear if use_of(record) not in explicit], own, parents)
+        self._doubt_section(own, parents)
+        self._read_sections(self._with_entries(own, entries, parents) if entries else own, parents)
+        holders = Counter(lock for _, lock in set(map(use_of, records)))
+        key = next((key for key, field in self._sources.items() if field == "lock" and key.endswith("id")), None)
+        if key is not None and max(holders.values(), default=0) == 1:
+            problem = f"No two nodes share a value of `{key}`, so it may identify an acquisition rather than a lock."
+            remedy = "Name the attribute in a mapping file: `lock = NAME`."
+            self.doubts.append(SpanDoubt(Cause.AMBIGUOUS, problem, remedy, records[0].span.place))
+
+    def _with_entries(
+        self, sections: Sequence[Mention], entries: Sequence[Mention], parents: Mapping[str, str]
+    ) -> list[Mention]:
+        """Begin each section at the acquire before it. Any further acquire that is not nested stays an acquire."""
+        by_use: dict[tuple[str, str], list[Mention]] = {}
+        for section in sorted(sections, key=lambda section: (end_of(section.span), section.span.start)):
+            by_use.setdefault(use_of(section), []).append(section)
+        roots = {one.last: family[0].last for family in _families(sections, parents) for one in family}
+        nested = _nested(entries, sections, parents)
+        entered = set[Moment]()  # the roots whose acquire is known
+        closing = set[Moment]()  # the first section to end after each acquire
+        passed = Counter[tuple[str, str]]()  # the number of sections that have ended
+        for entry in sorted(entries, key=lambda entry: time_of(entry.span, entry.last)):
+            use = use_of(entry)
+            of_use = by_use.get(use, [])
+            time = time_of(entry.span, entry.last)
+            if entry.first != entry.last and entry.span.end is None:
+                continue
+            at = bisect_left(of_use, True, key=lambda section: end_of(section.span) >= time)
+            if entry.first not in nested:
+                at = max(at, passed[use])
+                # A section that ends at this time is an earlier one, unless it began with this acquire.
+                starts = time, time_of(entry.span, entry.first)
+                while at < len(of_use) and of_use[at].span.end == time:
+                    if roots[of_use[at].last] not in entered and of_use[at].span.start in starts:
+                        break
+                    at += 1
+                passed[use] = at
+            if at == len(of_use) or (entry.first not in nested and roots[of_use[at].last] in entered):
+                self._set(entry.last, lock=entry.fields["lock"], hold=True)
+                continue
+            if entry.first not in nested:
+                entered.add(roots[of_use[at].last])
+            if entry.first not in nested or time < of_use[at].span.start:
+                closing.add(of_use[at].last)
+            if time < of_use[at].span.start:
+                of_use[at] = of_use[at]._replace(first=entry.last, span=replace(of_use[at].span, start=time))
+        return [section for of_use in by_use.values() for section in _until_held(of_use, closing)]
+
+    def _doubt_verb(self, records: Sequence[Mention], released: Container[str]) -> None:
+        """Report a span such as `publish release` or `try payment`, which may name the work done under the lock.
+
+        It is an acquire if a node that uses this name releases the lock. It is a release if its other words are those
+        of an acquire of its node, as in `Redlock.acquire` and `Redlock.release`. A false `hold` needs an acquire too.
+        """
+        releasing = {use_of(record) for record in records if is_release(record)}
+        paired = {record.words for record in records if use_of(record) in releasing}
+        acquires: dict[tuple[str, str], set[str]] = {}  # the words in their names
+        for record in records:
+            if not is_release(record) and is_acquire(record, is_released=record.fields["lock"] in released):
+                acquires.setdefault(use_of(record), set()).update(record.words)
+        for record in records:
+            lock = record.fields["lock"]
+            verb, opposite = ("release", "acquire") if is_release(record) else ("acquire", "release")
+            if is_release(record) and record.first != record.last and record.words.isdisjoint(RELEASES):
+                is_settled = use_of(record) in acquires and record.words.isdisjoint(HOLDS)
+            elif not is_vague(record):
+                continue
+            elif is_release(record):
+                rest = record.words - RELEASES - MODIFIERS or record.words - RELEASES
+                is_settled = rest <= acquires.get(use_of(record), set()) and not is_denied(record)
+            else:
+                is_settled = record.words in paired if lock in released else not has_other_object(record)
+            if not is_settled:
+                self._doubt_once(
+                    record.span.place,
+                    f"{shortened(record.name)} ({record.span.place}) may hold its lock or {verb} it.",
+                    f"Use a name such as `hold lock` or `{verb} lock`, and record the {opposite}s of its node.",
+                )
+
+    def _doubt_unclear(
+        self, unclear: Sequence[Mention], records: Sequence[Mention], parents: Mapping[str, str]
+    ) -> None:
+        """Report a record that may or may not hold its lock, unless it lies within the section of an ancestor."""
+        sections = {(record.span.key, *use_of(record)): record.span for record in records}
+        for record in unclear:
+            keys = chain([record.span.key], _ancestors(record.span.key, parents))
+            start, end = (time_of(record.span, moment) for moment in (record.first, record.last))
+            outer = filter(None, (sections.get((key, *use_of(record))) for key in keys))
+            if not any(span.start <= start and end <= end_of(span) for span in outer):
+                place = record.span.place
+                problem = f"The span {shortened(record.span.name)} ({place}) does not say whether it holds its lock."
+                remedy = "Record acquires and releases, or use a name such as `hold lock`."
+                self.doubts.append(SpanDoubt(Cause.INCOMPLETE, problem, remedy, place))
+                break
+
+    def _read_sections(self, records: Sequence[Mention], parents: Mapping[str, str]) -> None:
+        """Make each span a critical section, which includes the nested spans of its node and lock."""
+        for family in _families(records, parents):
+            for first, last in _overlapping(family):
+                self._set(first.first, lock=first.fields["lock"], hold=True)
+                self._set(last.last, lock=last.fields["lock"], hold=False)
+
+    def _doubt_section(self, records: Sequence[Mention], parents: Mapping[str, str]) -> None:
+        """Report a span such as `lock` that has no ancestor with its lock, or that begins a section."""
+        for family in _families(records, parents):
+            for one in (family[0], *(first for first, _ in _overlapping(family))):
+                if "lock" in one.words and one.words.isdisjoint(HOLDS) and "hold" not in one.fields:
+                    problem = f"The span {shortened(one.name)} ({one.span.place}) may hold its lock or only acquire it."
+                    remedy = "Record the releases too or, if the span is the critical section, map `hold = true`."
+                    self.doubts.append(SpanDoubt(Cause.AMBIGUOUS, problem, remedy, one.span.place))
+                    return
+
+    def _read_roles(self, records: Sequence[Mention]) -> None:
+        roles = [record.fields["role"] for record in records if "role" in record.fields]
+        records_other_roles = any(attribute_value("role", "role", role) and not may_lead(role) for role in roles)
+        # If only `--word` can name the leader's role, all but one of the roles are others.
+        records_other_roles |= len(set(roles)) > 1 and not any(map(may_lead, roles))
+        # With one group, a role without a group belongs to it.
+        groups = {group_of(record) for record in records if "role" in record.fields or "term" in record.fields}
+        has_groups = len(groups - {None}) > 1
+        attempts = attempts_in(records, has_groups=has_groups)
+        tenures: dict[tuple[str, str | None], list[Mention]] = {}
+        elections: dict[str | None, list[TimedRole]] = {}
+        first_terms: dict[tuple[str, str | None], int] = {}
+        for record in records:
+            group = {name: value for name, value in record.fields.items() if name in GROUP_NAMES}
+            election = group_of(record) if has_groups else None
+            state = {name: value for name, value in record.fields.items() if name in ("role", "term")}
+            is_change = "role" in state and not record.words.isdisjoint(CHANGES_ROLE)
+            moment = record.first if record.first in attempts else moment_of_role(record)
+            if state:
+                self._set(moment, **state, **group)
+            time = time_of(record.span, moment)
+            if "term" in state:
+                first_terms[record.span.node, election] = min(time, first_terms.get((record.span.node, election), time))
+            if "role" not in state:
+                continue
+            elections.setdefault(election, []).append((time, record))
+            if not (is_change or records_other_roles or record.first == record.last):
+                tenures.setdefault((record.span.node, election), []).append(record._replace(fields=group))
+        self.doubts += filter(None, map(unconfirmed_claim, elections.values()))
+        for timed in without_terms(elections, first_terms):
+            self._doubt_unread_term(record for _, record in timed if "term" not in record.fields)
+            if span := next((record.span for _, record in timed if may_change_role(record)), None):
+                self._doubt_once(
+                    span.place,
+                    f"The span {shortened(span.name)} ({span.place}) may have its role or only lead to it.",
+                    "Record terms, or use a name such as `lead` or `become leader`.",
+                )
+            self.doubts += filter(None, (contested_leader_span(timed),))
+        self.doubts += filter(None, (ungrouped_end(tenures),))
+        for of_node in tenures.values():
+            for _, record in _overlapping(of_node):
+                self._set(record.last, role=RESIGNED, **record.fields)
+
+    def _doubt_unread_term(self, records: Iterable[Mention]) -> None:
+        """Report an attribute of a leader that may be its term, since leaders of one term need not overlap."""
+        for record in (record for record in records if may_lead(record.fields.get("role", ""))):
+            _, part = record.first
+            own = record.span.events[part][2] if isinstance(part, int) else {}
+            for key, value in {**record.span.attributes, **own}.items():
+                if _ANY_TERM.fullmatch(key) and str(value).removesuffix(".0").isdecimal():
+                    problem = f"The leader at {record.span.place} has no term, but the attribute {shortened(key)}."
+                    remedy = f"If that is its term, pass a mapping file with `term = {key}`."
+                    self.doubts.append(SpanDoubt(Cause.AMBIGUOUS, problem, remedy, record.span.place))
+                    return
+
+
+def _until_held(sections: Sequence[Mention], closing: Container[Moment]) -> Iterator[Mention]:
+    """Continue an acquire through spans such as `write` to a `hold lock`, unless another acquire comes first."""
+    starts = [at for at, section in enumerate(sections) if at == 0 or section.last in closing]
+    for start, stop in pairwise((*starts, len(sections))):
+        run = sections[start:stop]
+        _, _, at = min((not only_holds(one), one.words.isdisjoint(HOLDS), at) for at, one in enumerate(run))
+        if run[0].last in closing and at and end_of(run[0].span) < run[at].span.start:
+            first = min(run[:at], key=lambda section: section.span.start)
+            yield run[at]._replace(first=first.first, span=replace(run[at].span, start=first.span.start))
+            run = run[at + 1 :]
+        yield from run
+
+
+def _wins_one_term(span: Span, fields: Mapping[str, Any]) -> bool:
+    """Whether a span with these fields ends as the leader of a term, and its events name no other."""
+    if "term" not in fields or not may_lead(fields.get("role", "")) or words_in(span.name).isdisjoint(CHANGES_ROLE):
+        return False
+    return all(field != "term" for _, _, own in span.events for _, field, _ in filter(None, map(meaning_of, own)))
+
+
+def _is_own_section(record: Mention, changes: Sequence[tuple[int, bool]]) -> bool:
+    """Whether a span is a critical section, given the sorted acquires and releases of its node and lock.
+
+    If there are any, it must say that it holds the lock, and lie wholly outside the periods that they enclose.
+    """
+    if not changes:
+        return True
+    at = bisect_left(changes, (record.span.start, False))
+    follows_acquire = at > 0 and changes[at - 1][1]
+    meets_next = at < len(changes) and (changes[at][0] <= time_of(record.span, record.last) or not changes[at][1])
+    return not (follows_acquire or meets_next or record.words.isdisjoint(HOLDS))
+
+
+def _ancestors(key: str, parents: Mapping[str, str]) -> Iterator[str]:
+    seen = {key}
+    while (key := parents.get(key, key)) not in seen:
+        seen.add(key)
+        yield key
+
+
+def _outermost(
+    records: Iterable[Mention], candidates: Iterable[Mention], parents: Mapping[str, str]
+) -> dict[tuple[str, str, str], Mention]:
+    """Map the span, node and lock of each record to its outermost ancestor among the candidates of that node and lock.
+
+    One depth-first search serves all records, since a context that is passed on for ever makes one deep chain.
+    """
+    wanted: dict[str, set[tuple[str, str]]] = {}
+    offered: dict[str, dict[tuple[str, str], Mention]] = {}
+    children: dict[str, list[str]] = {}
+    for record in records:
+        wanted.setdefault(record.span.key, set()).add(use_of(record))
+    for record in candidates:
+        offered.setdefault(record.span.key, {})[use_of(record)] = record
+    for key, parent in parents.items():
+        children.setdefault(parent, []).append(key)
+    found: dict[tuple[str, str, str], Mention] = {}
+    above: dict[tuple[str, str], Mention] = {}  # in order of depth
+    stack = [(key, 0) for key in children if key not in parents]  # each with the size of `above` at its parent
+    while stack:
+        key, size = stack.pop()
+        while len(above) > size:
+            above.popitem()
+        found |= {(key, *use): above[use] for use in wanted.pop(key, ()) if use in above}
+        above |= {use: record for use, record in offered.get(key, {}).items() if use not in above}
+        stack += [(child, len(above)) for child in children.get(key, ())]
+    for key, uses in wanted.items():  # No root leads to a cycle of parents.
+        for ancestor in _ancestors(key, parents):
+            found |= {(key, *use): record for use, record in offered.get(ancestor, {}).items() if use in uses}
+    return found
+
+
+def _nested(entries: Sequence[Mention], sections: Sequence[Mention], parents: Mapping[str, str]) -> set[Moment]:
+    """Return the acquires that are events of a section, or descend from a section or an acquire of their lock."""
+    outer = _outermost(entries, (one for one in (*sections, *entries) if one.first != one.last), parents)
+    own = {(one.first[0], *use_of(one)) for one in sections}
+    return {
+        entry.first
+        for entry in entries
+        if (entry.first[0], *use_of(entry)) in own or (entry.span.key, *use_of(entry)) in outer
+    }
+
+
+def _families(records: Sequence[Mention], parents: Mapping[str, str]) -> Iterable[list[Mention]]:
+    """Group the spans by their outermost ancestor of the same node and lock, which comes first in its group."""
+    roots = _outermost(records, records, parents)
+    families: dict[Moment, list[Mention]] = {}
+    for record in records:
+        root = roots.get((record.span.key, *use_of(record)), record)
+        family = families.setdefault(root.first, [root])
+        if root is not record:
+            family.append(record)
+    return families.values()
+
+
+def _overlapping(records: Sequence[Mention]) -> Iterator[tuple[Mention, Mention]]:
+    """Yield the spans that start and end each set of overlapping spans. One without an end covers all later ones."""
+    first, *others = sorted(records, key=lambda record: record.span.start)
+    last = first
+    for record in others:
+        if last.span.end is None:
+            break
+        if record.span.start > last.span.end:
+            yield first, last
+            first = last = record
+        elif end_of(record.span) > end_of(last.span) or record.span.start == last.span.end:
+            last = record
+    yield first, last

@@ -1,0 +1,393 @@
+"""Streaming input for trace readers: plain and compressed files, standard input and strings.
+
+Input is decompressed, converted to UTF-8 and split into lines one block at a time. The parts into which
+`go test -json` has split a printed line are joined.
+"""
+
+import codecs
+import os
+import re
+import sys
+import zlib
+from collections import deque
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from functools import reduce
+from itertools import chain
+from pathlib import Path
+from typing import Protocol
+
+from dscheck.base.record import record
+from dscheck.traces.account import Cause
+from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.progress import report_progress
+from dscheck.traces.logs.go_tests.json_records import RecordJoiner
+from dscheck.traces.logs.syntax.files.compression import decompressed
+from dscheck.traces.logs.syntax.files.pipe_copies import PipeCopy
+from dscheck.traces.logs.syntax.json_text import JsonCursor
+
+STANDARD_INPUT = "-"
+CAPTURED_LOG = "<caplog>"
+_BLOCK = 1 << 20
+_HEAD = 1 << 16
+MAX_LINE_BYTES = 16 << 20
+_PIPE_COPIES: ContextVar[dict[str, PipeCopy] | None] = ContextVar("pipe_copies", default=None)
+_MAX_HEAD = 1 << 22  # a header may have the initial values of many variables
+# The first bytes of gzip, Zstandard, xz and bzip2, which `cat app.log*` puts after the text.
+_COMPRESSED = (b"\x1f\x8b\x08", b"\x28\xb5\x2f\xfd", b"\xfd7zXZ\0", b"1AY&SY")
+# Signs of UTF-8 in a file that began as UTF-16: a field such as `role=`, or the end of a line, without zero bytes.
+_NARROW_TEXT = re.compile(
+    rb'(?:node|role|state|term|hold|kind|action|value|[ "](?:h?lc|vc|vv))(?:=|":)|\n(?<=[\t\r -~]{16}\n)(?!\0)'
+)
+_BYTE_ORDER_MARK = "\ufeff"
+_SWAPPED_MARK = "\ufffe"
+# A colour code such as `ESC[31m`. grep adds `ESC[K` (erase line), and `tput sgr0` adds `ESC(B` (reset character set).
+_COLOUR = re.compile(r"\x1b(?:\[[\d;:]*[mK]\x0f?|\(B)", re.ASCII)
+# A line of Compose that was copied from a web page or a mail, where no-break spaces keep its padding.
+_PASTED_LINE = re.compile(r"^[\w.@-]++ *+\xa0[ \xa0]*+\|.*", re.MULTILINE)
+_WIDE = {  # longest first, because a UTF-32 mark starts with a UTF-16 mark
+    codecs.BOM_UTF32_LE: "utf-32",
+    codecs.BOM_UTF32_BE: "utf-32",
+    codecs.BOM_UTF16_LE: "utf-16",
+    codecs.BOM_UTF16_BE: "utf-16",
+}
+
+
+@record
+class LineBlock:
+    """Consecutive lines of a file.
+
+    Attributes:
+        data: the lines as valid UTF-8, each followed by a newline.
+        first_line: the number of the first one.
+    """
+
+    data: bytes
+    first_line: int
+    line_count: int
+
+    @property
+    def numbers(self) -> range:
+        """The numbers of the lines."""
+        return range(self.first_line, self.first_line + self.line_count)
+
+    def lines(self) -> Iterator[tuple[int, str]]:
+        """Yield the lines with their numbers, without line terminators."""
+        return enumerate(self.data.decode().split("\n")[:-1], self.first_line)
+
+    def split(self, line_count: int) -> "tuple[LineBlock, LineBlock]":
+        """Return up to this many lines from the start, and the remaining ones."""
+        line_count = min(line_count, self.line_count)
+        offset = 0
+        for _ in range(line_count):
+            offset = self.data.index(b"\n", offset) + 1
+        rest = LineBlock(self.data[offset:], self.first_line + line_count, self.line_count - line_count)
+        return LineBlock(self.data[:offset], self.first_line, line_count), rest
+
+
+class FileWatcher(Protocol):
+    """Sees the text of each file that is opened while it is the `FILE_WATCHER`."""
+
+    def notice(self, path: str, data: bytes) -> None:
+        """Take some whole lines."""
+
+    def edited(self, path: str, block: LineBlock) -> LineBlock:
+        """Return the lines that a reader gets in place of these."""
+
+    def adopt(self, trace: Trace) -> None:
+        """Take what a converted trace knows about its original files."""
+
+
+FILE_WATCHER: ContextVar[FileWatcher | None] = ContextVar("file_watcher", default=None)
+
+
+class Source:
+    """The text of one trace file. It can be consumed once, by any one of its methods.
+
+    Attributes:
+        name: the path as given; `-` for standard input.
+        lines_before: the number of lines that precede the text, if it is a part of its file.
+        head: the start of the text, for format detection.
+        fits_in_head: `head` is the whole text.
+        unterminated_line: the number of the last line if it has no terminator, once it has been reached.
+        last_text: that line.
+        doubts: the lines that may have been misread, each with its problem, such as "gives 'term' two values".
+        watcher: is set only for a whole file, since an excerpt has other line numbers.
+        path: like `name`, but it may be a `NamedText`.
+    """
+
+    def __init__(self, name: str, blocks: Iterable[bytes], lines_before: int = 0) -> None:
+        self.name = name
+        self.path = name
+        self.watcher: FileWatcher | None = None
+        self.lines_before = lines_before
+        self.unterminated_line: int | None = None
+        self.last_text = ""
+        self.doubts: list[tuple[int, str, Cause]] = []
+        rest = _as_utf_8(name, decompressed(name, (block for block in blocks if block), _BLOCK))
+        beginning = _take_beginning(rest)
+        all_blocks: Iterator[bytes] = chain([beginning], rest)
+        if b"\r" in beginning and b"\n" not in beginning:  # classic Mac OS line endings
+            beginning = beginning.replace(b"\r", b"\n")
+            all_blocks = (block.replace(b"\r", b"\n") for block in all_blocks)
+        head = max(_HEAD, beginning.find(b"\n", 0, _MAX_HEAD) + 1)
+        self.head = plain_text(beginning[:head].decode("utf-8", "replace"))
+        self.fits_in_head = len(beginning) < _HEAD
+        self._blocks = all_blocks
+
+    def lines(self, errors: str = "strict") -> Iterator[tuple[int, str]]:
+        """Yield the lines with their numbers, starting at 1, without line terminators.
+
+        Args:
+            errors: how to decode bytes that are not UTF-8, as for `bytes.decode`.
+
+        Raises:
+            TraceError: a line is longer than `MAX_LINE_BYTES`, or cannot be decoded.
+        """
+        return chain.from_iterable(block.lines() for block in self.line_blocks(errors))
+
+    def line_blocks(self, errors: str = "strict", *, limit_length: bool = True) -> Iterator[LineBlock]:
+        """Yield the same lines as `lines`, in blocks. Without `limit_length`, a line may have any length."""
+        joiner = RecordJoiner()
+        held: deque[tuple[int, int]] = deque()
+        for block in self._written_blocks(errors, limit_length=limit_length):
+            held.append((block.first_line, block.line_count))
+            for data in joiner.add(self._watched(block).data):
+                yield LineBlock(data, *held.popleft())
+        for data in joiner.finish():
+            yield LineBlock(data, *held.popleft())
+
+    def _watched(self, block: LineBlock) -> LineBlock:
+        if self.watcher is None:
+            return block
+        self.watcher.notice(self.path, block.data)
+        return self.watcher.edited(self.path, block)
+
+    def _written_blocks(self, errors: str, *, limit_length: bool) -> Iterator[LineBlock]:
+        number = self.lines_before
+        size = 0
+        pending = bytearray()
+        for block in self._blocks:
+            first_end = block.find(b"\n")
+            first_line_bytes = len(pending) + (len(block) if first_end < 0 else first_end)
+            if limit_length and first_line_bytes > MAX_LINE_BYTES:
+                raise TraceError(
+                    Place(self.name, number + 1),
+                    f"the line is longer than the line size limit of {MAX_LINE_BYTES >> 20} MiB",
+                    "remove or shorten the line",
+                )
+            end = block.rfind(b"\n") + 1
+            if end:
+                data = self._normalized(b"".join((pending, memoryview(block)[:end])), number, errors)
+                pending.clear()
+                line_count = _count_lines(data)
+                yield LineBlock(data, number + 1, line_count)
+                number += line_count
+                if (size := size + len(block)) >= _BLOCK:  # A pipe delivers smaller blocks.
+                    size = 0
+                    report_progress("lines", number)
+            pending += block[end:]
+        if pending:
+            self.unterminated_line = number + 1
+            _, whole_characters = codecs.utf_8_decode(pending, "ignore")  # a crash can cut a character in two
+            data = self._normalized(bytes(pending[:whole_characters]), number, errors)
+            self.last_text = data.decode()
+            yield LineBlock(data + b"\n", number + 1, 1)
+
+    def _normalized(self, data: bytes, lines_before: int, errors: str) -> bytes:
+        is_plain = data.isascii() and b"\r" not in data and b"\x1b" not in data
+        if is_plain:
+            return data
+        for at in map(data.find, _COMPRESSED):
+            if at >= 0:
+                self.doubt(lines_before + data.count(b"\n", 0, at) + 1, "starts compressed data, which is not read")
+        return plain_text(self._decoded(data, lines_before, errors)).encode()
+
+    def text(self) -> str:
+        """Return the whole text with normalized line endings."""
+        text = "\n" * self.lines_before + plain_text(self._decoded(self.content(), self.lines_before))
+        if last_text := text[text.rfind("\n") + 1 :]:
+            self.unterminated_line = text.count("\n") + 1
+            self.last_text = last_text
+        return text
+
+    def json_cursor(self) -> JsonCursor:
+        """Return a parser for the whole text, which adds each key with two values to `doubts`."""
+        return JsonCursor(self.text(), self.name, on_repetition=self.report_repetition)
+
+    def report_repetition(self, line: int, key: str) -> None:
+        """Report a key to which a line gives two values."""
+        self.doubt(line, f"gives {shortened(key)} two values", Cause.AMBIGUOUS)
+
+    def doubt(self, line: int, problem: str, cause: Cause = Cause.UNREADABLE) -> None:
+        """Report a line that may have been misread, which prevents acceptance."""
+        self.doubts.append((line, problem, cause))
+
+    def content(self) -> bytes:
+        """Return the whole input as it is, for a format with binary parts."""
+        content = b"".join(self._blocks)
+        if self.watcher is not None:
+            self.watcher.notice(self.path, content)
+        return content
+
+    def checksum(self) -> int:
+        """Return the CRC of the whole input."""
+        return reduce(lambda checksum, block: zlib.crc32(block, checksum), self._blocks, 0)
+
+    def _decoded(self, block: bytes, lines_before: int, errors: str = "strict") -> str:
+        try:
+            return block.decode("utf-8", errors)
+        except UnicodeDecodeError as error:
+            line = lines_before + block.count(b"\n", 0, error.start) + 1
+            column = error.start - block.rfind(b"\n", 0, error.start)
+            raise TraceError(
+                Place(self.name, line),
+                f"byte {column} of the line is 0x{block[error.start]:02x}, which is not UTF-8",
+                "save it as UTF-8, or convert it from its own code page, such as: iconv -f windows-1252 -t utf-8",
+            ) from None
+
+
+class NamedText(str):
+    """A file name that carries its own content. It is accepted wherever a path is."""
+
+    __slots__ = ("text",)
+    text: str
+
+
+def open_source(path: str) -> Source:
+    """Open a plain or compressed file; `-` is standard input."""
+    source = _opened(path)
+    source.path = path
+    source.watcher = FILE_WATCHER.get()
+    return source
+
+
+def _opened(path: str) -> Source:
+    if isinstance(path, NamedText):
+        return source_of(path.text, str(path))
+    blocks = _blocks_of_standard_input() if path == STANDARD_INPUT else _blocks_of_file(path)
+    copies = _PIPE_COPIES.get()
+    if copies is not None and not is_on_disk(path):
+        if path not in copies:
+            copies[path] = PipeCopy(blocks)
+        blocks = copies[path].blocks()
+    return Source(path, blocks)
+
+
+def is_on_disk(path: str) -> bool:
+    """Return whether a path names a regular file, as opposed to a pipe."""
+    return path != STANDARD_INPUT and os.path.isfile(path)  # noqa: PTH113 - `Path` raises for a name that is too long
+
+
+def can_read_again(path: str) -> bool:
+    """Return whether `open_source` would give the same text once more."""
+    return isinstance(path, NamedText) or is_on_disk(path) or _PIPE_COPIES.get() is not None
+
+
+@contextmanager
+def keeping_pipes() -> Iterator[None]:
+    """Keep the bytes of each pipe, so that it can be opened again within the block."""
+    if _PIPE_COPIES.get() is not None:
+        yield
+        return
+    copies: dict[str, PipeCopy] = {}
+    token = _PIPE_COPIES.set(copies)
+    try:
+        yield
+    finally:
+        _PIPE_COPIES.reset(token)
+        for copy in copies.values():
+            copy.close()
+
+
+def source_of(text: str | bytes, name: str = "text") -> Source:
+    """Wrap a text in memory."""
+    return Source(name, [text.encode("utf-8", "surrogatepass") if isinstance(text, str) else text])
+
+
+def _take_beginning(blocks: Iterator[bytes]) -> bytes:
+    """Consume enough blocks to detect the format: `_HEAD` bytes, or up to `_MAX_HEAD` to complete the first line."""
+    taken = []
+    size = 0
+    wanted = _MAX_HEAD
+    for block in blocks:
+        taken.append(block)
+        size += len(block)
+        if b"\n" in block:
+            wanted = _HEAD
+        if size >= wanted:
+            break
+    return b"".join(taken)
+
+
+def _blocks_of_file(path: str) -> Iterator[bytes]:
+    try:
+        with Path(path).open("rb") as file:
+            while block := file.read(_BLOCK):
+                yield block
+    except OSError as error:
+        remedy = f"name the files in it: {Path(path) / '*'}" if isinstance(error, IsADirectoryError) else ""
+        raise TraceError(Place(path, 0), f"cannot be read: {error.strerror or error}", remedy) from None
+    except ValueError as error:  # a path with a zero byte in it
+        raise TraceError(Place(path, 0), f"cannot be read: {error}") from None
+
+
+def _blocks_of_standard_input() -> Iterator[bytes]:
+    if sys.stdin is None:
+        raise TraceError(Place(STANDARD_INPUT, 0), "cannot be read: standard input is closed")
+    # `os.read` returns the data available so far, so a pipe is processed as it fills.
+    while block := os.read(sys.stdin.fileno(), _BLOCK):
+        yield block
+
+
+def _count_lines(data: bytes) -> int:
+    if len(data) < _BLOCK // 2:
+        return data.count(b"\n")
+    return int(np.count_nonzero(np.frombuffer(data, np.uint8) == ord("\n")))  # several times as fast
+
+
+def plain_text(text: str) -> str:
+    """Normalize line endings, and remove colour codes and byte-order marks, including those of concatenated files."""
+    if "\r" in text:
+        text = text.replace("\r\n", "\n")
+    if _BYTE_ORDER_MARK in text:
+        text = text.removeprefix(_BYTE_ORDER_MARK).replace("\n" + _BYTE_ORDER_MARK, "\n")
+    if "\x1b" in text:  # some loggers write colours even to files
+        text = _COLOUR.sub("", text)
+    if "\xa0" in text:
+        text = _PASTED_LINE.sub(lambda line: line[0].replace("\xa0", " "), text)
+    return text
+
+
+def _as_utf_8(name: str, blocks: Iterator[bytes]) -> Iterator[bytes]:
+    """Convert UTF-16 and UTF-32, identified by their byte-order marks, to UTF-8."""
+    start = b""
+    while len(start) < len(codecs.BOM_UTF32_LE) and (block := next(blocks, None)) is not None:
+        start += block
+    blocks = chain([start], blocks) if start else blocks
+    encoding = next((wide for mark, wide in _WIDE.items() if start.startswith(mark)), None)
+    if encoding is None:
+        if start[:4].count(0) == 2:
+            raise TraceError(
+                Place(name, 1),
+                "every second byte is zero, as in UTF-16, but there is no byte-order mark",
+                f"convert it: iconv -f utf-16{'be' if start[0] == 0 else 'le'} -t utf-8",
+            )
+        yield from blocks
+        return
+    decoder = codecs.getincrementaldecoder(encoding)()
+    try:
+        for block in chain(blocks, (b"",)):
+            is_narrow = _NARROW_TEXT.search(block)  # after `cat utf16.log utf8.log`
+            text = "" if is_narrow else decoder.decode(block, final=not block)
+            if is_narrow or _SWAPPED_MARK in text:
+                rest = "as UTF-8" if is_narrow else "with another byte order"
+                message = f"the text begins as {encoding}, and continues {rest}"
+                raise TraceError(Place(name, 0), message, "pass its parts as separate files")
+            if text:
+                yield text.encode("utf-8")
+    except UnicodeDecodeError as error:
+        raise TraceError(Place(name, 0), f"the text is damaged: it begins as {encoding}, and {error.reason}") from None

@@ -1,0 +1,32 @@
+"""The log that `dscheck run` writes, in which a time and a process precede each line as it was printed.
+
+    2025-03-14T10:00:00.000000Z [dscheck] the order of these lines is exact
+    2025-03-14T10:00:00.052114Z [2] 10:00:00 INFO [raft] suspects node=3
+
+Elsewhere `[2]` could be a thread or a logger, and `node=3` the writer. Here the first line says that the runner knows
+both the time and the writer, so nothing in the text overrides them.
+"""
+
+from collections.abc import Iterable, Iterator
+
+from dscheck.base.lazy_pattern import lazy_pattern
+from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
+from dscheck.traces.logs.syntax.service_logs.log_envelopes import LoggedLine
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TIME
+
+RUNNER = "dscheck"  # the label of the runner's own lines
+_PREFIX = lazy_pattern(r"(\d{4}-\d\d-\d\dT[\d:]{8}\.\d{6}Z) \[([^\s\]]+)\](?: |\Z)")
+
+
+def is_run_log(head: str) -> bool:
+    """Return whether the start of a file is that of such a log."""
+    return head.partition("\n")[0].rstrip().endswith(f"Z [{RUNNER}] {EXACT_ORDER}")
+
+
+def run_log_lines(lines: Iterable[tuple[int, str]]) -> Iterator[LoggedLine]:
+    """Yield the numbered lines, with the time and the process as their envelope."""
+    for number, line in lines:
+        if prefix := _PREFIX.match(line):
+            yield number, {TIME: prefix[1], CONTAINER: prefix[2]}, line[prefix.end() :]
+        else:
+            yield number, {}, line

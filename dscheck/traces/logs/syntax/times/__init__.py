@@ -1,0 +1,1 @@
+"""Parses timestamps, and puts those of several files on one time axis."""

@@ -1,0 +1,206 @@
+"""Matches the templates of a rule file with entries, one at a time or a block at once."""
+
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import compress
+from typing import Any, NamedTuple
+
+from dscheck.language.rules.matches import declared_captures
+from dscheck.language.rules.quantities import unit_filter, unit_remedy
+from dscheck.language.rules.templates import Template
+from dscheck.language.rules.terms import RuleFile
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.errors import shortened
+from dscheck.traces.events.event import Place
+from dscheck.traces.logs.meaning.entries import KEY, PAIR, LogEntry
+from dscheck.traces.logs.meaning.entry_blocks import EntryBlock
+from dscheck.traces.logs.meaning.node_logs import process_id
+from dscheck.traces.logs.syntax.service_logs.log_lines import TEXT
+from dscheck.traces.logs.templates.message_keys import MessageKeys
+from dscheck.traces.logs.templates.near_matches import near_match_remedy, quoted_near_match
+from dscheck.traces.logs.templates.needs import OF_LINE, Needs
+
+
+class Matches(NamedTuple):
+    """The lines of a block that match a template, by their indices."""
+
+    template: Template
+    indices: list[int]
+    matches: list[re.Match[str]]
+
+    def without(self, indices: set[int]) -> "Matches":
+        """Return the matches of the other lines."""
+        is_kept = [at not in indices for at in self.indices]
+        return Matches(self.template, list(compress(self.indices, is_kept)), list(compress(self.matches, is_kept)))
+
+    def values(self, name: str) -> list[str]:
+        """Return one capture of each match."""
+        values = [match[name] for match in self.matches]
+        if _may_be_trimmed(values):
+            return [self.template.captures(match)[name] for match in self.matches]
+        return values
+
+
+def _may_be_trimmed(values: Iterable[str]) -> bool:
+    """Return whether a captured value has a quote or a delimiter, as `'7'` and `7&try=2` do."""
+    joined = "".join(values)
+    return any(character in joined for character in "\"'&|")
+
+
+class TemplateMatcher:
+    """Finds the events in the entries of one verification, and the lines that may be events too.
+
+    Attributes:
+        unmatched: the templates that no line has matched.
+    """
+
+    def __init__(self, rules: RuleFile) -> None:
+        self.unmatched = set(rules.templates)
+        self._has_fields = rules.has_fields
+        self._shadowed = Needs(rules).shadowed
+        self._doubts: dict[str, Doubt] = {}
+        self._in_fields: dict[Template, Doubt] = {}
+        self._literals = [(max(one.words, key=len, default=""), one) for one in rules.templates]
+        # A template such as `{time}ms` has no word by which to select its lines.
+        self._filters = {one: unit_filter(one.units) for one in rules.templates if one.units and not one.words}
+
+    @property
+    def doubts(self) -> dict[str, Doubt]:
+        """For each event name, a doubt about the first line that may record the event but was not read as it."""
+        return {one.event: doubt for one, doubt in self._in_fields.items() if one in self.unmatched} | self._doubts
+
+    def doubt(self, name: str, place: Place, problem: str, remedy: str) -> None:
+        """Report a line that may record the event `name`. `problem` is a predicate, like "stands for several lines"."""
+        if name not in self._doubts:
+            self._doubts[name] = Doubt(Cause.UNREADABLE, f"{place} {problem}.", remedy, place, lines=1)
+
+    def candidates(self, text: str) -> list[Template]:
+        """Return the templates that may match a line. This is much cheaper than parsing it."""
+        templates = [template for literal, template in self._literals if literal in text]
+        for template, passes in self._filters.items():
+            if not passes(text):
+                templates.remove(template)
+        return templates
+
+    def in_entry(
+        self, entry: LogEntry, templates: Sequence[Template], file: str, *, permitted: bool
+    ) -> dict[str, dict[str, Any]]:
+        """Return the captures of an entry by event name. Unless `permitted`, doubt near misses and double matches."""
+        found: dict[str, dict[str, Any]] = {}
+        matched = []
+        missed = []
+        with_larger_unit = []
+        for template in templates:
+            texts = entry.texts
+            is_logfmt = TEXT in entry.record and entry.text not in texts
+            if is_logfmt and "=" in template.text:  # The template `msg=done id={id}` spans several pairs.
+                texts = [*texts, _own_pairs(entry.text, template)]
+            if match := next(filter(None, map(template.exact.search, texts)), None):
+                captures: dict[str, Any] = template.captures(_unescaped(match, entry))
+                if self._has_fields:
+                    captures = declared_captures(template, captures, entry.fields(), process_id(entry.record))
+                for part in self._shadowed:
+                    captures[OF_LINE[part]] = entry.level(prefers_preamble=True) if part == "level" else entry.message()
+                found.setdefault(template.event, captures)
+                matched.append(template)
+                if self.unmatched:
+                    self.unmatched.discard(template)
+            if permitted:
+                continue
+            if template.is_repeated(match.string if match else texts[0], match):
+                remedy = "Write each event on a line of its own, or make the template longer."
+                self.doubt(
+                    template.event, Place(file, entry.line), f"matches `{template.event}` more than once", remedy
+                )
+            elif match:
+                continue
+            elif any(map(template.has_larger_unit, texts)):
+                with_larger_unit.append(template)
+            elif any(map(template.loose.match, texts)):  # `job no 7 done` for `job {id} done`
+                missed.append(template)
+            elif template in self.unmatched and template not in self._in_fields:
+                self._search_fields(template, entry, Place(file, entry.line))
+        for template in missed:
+            # `job 7 not done` is no near miss of `job {id} done` if the template `job {id} not done` matches it.
+            has_longer_match = any(map(template.is_shorter_than, matched))
+            if template.event not in found and template.event not in self._doubts and not has_longer_match:
+                message = next(filter(template.loose.match, (entry.message() or "", *entry.texts)), entry.text)
+                text = quoted_near_match(template, message)
+                problem = f"has the words of `{template.event}`, but a value is not one word: {text}"
+                remedy = near_match_remedy(template, message)
+                self.doubt(template.event, Place(file, entry.line), problem, remedy)
+        for template in with_larger_unit:
+            is_unit_read = any(other.units and {*template.words} <= {*other.words} for other in matched)
+            if template.event not in found and not is_unit_read:
+                problem = f"has the words of `{template.event}`, but a larger unit: {shortened(entry.texts[0])}"
+                self.doubt(template.event, Place(file, entry.line), problem, unit_remedy(template.text))
+        return found
+
+    def _search_fields(self, template: Template, entry: LogEntry, place: Place) -> None:
+        """Remember a template that matches a field other than the message, such as the level or the exception."""
+        for key, value in entry.fields().items():
+            if isinstance(value, str) and template.exact.search(value):
+                problem = f'"{template.text}" matches no message, but the field `{key}` at {place}.'
+                remedy = f"Use words of the message, or test the field, as in `forall e in lines: e.{key} != …`."
+                self._in_fields[template] = Doubt(Cause.SETUP, problem, remedy, place)
+
+    def in_block(self, block: EntryBlock, keys: Mapping[Template, MessageKeys]) -> list[Matches]:
+        """Return the matches of each template. A line that `in_entry` must see is made irregular.
+
+        Args:
+            keys: for each template, the tracker of the keys in its candidate lines.
+        """
+        found = []
+        for literal, template in self._literals:
+            if passes := self._filters.get(template):
+                indices = [at for at, text in enumerate(block.texts) if passes(text)]
+            else:
+                indices = [at for at, text in enumerate(block.texts) if literal in text]
+            texts = [block.texts[at] for at in indices]
+            matches = list(map(template.exact.search, texts))
+            keys[template].examine(block, indices)
+            first_word = template.words[0] if template.words else "\n"
+            for at, text, match in zip(indices, texts, matches, strict=True):
+                is_repeated = text.count(first_word) > 1 and template.is_repeated(text, match)  # `job 7 donejob 8 done`
+                is_near_miss = match is None and (template.loose.match(text) or template.has_larger_unit(text))
+                if is_repeated or is_near_miss:
+                    block.irregular.add(at)
+            found.append(Matches(template, list(compress(indices, matches)), list(filter(None, matches))))
+            if not self._shadowed.isdisjoint(template.exact.groupindex):
+                block.irregular.update(found[-1].indices)
+            if template in self.unmatched:
+                # `in_entry` must record the first match or, without one, search the other fields of JSON records.
+                first_match = found[-1].indices[:1]
+                block.irregular.update(first_match or _with_all(block.lines, (literal, "{", *template.words)))
+        seen: set[int] = set()
+        for own in found:  # A line that matches several templates is irregular.
+            block.irregular.update(seen.intersection(own.indices))
+            seen.update(own.indices)
+        return found
+
+
+def _with_all(lines: Sequence[str], parts: Iterable[str]) -> Sequence[int]:
+    """Return the indices of the lines that contain each of some strings."""
+    indices: Sequence[int] = range(len(lines))
+    for part in parts:
+        indices = [at for at in indices if part in lines[at]]
+    return indices
+
+
+def _unescaped(match: re.Match[str], entry: LogEntry) -> re.Match[str]:
+    r"""Repeat a match with escapes in the decoded strings of its record, as for `{"line": "wins term 2\n"}`."""
+    is_in_raw_record = match.string is entry.text and TEXT not in entry.record
+    if not is_in_raw_record or "\\" not in match[0]:
+        return match
+    strings = (value for value in entry.record.values() if isinstance(value, str))
+    return next(filter(None, map(match.re.search, strings)), match)
+
+
+def _own_pairs(line: str, template: Template) -> str:
+    """Blank the values of a logfmt line in which a pair of the template would match, as in `error="got id=7"`."""
+    keys = KEY.findall(template.text)
+
+    def hides(own: str, value: str) -> bool:
+        return own not in keys and any(key in value for key in keys)
+
+    return PAIR.sub(lambda pair: f"{pair[1]}_" if hides(*pair.groups()) else pair[0], line)

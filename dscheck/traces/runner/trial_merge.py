@@ -1,0 +1,368 @@
+"""Withholds the verdicts of separately checked files that would get another verdict as one run.
+
+Only headers and times exclude a run. What files share is a hint, since no list of fields covers all that checks read.
+"""
+
+import re
+from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import compress, product
+from math import prod
+
+from dscheck.base.record import record
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.causality.versions.records import VERSION_FIELDS
+from dscheck.traces.checks import CONFORMANCE
+from dscheck.traces.checks.evidence import INPUT, MESSAGE_CHECKS
+from dscheck.traces.events.arrays import Marks, np
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.history import OPERATION_KINDS, operation_names
+from dscheck.traces.events.packed_events import PackedEvents, column_of, kinds_of, marks_of, nodes_in, packed
+from dscheck.traces.events.recorded_values import frozen
+from dscheck.traces.exclusion.sections import acquires_and_releases
+from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed, unknown
+from dscheck.traces.histories.models.locks import ACQUIRE
+from dscheck.traces.histories.models.transactions import has_micro_operations, steps_in
+from dscheck.traces.logs.syntax.fields import typed
+from dscheck.traces.logs.syntax.service_logs.key_values import pairs_in, unescaped
+from dscheck.traces.logs.syntax.times.time_bases import MINUTE, may_be_a_zone_apart, time_bases_of, time_range
+from dscheck.traces.logs.syntax.times.timestamps import DAY, LOCAL, NO_YEAR, SECONDS, may_include_leap_day
+from dscheck.traces.verdict import TraceResult
+from dscheck.traces.wording.event_descriptions import listed_values
+
+MAY_BE_ONE_RUN = "may be one run"
+_REMEDY = "Pass --merge if they are one run, or --separate if they are not."
+_MAX_COMBINATIONS = 100
+_MAX_EVENTS = 20_000  # of files that are checked together although they are not seen to share anything
+_Subject = tuple[str, Hashable]  # `lock`, `key` or `term`, and its name or number
+_UNNAMED_OBJECT: _Subject = ("key", None)
+_NO_TERM: _Subject = ("term", None)
+_MAY_END_EARLY = re.compile(r"[,;)\]}]")
+_MIN_PAUSE = MINUTE  # between two runs
+
+
+@record
+class RunOutline:
+    """What is kept of a checked trace, in order to compare it with others after its events are freed.
+
+    Attributes:
+        subjects: its locks, keys and terms.
+        held: the locks that are still held at its end.
+        times: its first and last timestamp in nanoseconds; None unless all events have one, on one scale.
+        period: the nanoseconds after which its timestamps repeat; 0 if they never do.
+        is_dated: its timestamps are dates or Unix times, and not counted from the start of the run.
+    """
+
+    nodes: frozenset[str]
+    subjects: frozenset[_Subject]
+    held: frozenset[_Subject]
+    times: tuple[int, int] | None
+    scale: str
+    period: int
+    is_dated: bool
+    has_header: bool
+
+
+@record
+class SeparateRun:
+    """A run that was checked alone although the user did not ask for that.
+
+    Attributes:
+        position: the index of its result.
+        sources: its files, or its trace if they cannot be read again.
+        outline: None if no other file can continue it.
+    """
+
+    position: int
+    sources: tuple[str | Trace, ...]
+    outline: RunOutline | None
+
+
+Log = Sequence[SeparateRun]  # the executions of one input
+
+
+def sources_of(log: Log) -> list[str | Trace]:
+    """Return the files and traces of the executions, each once."""
+    sources = (source for run in log for source in run.sources)
+    return list({source if isinstance(source, str) else id(source): source for source in sources}.values())
+
+
+def combinations(executions: Sequence[Sequence[Trace]]) -> list[Sequence[Trace]] | str:
+    """Return the ways to form a run from one execution of each log, or the reason why they cannot be listed.
+
+    Logs with equally many executions are taken to hold the same runs, in the same order.
+    """
+    counts = {len(log) for log in executions} - {1}
+    if len(counts) == 1:
+        return [[log[index % len(log)] for log in executions] for index in range(counts.pop())]
+    if prod(map(len, executions)) > _MAX_COMBINATIONS:
+        return f"their executions can be combined in more than {_MAX_COMBINATIONS} ways"
+    return list(product(*executions))
+
+
+def revised_results(
+    logs: Sequence[Log],
+    results: Sequence[TraceResult],
+    verify_together: Callable[[Sequence[Log]], TraceResult | str],
+) -> list[TraceResult]:
+    """Check each group of logs that could be one run, and return all results, revised.
+
+    Args:
+        verify_together: returns the result of some logs as one run, or the reason why there is none.
+    """
+    outlined = [(log, outline) for log in logs if (outline := _outline_of_log(log)) is not None]
+    revised = dict(enumerate(results))
+    tested: list[set[int]] = []
+    for members in _linked_groups([outline for _, outline in outlined], _shared_subjects):
+        group, outlines = zip(*(outlined[member] for member in members), strict=True)
+        positions = [run.position for log in group for run in log]
+        if all(results[position].outcome is TraceOutcome.UNKNOWN for position in positions):
+            continue
+        together = verify_together(group)
+        tested.append(set(positions))
+        names, shared = _names(group, results), _name_of_shared(outlines)
+        reason = f"{names} could be one run, since they share {shared}. Together they {_describe(together)}"
+        is_likely = _is_likely(outlines)
+        for position in positions:
+            result = results[position]
+            findings = [_reviewed(finding, together, reason, is_likely=is_likely) for finding in result.findings]
+            revised[position] = replace(result, findings=tuple(findings))
+            if is_accepted(result) and not is_accepted(together):
+                revised[position] = _withheld(result, reason)
+    accepted = [entry for entry in outlined if all(is_accepted(revised[run.position]) for run in entry[0])]
+    for members in _linked_groups([outline for _, outline in accepted], _may_be_one_run):
+        group, outlines = zip(*(accepted[member] for member in members), strict=True)
+        alone = {run.position: revised[run.position] for log in group for run in log}
+        if not any(alone.keys() <= earlier for earlier in tested):
+            together = _why_too_costly(alone.values(), outlines) or verify_together(group)
+            revised.update(_unless_conflicting(alone, outlines, _names(group, results), together))
+    return list(revised.values())
+
+
+def _names(group: Sequence[Log], results: Sequence[TraceResult]) -> str:
+    firsts = [(results[log[0].position], len(log)) for log in group]
+    return listed_values([result.name if executions == 1 else result.file for result, executions in firsts])
+
+
+def _is_likely(outlines: Sequence[RunOutline]) -> bool:
+    """Whether the files have different nodes or are close by their dates, unlike repetitions of one test."""
+    nodes = [node for outline in outlines for node in outline.nodes]
+    return len(set(nodes)) == len(nodes) or all(outline.is_dated for outline in outlines)
+
+
+def _why_too_costly(results: Collection[TraceResult], outlines: Sequence[RunOutline]) -> str:
+    """Return why files are not merged on trial, or an empty string. A search through unrelated runs may not end."""
+    if any(finding.check == CONFORMANCE for result in results for finding in result.answered):
+        return "a spec is involved"
+    if sum(_UNNAMED_OBJECT in outline.subjects for outline in outlines) > 1:
+        return "operations without a key may be on different objects"
+    return f"they have over {_MAX_EVENTS:,} events" if sum(result.events for result in results) > _MAX_EVENTS else ""
+
+
+def _unless_conflicting(
+    alone: Mapping[int, TraceResult], outlines: Sequence[RunOutline], names: str, together: TraceResult | str
+) -> Iterator[tuple[int, TraceResult]]:
+    """Revise the acceptances of files that are not seen to share anything, unless they are accepted together.
+
+    A conflict over a lock, key or term shows that they share it, and makes them unknown. Anything else gets a note,
+    since separate runs reuse the ids of messages and the values of clocks.
+    """
+    if is_accepted(together):
+        return
+    findings = () if isinstance(together, str) else together.findings
+    conflicts = tuple(
+        one for one in findings if one.outcome is TraceOutcome.REJECTED and one.check not in MESSAGE_CHECKS
+    )
+    if conflicts and isinstance(together, TraceResult) and _is_likely(outlines):
+        reason = f"{names} could be one run. Together they {_describe(replace(together, findings=conflicts))}"
+        yield from ((at, _withheld(result, reason)) for at, result in alone.items())
+    else:
+        at, first = next(iter(alone.items()))
+        outcome = f"were not checked: {together}." if isinstance(together, str) else _describe(together)
+        note = f"{names} are assumed to be separate runs. Together they {outcome}"
+        yield at, replace(first, notes=(*first.notes, note))
+
+
+def is_accepted(result: TraceResult | str) -> bool:
+    """Return whether this is an acceptance. A string is the reason why there is no result."""
+    return isinstance(result, TraceResult) and result.outcome is TraceOutcome.ACCEPTED
+
+
+def _outline_of_log(log: Log) -> RunOutline | None:
+    """Return an outline that covers all executions, or None if none has one."""
+    outlines = [run.outline for run in log if run.outline is not None]
+    outlines = [outline for outline in outlines if outline.subjects] or outlines
+    if not outlines:
+        return None
+    first = outlines[0]
+    has_times = all(outline.times and outline.scale == first.scale for outline in outlines)
+    times = [time for outline in outlines for time in outline.times or ()]
+    return replace(
+        first,
+        nodes=first.nodes.union(*(outline.nodes for outline in outlines)),
+        subjects=first.subjects.union(*(outline.subjects for outline in outlines)),
+        held=first.held.union(*(outline.held for outline in outlines)),
+        times=(min(times), max(times)) if has_times else None,
+        period=max(outline.period for outline in outlines),
+        is_dated=any(outline.is_dated for outline in outlines),
+        has_header=all(outline.has_header for outline in outlines),
+    )
+
+
+def confirmed_results(results: Sequence[TraceResult], together: TraceResult | str) -> list[TraceResult]:
+    """Withhold the acceptances of inputs that were listed as one run but checked apart, unless `together` agrees."""
+    if is_accepted(together):
+        return list(results)
+    reason = f"The inputs are listed as one run, but one holds several executions. Together they {_describe(together)}"
+    return [_withheld(result, reason, "Check each run on its own, with one execution per file.") for result in results]
+
+
+def _withheld(result: TraceResult, reason: str, remedy: str = _REMEDY) -> TraceResult:
+    finding = unknown(INPUT, MAY_BE_ONE_RUN, Doubt(Cause.GROUPING, reason, remedy))
+    return replace(result, findings=(*result.findings, finding))
+
+
+def _reviewed(finding: TraceFinding, together: TraceResult | str, reason: str, *, is_likely: bool) -> TraceFinding:
+    """Make a rejection unknown if the other files explain it, or may, as when they hold the write that it misses."""
+    if finding.outcome is not TraceOutcome.REJECTED or isinstance(together, str):
+        return finding
+    outcomes = {other.outcome for other in together.findings if other.check == finding.check}
+    if TraceOutcome.REJECTED in outcomes or not (TraceOutcome.ACCEPTED in outcomes or is_likely):
+        return finding
+    alone = replace(finding, reason=f"Alone, this file is rejected: {finding.reason}")
+    return unconfirmed(alone, MAY_BE_ONE_RUN, Doubt(Cause.GROUPING, reason, _REMEDY))
+
+
+def _describe(together: TraceResult | str) -> str:
+    if isinstance(together, str):
+        return f"cannot be checked: {together}."
+    if together.outcome is TraceOutcome.ACCEPTED:
+        return "are accepted."
+    cause = next((finding for finding in together.findings if finding.outcome is together.outcome), None)
+    detail = "" if cause is None else ": " + cause.reason.partition("\n")[0].removesuffix(".")
+    return f"are {together.outcome}{detail}."
+
+
+def outline_of(trace: Trace, words: Mapping[str, str]) -> RunOutline | None:
+    """Return the outline of a trace, or None if no other file can continue it. Jepsen writes whole histories."""
+    if trace.format.startswith("jepsen"):
+        return None
+    events = packed(trace.events)
+    is_versioned = marks_of(events, "key") & np.any([marks_of(events, name) for name in VERSION_FIELDS], axis=0)
+    is_operation = kinds_of(events, OPERATION_KINDS)
+    keys = set(_distinct(events, "key", is_operation | is_versioned))
+    if has_micro_operations(events, by_results=True):
+        keys.update(key for value in _distinct(events, "value", is_operation) for _, key, _ in steps_in(value))
+    # A text log has the number 1 where JSON has "1".
+    subjects: set[_Subject] = {
+        ("key", frozen(typed("key", _bare(key))) if isinstance(key, str) else key) for key in keys
+    }
+    if not ACQUIRE.isdisjoint(map(str.lower, operation_names(events, words))):  # The keys may name locks.
+        subjects.update(("lock", _bare(str(key))) for key in keys if key is not None)
+    if (roles := marks_of(events, "role")).any():  # A role without a term belongs to that of an earlier event.
+        subjects.update(
+            ("term", term) for term in compress(column_of(events, "term"), roles | marks_of(events, "term"))
+        )
+    if trace.claims:
+        subjects.add(_NO_TERM)
+    holds: dict[tuple[str | None, str], bool | None] = {}
+    if marks_of(events, "holds").any():
+        uses = map(events.__getitem__, acquires_and_releases(trace))
+        holds = {(event.lock, event.node): event.holds for event in uses}
+        subjects.update(("lock", lock and _bare(lock)) for lock, _ in holds)
+    bases = time_bases_of(trace).values()
+    scales = {base.scale for base in bases}
+    times = time_range(trace) if len(scales) == 1 and marks_of(events, "time").all() else None
+    if times is not None:  # A service may run for long without an event.
+        extent = [*times, *(time for time, scale in trace.edges.times if scale in scales)]
+        times = (min(extent), max(extent))
+    return RunOutline(
+        frozenset(nodes_in(events)),
+        frozenset(subjects),
+        frozenset(("lock", lock and _bare(lock)) for (lock, _), is_held in holds.items() if is_held),
+        times,
+        min(scales, default=""),
+        max((base.period for base in bases), default=0),
+        is_dated=bool(scales - {"", SECONDS}),
+        has_header=trace.has_header,
+    )
+
+
+def _distinct(events: PackedEvents, field: str, chosen: Marks) -> Iterator[Hashable]:
+    """Yield each `key` or `value` of the chosen events."""
+    return (frozen(events.decoded(code)) for code in np.unique(events.codes(field)[chosen]).tolist())
+
+
+def _bare(name: str) -> str:
+    """Return a name as a text log without quotes would give it, however often it was escaped."""
+    if "\\" in name:
+        name = unescaped(re.sub(r"\\+", r"\\", name))
+    if _MAY_END_EARLY.search(name) and " " not in name and not name.startswith(("'", '"')):
+        name = next(pairs_in(f"lock={name}"))[1] or name
+    name = name.rstrip(".,;:")
+    return str(typed("lock", name.lower() if name in ("True", "False") else name))
+
+
+def _linked_groups(
+    outlines: Sequence[RunOutline], link: Callable[[RunOutline, RunOutline], object]
+) -> Iterator[list[int]]:
+    """Yield the sorted indices of each group of several traces that `link` connects."""
+    remaining = list(range(len(outlines)))
+    while remaining:
+        group = [remaining.pop(0)]
+        for member in group:  # the list grows
+            links = {other: link(outlines[member], outlines[other]) for other in remaining}
+            group += [other for other in remaining if links[other]]
+            remaining = [other for other in remaining if not links[other]]
+        if len(group) > 1:
+            yield sorted(group)
+
+
+def _may_be_one_run(one: RunOutline, other: RunOutline) -> bool:
+    """Return whether neither their headers nor a pause separates two traces, whatever their events record."""
+    return bool(_unless_separated(one, other, frozenset({("anything", None)})))
+
+
+def _shared_subjects(one: RunOutline, other: RunOutline) -> frozenset[_Subject]:
+    """Return what two traces share, unless they cannot be one run."""
+    shared = one.subjects & other.subjects
+    both = (one.subjects, other.subjects)
+    if any(_NO_TERM in subjects for subjects in both) and all("term" in dict(subjects) for subjects in both):
+        shared |= {_NO_TERM}  # roles without a term may belong to any term of the other
+    are_whole = (one.has_header and other.has_header) or not one.nodes.isdisjoint(other.nodes)
+    if are_whole and not (one.is_dated and other.is_dated):
+        shared -= {_UNNAMED_OBJECT}  # nothing suggests that it is the same object
+    return _unless_separated(one, other, shared)
+
+
+def _unless_separated(one: RunOutline, other: RunOutline, shared: frozenset[_Subject]) -> frozenset[_Subject]:
+    """Return those of the shared subjects that the headers and times allow to belong to one run."""
+    has_same_node = not one.nodes.isdisjoint(other.nodes)
+    if one.has_header and other.has_header and has_same_node:
+        return frozenset()  # each header begins an execution of that node
+    if one.times is None or other.times is None or one.scale != other.scale:
+        return shared
+    (first, (start, end)), (_, (next_start, next_end)) = sorted(
+        ((one, one.times), (other, other.times)), key=lambda pair: pair[1]
+    )
+    pause = next_start - end - (DAY if NO_YEAR in one.scale and may_include_leap_day(end, next_start) else 0)
+    if period := max(one.period, other.period):
+        # Midnight may lie between them. A year without a number may be a day shorter than the period.
+        pause = min(pause, period - (DAY if period > DAY else 0) - (next_end - start))
+    # Hosts log at different moments, so only a pause that is long for these logs separates two runs.
+    if pause <= max(_MIN_PAUSE, end - start, next_end - next_start):
+        return shared
+    if has_same_node:
+        return frozenset()
+    # The pause says nothing if the hosts may be in different zones, or count from their own start.
+    is_shifted = one.scale.startswith(LOCAL) and may_be_a_zone_apart((start, end), (next_start, next_end))
+    return shared if is_shifted or not one.is_dated else shared & first.held
+
+
+def _name_of_shared(outlines: Sequence[RunOutline]) -> str:
+    """Name one thing that the first trace shares with another."""
+    links = (_shared_subjects(outlines[0], other) for other in outlines[1:])
+    noun, name = min(next(filter(None, links)), key=str)
+    if name is None:
+        return "operations without a key" if noun == "key" else "roles without a term"
+    return f"{noun} {name}"

@@ -1,0 +1,146 @@
+"""The prefilter and the plans read a log exactly as the general reader does, and spare it most lines."""
+
+import gzip
+import random
+import re
+
+import pytest
+
+from dscheck.traces.events.progress import progress_to
+from dscheck.traces.logs.meaning import plans
+from dscheck.traces.logs.meaning.thresholds import AT_ONCE, NEVER, USUAL, fast_path
+from dscheck.traces.logs.readers import read_source, service_log, text_log
+from dscheck.traces.logs.syntax.files.sources import Source
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.word_queries import WordIndex, pattern_query
+from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.generators.fast_reading import LAYOUTS, MAPPINGS, PREFIXES, outcome, random_log, random_text_log
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("seeds", [range(40), *slow_blocks(range(40, 5000), 992)])
+@pytest.mark.parametrize(("generate", "form"), [(random_log, "log"), (random_text_log, "text")], ids=["log", "text"])
+def test_fast_path_agrees_with_general_reader(seeds: range, generate, form: str) -> None:
+    with_events = 0
+    for seed in seeds:
+        data, options = generate(random.Random(seed))
+        expected = outcome(data, options, NEVER, form)
+        assert outcome(data, options, AT_ONCE, form) == expected, seed
+        with_events += isinstance(expected, list)
+    assert with_events > len(seeds) / 4
+
+
+EVENT = '{"msg":"x","node":"a","lock":"x","hold":true,"body":"{\\"step\\":\\"took\\"}"}\n'
+SERVED = '{"msg":"served","body":"{\\"step\\":\\"other\\"}"}\n'
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("line", "mapping"),
+    [
+        ('{"node":"b","lock":"x","ho\n', None),
+        ('{"msg":"x","body":"{\\"step\\":\\"to"}\n', "hold = body.step\n  took -> true\n  * -> null\n"),
+    ],
+    ids=["record", "object in a string"],
+)
+def test_cut_line_among_irrelevant_ones_is_unreadable(line: str, mapping: str | None) -> None:
+    data = f"{EVENT}{SERVED * 5}{line}{SERVED * 5}\n".encode()
+    with fast_path(AT_ONCE):
+        (trace,) = read_source(Source("service.log", [data]), service_log.NAME, ReadOptions(mapping=mapping))
+    assert trace.unparsed
+
+
+@pytest.mark.second_tier
+def test_untranslated_value_in_long_log_gets_warning() -> None:
+    data = ("node=a phase=ACTIVE\n" * 600 + "node=b phase=PROMOTED\n" + "served path=/\n" * 20).encode()
+    options = ReadOptions(mapping="role = phase\n  ACTIVE -> leader\n")
+    (trace,) = read_source(Source("service.log", [data]), service_log.NAME, options)
+    assert any("PROMOTED" in note for note in trace.notes)
+
+
+def test_pipe_reports_progress() -> None:
+    reports: list[str] = []
+    with progress_to(reports.append):
+        list(Source("-", [b"x" * 0xFFFF + b"\n"] * 40).line_blocks())
+    assert reports
+
+
+@pytest.mark.second_tier
+def test_query_selects_every_line_that_its_expression_matches() -> None:
+    generator = random.Random(1)
+    atoms = [
+        "ab",
+        "c",
+        "Ab",
+        " ",
+        "-",
+        "1",
+        r"\b",
+        r"\w",
+        ".",
+        "^",
+        "(?<![a-z])",
+        r"(?<!\w)",
+        "(?<=c)",
+        "(?=ab)",
+        "(?!c)",
+    ]
+
+    def expression(depth: int) -> str:
+        parts = generator.choices(atoms, k=3)
+        if depth:
+            repeat = generator.choice(["", "", "?", "+", "*"])
+            parts.insert(generator.randrange(4), f"(?:{expression(depth - 1)}|{expression(0)}){repeat}")
+        return "".join(parts)
+
+    lines = ["".join(generator.choices(["ab", "c", "Ab", " ", "-", "1"], k=6)) for _ in range(500)]
+    index = WordIndex("".join(f"{line}\n" for line in lines).encode())
+    narrowed = 0
+    for _ in range(500):
+        pattern = re.compile(expression(generator.randrange(3)), generator.choice([0, re.IGNORECASE]))
+        selected = set(index.selected(pattern_query(pattern), range(len(lines))))
+        assert selected >= {at for at, line in enumerate(lines) if pattern.search(line)}, pattern
+        narrowed += len(selected) < len(lines)
+    assert narrowed > 100
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("mapping", [None, MAPPINGS[2]], ids=["native fields", "mapping"])
+@pytest.mark.parametrize("prefix", PREFIXES[:3], ids=["no prefix", "compose", "kubectl"])
+@pytest.mark.parametrize("layout", [LAYOUTS[0], LAYOUTS[2]], ids=["json", "logfmt"])
+def test_long_log_is_mostly_counted(layout, prefix, mapping, monkeypatch: pytest.MonkeyPatch) -> None:
+    def line(number: int) -> str:
+        time = f"2026-03-14T10:00:{number // 1000:02}.{number % 1000:03}"
+        if number % 50:
+            return layout(time, "served", {"path": f"/items/{number}", "id": f"{number * 7919:08x}"})
+        if mapping:
+            return layout(time, "lock released" if number % 100 else "lock acquired", {"worker": "a", "resource": "x"})
+        return layout(time, "lock", {"node": "a", "lock": "x", "hold": number % 100 == 0})
+
+    parsed = []
+    parse = plans.Plans.parse
+    monkeypatch.setattr(plans.Plans, "parse", lambda *arguments: parsed.append(1) or parse(*arguments))
+    data = gzip.compress("".join(f"{prefix(line(number), number)}\n" for number in range(2000)).encode())
+    (trace,) = read_source(Source("service.log.gz", [data]), service_log.NAME, ReadOptions(mapping=mapping))
+    assert (len(trace.events), trace.skipped) == (40, 1960)
+    assert len(parsed) < USUAL.lines + 100
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("mapping", "event"),
+    [
+        ("etcd", "5d923f548df014c6 became leader at term 3"),
+        ("zookeeper", "[QuorumPeer[myid=1]] - LOOKING"),
+        ("pattern = (?<node>\\w+) locks (?<lock>\\w+) (?<hold>\\w+)\nunmatched = skip\n", "a locks jobs true"),
+    ],
+    ids=["etcd", "zookeeper", "pattern"],
+)
+def test_long_text_log_is_mostly_counted(mapping: str, event: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    read = []
+    split = text_log.split_prefix
+    monkeypatch.setattr(text_log, "split_prefix", lambda line: read.append(line) or split(line))
+    data = "".join(f"request {n} sent to disk\n" if n % 50 else f"{event}\n" for n in range(2000)).encode()
+    (trace,) = read_source(Source("server.log", [data]), None, ReadOptions(mapping=mapping))
+    assert (len(trace.events), trace.skipped) == (40, 1960)
+    assert len({*read}) < USUAL.lines + 100

@@ -1,0 +1,38 @@
+"""In a log of `dscheck run`, the label of a line is its node, and the runner's time is its time."""
+
+import pytest
+
+import dscheck
+from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
+
+RULES = """\
+event votes = "votes in term {term}"
+event votes = "node {node} has voted in term {term}"
+rule once: forall a, b in votes: a.node == b.node and a.term == b.term implies a == b
+rule quick: forall a, b in votes: b.ts - a.ts < 1s
+"""
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_accepted"),
+    [
+        (["[a] votes in term 1", "[b] votes in term 1"], True),
+        (["[a] votes in term 1", "[a] votes in term 1"], False),
+        (["[a] votes in term 1 for node=c", "[b] votes in term 1 for node=c"], True),
+        (["[a] votes in term 1 for node=b", "[a] votes in term 1 for node=c"], False),
+        (["[a] 2020-01-01 09:00:00 [main] votes in term 1", "[info] 2021-01-01 11:00:00 [main] votes in term 1"], True),
+        (
+            ['[a] {"ts": 1600000000, "msg": "votes in term 1"}', '[b] {"ts": 1700000000, "msg": "votes in term 1"}'],
+            True,
+        ),
+        (["[a] node c has voted in term 1", "[b] node c has voted in term 1"], False),
+        (["[a] votes in term 1", "[a] Traceback (most recent call last):", '[a]     say("votes in term 1")'], True),
+    ],
+)
+def test_line_belongs_to_its_process_unless_the_template_names_a_node(tmp_path, lines, is_accepted):
+    lines = [f"[dscheck] {EXACT_ORDER}", *lines]
+    log = "".join(f"2025-03-14T10:00:00.{number:06}Z {line}\n" for number, line in enumerate(lines))
+    (tmp_path / "run.log").write_text(log, "utf-8")
+    (tmp_path / "rules.dsc").write_text(RULES, "utf-8")
+    report = dscheck.verify(tmp_path / "run.log", rules=tmp_path / "rules.dsc", order="total", skew=0)
+    assert report.exit_code() == (0 if is_accepted else 1), str(report)
