@@ -12,7 +12,7 @@ that can form a cycle are never prioritised, so this second case cannot repeat f
 """
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from operator import itemgetter
 from typing import NamedTuple
@@ -20,7 +20,7 @@ from typing import NamedTuple
 from dscheck.engines.effort import report_effort
 
 # Pairs of a channel's slot and a message's number. Each increment of counter i is a message to the slot ~i, so two
-# orders that send the same also count the same.
+# orders that send the same also count the same. They are in the order of `in_channel_order`.
 Sent = tuple[tuple[int, int], ...]
 Result = tuple[int, Sent]  # the number of a local state, and what was sent on the way there
 
@@ -39,43 +39,121 @@ class MoveEffect(NamedTuple):
     marks: int
 
 
-Graph = Sequence[Mapping[int, MoveEffect]]  # per local state, the possible moves by their numbers
+Moves = Mapping[int, MoveEffect]  # the possible moves of one local state, by their numbers
+Graph = Sequence[Moves]
 _IMPOSSIBLE = MoveEffect((), False, 0)
 
 
-def prioritised_states(
-    graph: Graph, move: int, places: Iterable[int], behind: Collection[int], kept: int, *, fifo: bool
-) -> dict[int, int]:
-    """Return the local states in which `move` can be prioritised, each with the coverage that this may lose.
+class Candidate(NamedTuple):
+    """A move that might be prioritised.
+
+    Attributes:
+        places: the local states in which it is enabled, does not fail and is invisible.
+        behind: the moves that cannot overtake it, including itself.
+    """
+
+    places: Sequence[int]
+    behind: Collection[int]
+
+
+class _Rivals(NamedTuple):
+    """The moves of a local state, and what they do in each local state that a candidate leads to from there."""
+
+    before: Moves
+    after: Graph | Mapping[int, Moves]
+
+
+def prioritised_moves(
+    graph: Graph, candidates: Mapping[int, Candidate], kept: int, *, fifo: bool
+) -> dict[tuple[int, int], int]:
+    """Return the pairs of a local state and a move that can be prioritised, each with the coverage that this may lose.
 
     Args:
         graph: the local state graph of the process.
-        move: the number of the move.
-        places: the local states in which it is enabled, does not fail and is invisible.
-        behind: the moves that cannot overtake it, including itself.
+        candidates: by the numbers of their moves, whose order the result keeps.
         kept: the coverage that must not be lost.
         fifo: whether the order of the messages in a channel matters.
     """
-    report_effort()
-    lost_marks: dict[int, int] = {}
-    dependants = defaultdict(list)
-    own = [moves.get(move, _IMPOSSIBLE) for moves in graph]
-    for place in places:
-        if (commuted := _commutes(graph, own, place, behind, fifo)) is None:
+    own = {move: [moves.get(move, _IMPOSSIBLE) for moves in graph] for move in candidates}
+    lost_marks: dict[int, dict[int, int]] = {move: {} for move in candidates}
+    dependants: dict[int, dict[int, list[int]]] = {move: defaultdict(list) for move in candidates}
+    for place, move, rivals in _comparisons(graph, candidates, fifo):
+        if (commuted := _commutes(own[move], place, rivals, candidates[move].behind, fifo)) is None:
             continue
         lost, postponed_to = commuted
         if not lost & kept:
-            lost_marks[place] = lost
+            lost_marks[move][place] = lost
             for reached in postponed_to:
-                dependants[reached].append(place)
+                dependants[move][reached].append(place)
+    for move in candidates:
+        _drop_refuted(lost_marks[move], dependants[move])
+    return {(place, move): lost for move in candidates for place, lost in lost_marks[move].items()}
+
+
+def _drop_refuted(lost_marks: dict[int, int], dependants: dict[int, list[int]]) -> None:
+    """Delete the local states from which other moves lead to one where the move cannot be prioritised."""
     refuted = [place for place in dependants if place not in lost_marks]
     for place in refuted:  # The list grows.
         refuted += (earlier for earlier in dependants[place] if lost_marks.pop(earlier, None) is not None)
-    return lost_marks
+
+
+def _comparisons(graph: Graph, candidates: Mapping[int, Candidate], fifo: bool) -> Iterator[tuple[int, int, _Rivals]]:
+    """Yield each local state, in order, with each of its candidates and the moves to compare that with."""
+    candidates_in: list[list[int]] = [[] for _ in graph]
+    for move, candidate in candidates.items():
+        for place in candidate.places:
+            candidates_in[place].append(move)
+    for place, moves in enumerate(graph):
+        report_effort()
+        by_ends = defaultdict(list)
+        for move in candidates_in[place]:
+            by_ends[frozenset([end for end, _ in moves[move].results])].append(move)
+        for ends, sharing in by_ends.items():
+            rivals = _Rivals(moves, graph)
+            is_reused = len(sharing) > 1 or len(moves[sharing[0]].results) > 1  # Merging costs about one comparison.
+            if is_reused and len(ends) == 1 and not fifo:
+                rivals = _merged_rivals(graph, place, *ends)
+            for move in sharing:
+                yield place, move, rivals
+
+
+def _merged_rivals(graph: Graph, place: int, end: int) -> _Rivals:
+    """Merge the moves that differ only in what they send both before and after a step from `place` to `end`.
+
+    For example, a voter rejects the requests of four candidates, and only the receiver of its answer differs. What is
+    sent in both orders cannot make them differ, unless channels are FIFO. So one move that sends nothing replaces the
+    four. Its number is negative, so it may overtake every move.
+    """
+    before: dict[int, MoveEffect] = {}
+    after: dict[int, MoveEffect] = {}
+    groups = defaultdict(list)
+    for move, early in graph[place].items():
+        late = graph[end].get(move, _IMPOSSIBLE)
+        if _differ_only_in_end(early, late):
+            groups[early.results[0][0], late.results[0][0], early.marks & ~late.marks].append(move)
+        else:
+            before[move] = early
+            after[move] = late
+    for (early_end, late_end, lost), group in groups.items():
+        number = group[0] if len(group) == 1 else ~group[0]
+        before[number] = MoveEffect(((early_end, ()),), False, lost)
+        after[number] = MoveEffect(((late_end, ()),), False, 0)
+    return _Rivals(before, {end: after})
+
+
+def _differ_only_in_end(early: MoveEffect, late: MoveEffect) -> bool:
+    """Return whether each effect reaches one local state and does not fail, and both may send the same."""
+    if early.fails or late.fails or len(early.results) != len(late.results):
+        return False
+    early_end, late_end = early.results[0][0], late.results[0][0]
+    for (end, sent), (next_end, next_sent) in zip(early.results, late.results, strict=True):
+        if sent != next_sent or end != early_end or next_end != late_end:
+            return False
+    return True
 
 
 def _commutes(
-    graph: Graph, own: Sequence[MoveEffect], place: int, behind: Collection[int], fifo: bool
+    own: Sequence[MoveEffect], place: int, rivals: _Rivals, behind: Collection[int], fifo: bool
 ) -> tuple[int, set[int]] | None:
     """Compare one move, whose effect in each local state is `own`, with all that can overtake it in `place`.
 
@@ -83,10 +161,10 @@ def _commutes(
     The loop runs millions of times, so it avoids temporary collections.
     """
     first_results, _, first_marks = own[place]
-    branches = [(graph[reached], sent) for reached, sent in first_results]
+    branches = [(rivals.after[reached], sent) for reached, sent in first_results]
     lost = 0
     postponed_to = set()
-    for other, (results, fails, marks) in graph[place].items():
+    for other, (results, fails, marks) in rivals.before.items():
         if other in behind:
             continue
         ends = set()
@@ -97,7 +175,7 @@ def _commutes(
                 break
             covered &= next_marks
             for end, more in next_results:
-                ends.add((end, _joined(sent, more, fifo) if sent or more else ()))
+                ends.add((end, _joined(sent, more, fifo) if sent and more else sent or more))
         else:
             if fails:
                 return None
@@ -105,7 +183,7 @@ def _commutes(
             for reached, sent in results:
                 late_results, _, late_marks = own[reached]
                 for end, more in late_results:
-                    if (end, _joined(sent, more, fifo) if sent or more else ()) not in ends:
+                    if (end, _joined(sent, more, fifo) if sent and more else sent or more) not in ends:
                         return None
                 lost |= late_marks & ~first_marks
                 postponed_to.add(reached)
@@ -115,4 +193,9 @@ def _commutes(
 @lru_cache(maxsize=4096)
 def _joined(sent: Sent, more: Sent, fifo: bool) -> Sent:
     """Return the contents of the channels after two moves."""
-    return tuple(sorted(sent + more, key=itemgetter(0) if fifo else None))
+    return in_channel_order(sent + more, fifo=fifo)
+
+
+def in_channel_order(sent: Iterable[tuple[int, int]], *, fifo: bool) -> Sent:
+    """Sort messages by channel. Only a FIFO channel keeps the order in which they were sent."""
+    return tuple(sorted(sent, key=itemgetter(0) if fifo else None))

@@ -1,8 +1,11 @@
 """The local states in which a move may be prioritised, on graphs that are written by hand."""
 
+from random import Random
+
 import pytest
 
-from dscheck.engines.reductions.commuting import MoveEffect, prioritised_states
+from dscheck.engines.reductions import commuting
+from dscheck.engines.reductions.commuting import Candidate, MoveEffect, prioritised_moves
 
 MOVE, OTHER, THIRD = range(3)
 START, EARLY, LATE, BOTH, APART = range(5)
@@ -29,7 +32,7 @@ def lost_at_start(changes, kept=0, *, fifo=False):
         if effect is not None:
             graph[state][move] = effect
     places = [state for state, moves in enumerate(graph) if MOVE in moves]
-    return prioritised_states(graph, MOVE, places, {MOVE}, kept, fifo=fifo).get(START)
+    return prioritised_moves(graph, {MOVE: Candidate(places, {MOVE})}, kept, fifo=fifo).get((START, MOVE))
 
 
 CONFLICTS = {
@@ -64,3 +67,38 @@ def test_sends_commute_only_in_an_unordered_channel(fifo, lost):
 @pytest.mark.parametrize("changes", [{(START, OTHER): to(LATE, marks=4)}, {(LATE, MOVE): to(BOTH, marks=4)}])
 def test_coverage_of_the_omitted_order_is_reported_or_kept(changes):
     assert (lost_at_start(changes), lost_at_start(changes, kept=4)) == (4, None)
+
+
+def random_graph(random):
+    """Return two local states whose moves mostly stay where they are and do the same in both, so that many commute."""
+
+    def effect(state, sends):
+        results = ((state if random.random() < 0.8 else 1, sent) for sent in sends)
+        return MoveEffect(tuple(results), random.random() < 0.05, random.choice([1, 1, 1, 2]))
+
+    def sends():
+        return random.choice([[()], [(A,)], [(B,)], [(A,), (B,)]])
+
+    graph = [{}, {}]
+    for move in range(4):
+        usual = sends()
+        for state, moves in enumerate(graph):
+            if random.random() < 0.95:
+                moves[move] = effect(state, usual if random.random() < 0.9 else sends())
+    return graph
+
+
+@pytest.mark.parametrize("fifo", [False, True])
+def test_merging_moves_changes_no_result(fifo, monkeypatch):
+    def prioritised(graph):
+        candidates = {
+            move: Candidate([at for at, moves in enumerate(graph) if move in moves and not moves[move].fails], {move})
+            for move in range(4)
+        }
+        return prioritised_moves(graph, candidates, 0, fifo=fifo)
+
+    graphs = [random_graph(Random(seed)) for seed in range(300)]
+    merged = list(map(prioritised, graphs))
+    monkeypatch.setattr(commuting, "_merged_rivals", lambda graph, place, _: commuting._Rivals(graph[place], graph))
+    assert merged == list(map(prioritised, graphs))
+    assert any(merged)
