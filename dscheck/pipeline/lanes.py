@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from dscheck.engines.request import GraphRecorder, Request
 from dscheck.engines.strategy import explore_system
-from dscheck.engines.strategy.scout import Scout
+from dscheck.engines.strategy.two_lanes import TwoLanes
 from dscheck.model.constraints import constrained
 from dscheck.pipeline.history_lane import HistoryLane
 from dscheck.pipeline.runs import CheckRuns
@@ -46,8 +46,8 @@ def search_in_two_lanes(check: RunningCheck, recorder: GraphRecorder | None) -> 
         log=check.log,
     )
     histories = HistoryLane(check, request)
-    scout = Scout(replace(request, watch=histories.watch), check.search_mode(), options.reduce, runs)
-    lane = replace(check, observer=scout.observe, scout=scout)
+    lanes = TwoLanes(replace(request, watch=histories.watch), check.search_mode(), options.reduce, runs)
+    lane = replace(check, observer=lanes.observe, lanes=lanes)
     remaining = lane
     lassos: Mapping[str, Violation] = {}
 
@@ -60,7 +60,7 @@ def search_in_two_lanes(check: RunningCheck, recorder: GraphRecorder | None) -> 
         remaining, result, lassos = search_timed_liveness(lane, partial(_search, recorder=recorder))
         return result
 
-    exploration = histories.run_with(partial(scout.run_with, breadth_first))
+    exploration = histories.run_with(partial(lanes.run_with, breadth_first))
     # The lassos at drift 0 stand for those properties, which `remaining` no longer checks.
     violations = {name: violation for name, violation in exploration.violations.items() if name not in lassos}
     seconds = max(exploration.statistics.seconds, request.elapsed())  # A resumed search includes earlier processes.
@@ -74,7 +74,7 @@ def search_in_two_lanes(check: RunningCheck, recorder: GraphRecorder | None) -> 
         from dscheck.explanations.shortening import with_shortened_runs
 
         exploration = with_shortened_runs(runs.shorter, exploration, check.remaining_limits())
-    return Searched(replace(remaining, scout=None), exploration, lassos)
+    return Searched(replace(remaining, lanes=None), exploration, lassos)
 
 
 def _search(check: RunningCheck, recorder: GraphRecorder | None) -> Exploration:
@@ -90,6 +90,6 @@ def _search(check: RunningCheck, recorder: GraphRecorder | None) -> Exploration:
         explain=options.explain,
         recorder=recorder,
         is_strict=options.strict,
-        scout=check.scout,
+        lanes=check.lanes,
         log=check.log,
     )

@@ -11,7 +11,7 @@ from dscheck.base.progress import Observer
 from dscheck.base.record import record
 from dscheck.engines.search_log import SearchLog
 from dscheck.engines.strategy import explore_system
-from dscheck.engines.strategy.scout import Scout
+from dscheck.engines.strategy.two_lanes import TwoLanes
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.constraints import constrained
 from dscheck.model.plans import Plan
@@ -33,7 +33,7 @@ class RunningCheck:
         proofs: The results of the timing blocks that prove its assumptions.
         start_time: By `time.monotonic`, moved back by `lowering_seconds`. The timeout counts from then.
         log: Lists its searches for `--verbose`, or is None.
-        scout: The guided search that runs beside its searches, if they are the breadth-first lane.
+        lanes: The schedule of its searches and of guided search, if the former are the breadth-first lane.
     """
 
     checked: CheckedSpec
@@ -46,7 +46,7 @@ class RunningCheck:
     lowering_seconds: float
     start_time: float
     log: SearchLog | None = None
-    scout: Scout | None = None
+    lanes: TwoLanes | None = None
 
     def remaining_limits(self) -> Limits:
         """Return the limits, less the time that the check has used."""
@@ -93,7 +93,7 @@ class RunningCheck:
             self.options.reduce if has_clocks else "none",
             search=self.search_mode(),
             is_strict=self.options.strict,
-            scout=self.scout,
+            lanes=self.lanes,
             log=self.log,
         )
 

@@ -2,8 +2,9 @@
 
 A check has a breadth-first lane and a guided one. Each of these modules calls only those after it:
 
-    scout        runs guided search beside the breadth-first lane, and combines their results
+    two_lanes    schedules both, and combines their results
     shares       divides the time between the two
+    scout        the guided lane, which runs in a `stoppable_thread`: find a counterexample, confirm it, shorten it
     restarts     the loop of `--reduce auto`: search, add a reduction, search again
     pacing       runs the slow analyses beside the levels of a search
     reduced      applies a list of reductions, runs an engine, and lifts the result
@@ -24,7 +25,7 @@ from dscheck.engines.request import GraphRecorder, Request
 from dscheck.engines.search_log import SearchLog
 from dscheck.engines.strategy.pacing import AutoReductions
 from dscheck.engines.strategy.restarts import search_breadth_first
-from dscheck.engines.strategy.scout import Scout
+from dscheck.engines.strategy.two_lanes import TwoLanes
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import max_channel_length
@@ -43,7 +44,7 @@ def explore_system(
     search: SearchMode | None = None,
     recorder: GraphRecorder | None = None,
     is_strict: bool = False,
-    scout: Scout | None = None,
+    lanes: TwoLanes | None = None,
     log: SearchLog | None = None,
 ) -> Exploration:
     """Explore `system` and check all of its properties.
@@ -60,7 +61,7 @@ def explore_system(
         search: the use of guided search; None for breadth-first search only.
         recorder: receives the state graph if the first search can record it, which saves a second search.
         is_strict: whether a warning of vacuity would make the check unknown.
-        scout: that of the caller, if this call is a part of its breadth-first lane. `search` is then ignored.
+        lanes: those of the caller, if this call is a part of its breadth-first lane. `search` is then ignored.
         log: lists the searches.
 
     Raises:
@@ -73,12 +74,13 @@ def explore_system(
     request = Request(
         system, engine, limits or Limits(), stop_at, observer, options, time.monotonic(), is_strict=is_strict, log=log
     )
-    if scout is not None:
-        result = _search_lane(replace(request, watch=scout.watch), reduce, recorder, scout.analyses, explain=explain)
+    if lanes is not None:
+        lane = replace(request, watch=lanes.watch)
+        result = _search_lane(lane, reduce, recorder, lanes.scout.analyses, explain=explain)
     elif search is not None:
-        own = Scout(request, search, reduce)
+        own = TwoLanes(request, search, reduce)
         lane = replace(request, watch=own.watch, observer=own.observe)
-        result = own.run_with(lambda: _search_lane(lane, reduce, recorder, own.analyses, explain=explain))
+        result = own.run_with(lambda: _search_lane(lane, reduce, recorder, own.scout.analyses, explain=explain))
     else:
         result = _search_lane(request, reduce, recorder, None, explain=explain)
     seconds = max(result.statistics.seconds, request.elapsed())  # a resumed search includes earlier processes

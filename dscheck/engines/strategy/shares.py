@@ -1,4 +1,4 @@
-"""The division of a check's time between its breadth-first lane and the scout (see `scout.py`)."""
+"""The division of a check's time between its breadth-first lane and the scout (see `two_lanes.py`)."""
 
 import time
 

@@ -13,7 +13,7 @@ from dscheck.base.options import Limits, NativeOptions, reductions_in
 from dscheck.engines.native.guided import exploration
 from dscheck.engines.reductions.interface import AnalysisCache
 from dscheck.engines.request import Guide, Request
-from dscheck.engines.strategy import explore_system, scout
+from dscheck.engines.strategy import explore_system, two_lanes
 from dscheck.engines.strategy.reduced import search_with_requested
 from dscheck.explanations.shortening import Shrinker, shorter_violations, with_shortened_runs
 from dscheck.report.serialization.reports import report_as_json
@@ -27,7 +27,7 @@ from tests.support.oracles.unreduced_votes import few_samples
 
 @pytest.fixture(autouse=True)
 def _small_thresholds(monkeypatch):
-    monkeypatch.setattr(scout, "STATES_PER_GUIDED_STATE", 1)
+    monkeypatch.setattr(two_lanes, "STATES_PER_GUIDED_STATE", 1)
     with fake_clock():
         yield
 

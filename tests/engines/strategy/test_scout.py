@@ -19,7 +19,7 @@ from dscheck.engines.native.guided import exploration
 from dscheck.engines.native.liveness import LivenessChecker
 from dscheck.engines.reductions.symmetry import SymmetryReduction
 from dscheck.engines.request import Request
-from dscheck.engines.strategy import explore_system, scout, shares
+from dscheck.engines.strategy import explore_system, scout, shares, two_lanes
 from dscheck.pipeline import check_text
 from dscheck.results.verdict import Outcome
 from dscheck.verdicts.running_check import RunningCheck
@@ -51,9 +51,9 @@ def run(check, spec=DEEP, observer=lambda _: None, **options):
     return check_text(f"{spec}check c: {check}\n", options, observer=observer).checks[0]
 
 
-def scout_of(spec, awaited, mode):
+def lanes_of(spec, awaited, mode):
     request = Request(system_of(spec), "auto", Limits(), awaited.__eq__, None, NativeOptions(), time.monotonic())
-    return scout.Scout(request, mode, "auto")
+    return two_lanes.TwoLanes(request, mode, "auto")
 
 
 # --- shares of time ---
@@ -140,7 +140,7 @@ def test_a_cluster_counts_real_time(clock):
     ],
 )
 def test_equal_share_needs_an_expected_violation_that_the_scout_can_find(awaited, mode, is_equal):
-    assert scout_of(TINY, awaited, mode)._expects_to_find is is_equal
+    assert lanes_of(TINY, awaited, mode)._expects_to_find is is_equal
 
 
 # --- what the scout contributes ---
@@ -160,7 +160,7 @@ def test_a_scout_cannot_cause_a_pass(kind, monkeypatch):
     unfinished = explore_system(system, limits=Limits(max_states=2))
     monkeypatch.setattr(exploration, "explore_guided", lambda *_: complete)
     with fake_clock():
-        lanes = scout_of(TINY, "sane", SearchMode(kind))
+        lanes = lanes_of(TINY, "sane", SearchMode(kind))
         result = lanes.run_with(lambda: (lanes.watch(), unfinished)[1])
     assert (result.end, result.outcomes["sane"]) == (SearchEnd.MAX_STATES, Outcome.UNKNOWN)
     assert result.outcomes["low"] is Outcome.VIOLATED
@@ -171,32 +171,32 @@ def test_a_scout_cannot_cause_a_pass(kind, monkeypatch):
     [("expect violates low", True), ("expect violates sane", False), ("expect violates low in 3 steps", False)],
 )
 def test_cutoff_needs_an_awaited_violation_whose_length_does_not_matter(check, is_cut_off):
-    with fake_clock() as scouts:
+    with fake_clock() as started:
         result = run(check, TINY)
-    assert [one._is_cut_off for one in scouts] == [is_cut_off]
+    assert [one._is_cut_off for one in started] == [is_cut_off]
     assert result.met is ("sane" not in check)
 
 
 def test_a_lane_that_finishes_reports_the_result_of_bfs():
     spec = with_needle(2)
     expected = run("expect violates low", spec, search=SearchMode("bfs"))
-    with fake_clock(cutoff_after=inf) as scouts:
+    with fake_clock(cutoff_after=inf) as started:
         actual = run("expect violates low", spec)
-    assert scouts[0].has_found
+    assert started[0].scout.has_found
     assert (actual.reason, actual.notes) == (expected.reason, expected.notes)
     assert actual.statistics.states == expected.statistics.states
 
 
 @pytest.mark.parametrize("limits", [Limits(max_states=100), Limits(max_depth=100)])
 def test_no_scout_runs_beside_a_limited_search(limits):
-    with fake_clock() as scouts:
+    with fake_clock() as started:
         assert run("expect violates low", TINY, limits=limits).met
-    assert not scouts
+    assert not started
 
 
 @pytest.mark.second_tier
 def test_results_under_a_limit_on_states_are_repeatable(monkeypatch):
-    monkeypatch.setattr(scout, "STATES_PER_GUIDED_STATE", 4)
+    monkeypatch.setattr(two_lanes, "STATES_PER_GUIDED_STATE", 4)
 
     def result(workers):
         limits = Limits(max_states=200_000)
@@ -209,13 +209,13 @@ def test_results_under_a_limit_on_states_are_repeatable(monkeypatch):
 
 @pytest.mark.second_tier
 def test_a_timeout_under_a_limit_on_depth_leaves_the_scout_its_quota(monkeypatch):
-    monkeypatch.setattr(scout, "STATES_PER_GUIDED_STATE", 1)
+    monkeypatch.setattr(two_lanes, "STATES_PER_GUIDED_STATE", 1)
     monkeypatch.setattr("dscheck.search.cycle_schedule._MIN_GRACE_SECONDS", 600)
     system = system_of(DEEP)
     timed_out = replace(explore_system(system, limits=Limits(max_states=50_000)), end=SearchEnd.TIMEOUT)
     limits = Limits(max_depth=60, timeout=1)
     request = Request(system, "auto", limits, "low".__eq__, None, NativeOptions(), time.monotonic() - 1)
-    assert "low" in scout.Scout(request, SearchMode(), "none").run_with(lambda: timed_out).violations
+    assert "low" in two_lanes.TwoLanes(request, SearchMode(), "none").run_with(lambda: timed_out).violations
 
 
 @pytest.mark.second_tier
@@ -234,7 +234,7 @@ def test_a_run_that_a_reduction_discards_does_not_count(monkeypatch):
     seen = []
 
     def refusing(*_):
-        seen.append(lanes.has_found)
+        seen.append(lanes.scout.has_found)
         raise Refused("planted")
 
     reduction = SimpleNamespace(apply=None, lift=refusing)
@@ -246,7 +246,7 @@ def test_a_run_that_a_reduction_discards_does_not_count(monkeypatch):
     monkeypatch.setattr(SymmetryReduction, "analyse", analyse)
     unfinished = explore_system(system_of(TINY), limits=Limits(max_states=2), reduce="none")
     with fake_clock():
-        lanes = scout_of(TINY, "low", SearchMode())
+        lanes = lanes_of(TINY, "low", SearchMode())
         result = lanes.run_with(lambda: (lanes.watch(), unfinished)[1])
     assert seen == [False]
     assert "low" in result.violations
@@ -256,21 +256,21 @@ def test_a_run_that_a_reduction_discards_does_not_count(monkeypatch):
 def test_a_lasso_without_real_times_does_not_end_the_other_lane():
     spec = (ROOT / "tests/cases/clocks/spin.dsc").read_text("utf-8").partition("\ncheck ")[0]
     noise = "process Noise:\n    var n: 0..50 = 0\n    action turn when n < 50: n += 1\n"
-    with early_lassos(), fake_clock() as scouts:
+    with early_lassos(), fake_clock() as started:
         result = run("expect holds", f"{spec}\n{noise}", explain=True)
     assert result.met
     assert any("guided search; " in note and "finding" in note for note in result.notes)
-    assert not scouts[0].has_found
+    assert not started[0].scout.has_found
 
 
 def check_with_unfinished_lane(spec, end, monkeypatch):
     """Run a check whose breadth-first lane ends for this reason, after the scout and with all its own runs."""
 
     def unfinished(check, recorder):
-        if check.scout is None or check.scout._thread is not None:
+        if check.lanes is None or check.lanes._thread.is_started:
             pytest.fail("the check searches again")
-        check.scout.watch()
-        assert check.scout.has_found
+        check.lanes.watch()
+        assert check.lanes.scout.has_found
         return replace(explore_system(check.system, reduce="none"), end=end)
 
     monkeypatch.setattr("dscheck.pipeline.lanes._search", unfinished)
@@ -300,12 +300,12 @@ def test_a_shorter_run_of_an_unfinished_lane_is_reported(timer, monkeypatch):
 
 def test_breadth_first_search_follows_a_scout_that_gives_up_while_it_confirms_a_run():
     def confirmed(found, search):
-        lanes._has_reached_limit = True  # as in a search for another run
+        lanes.scout.has_reached_limit = True  # as in a search for another run
         raise MemoryError
 
     system = system_of(TINY)
     request = Request(system, "auto", Limits(), "low".__eq__, None, NativeOptions(), time.monotonic())
-    lanes = scout.Scout(request, SearchMode("guided"), "none", SimpleNamespace(confirmed=confirmed))
+    lanes = two_lanes.TwoLanes(request, SearchMode("guided"), "none", SimpleNamespace(confirmed=confirmed))
     assert "low" in lanes.run_with(lambda: explore_system(system)).violations
 
 
@@ -317,9 +317,9 @@ def test_a_sweep_decides_the_other_cells_after_a_cutoff(tmp_path):
 
     path = tmp_path / "tiny.dsc"
     path.write_text(f"{TINY}invariant lower: Counter.n < 2\neventually top: Counter.n > 3\n", "utf-8")
-    with early_lassos(), fake_clock() as scouts:
+    with early_lassos(), fake_clock() as started:
         actual = cells()
-    assert any(one._is_cut_off for one in scouts)
+    assert any(one._is_cut_off for one in started)
     assert actual == cells(search="bfs")
 
 
@@ -342,10 +342,10 @@ def test_an_internal_error_of_the_scout_is_raised(monkeypatch):
 @pytest.mark.second_tier
 def test_the_scout_saves_nothing(tmp_path):
     system = system_of(SMALL)
-    with fake_clock() as scouts:
+    with fake_clock() as started:
         explore_system(system, search=SearchMode(), native=NativeOptions(checkpoint=tmp_path / "auto"))
     explore_system(system, native=NativeOptions(checkpoint=tmp_path / "bfs"))
-    assert scouts
+    assert started
     auto, bfs = ({path.name for path in (tmp_path / name).rglob("*")} for name in ("auto", "bfs"))
     assert auto == bfs
     assert saved_states(tmp_path / "auto") > 0
@@ -398,9 +398,9 @@ def test_ctrl_c_joins_the_threads_and_keeps_a_known_run(kind, name, met):
 
 def test_a_second_ctrl_c_still_waits_for_the_scout(monkeypatch):
     with fake_clock():
-        lanes = scout_of(DEEP, "sane", SearchMode())
+        lanes = lanes_of(DEEP, "sane", SearchMode())
     presses = [KeyboardInterrupt, KeyboardInterrupt]
-    wait = lanes._has_ended.wait
+    wait = lanes._thread.has_ended.wait
 
     def interrupted_wait(*seconds):
         if not seconds and presses:
@@ -411,11 +411,11 @@ def test_a_second_ctrl_c_still_waits_for_the_scout(monkeypatch):
         lanes.watch()
         raise KeyboardInterrupt
 
-    monkeypatch.setattr(lanes._has_ended, "wait", interrupted_wait)
+    monkeypatch.setattr(lanes._thread.has_ended, "wait", interrupted_wait)
     with fake_clock(patience=0), pytest.raises(KeyboardInterrupt):
         lanes.run_with(lane)
     assert not presses
-    assert not lanes._thread.is_alive()
+    assert not lanes._thread._thread.is_alive()
 
 
 @pytest.mark.second_tier
@@ -430,7 +430,7 @@ def test_a_finished_lane_interrupts_a_scout_that_does_not_poll(monkeypatch):
     monkeypatch.setattr(exploration, "explore_guided", endless)
     complete = explore_system(system_of(TINY))
     with fake_clock(patience=0):
-        lanes = scout_of(TINY, "sane", SearchMode())
+        lanes = lanes_of(TINY, "sane", SearchMode())
         assert lanes.run_with(lambda: (lanes.watch(), has_begun.wait(), complete)[2]) == complete
 
 

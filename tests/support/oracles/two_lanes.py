@@ -55,11 +55,11 @@ def compare(seed):
     threads = threading.active_count()
     # On one worker the scout runs first, and its cutoff comes at once or after a few polls. On two, the lanes race.
     for workers, cutoff_after, patience in ((1, seed // 4 % 3, PATIENCE), (2, inf if seed // 4 % 2 else 0, 0)):
-        with early_lassos(), fake_clock(cutoff_after=cutoff_after, patience=patience) as scouts:
+        with early_lassos(), fake_clock(cutoff_after=cutoff_after, patience=patience) as started:
             actual = first_check(text, engine="native", workers=workers, seed=seed)
         assert threading.active_count() == threads, seed
         assert actual.met == expected.met, seed
-        if any(scout._is_cut_off for scout in scouts):
+        if any(lanes._is_cut_off for lanes in started):
             has_lasso = any(run.loop_from is not None for run in actual.counterexamples)
             events += ["cut off", "cut off with a lasso"] if has_lasso else ["cut off"]
             proved = {prop.name for prop in expected.properties if prop.outcome is Outcome.HOLDS}
