@@ -11,6 +11,7 @@ from math import inf
 from typing import TypeAlias, assert_never
 
 from dscheck.base.record import mutable, record
+from dscheck.model.analysis.read_sets import invoked_by
 from dscheck.model.domains import Domain, Value, element_of
 from dscheck.model.effects import Assert, Choose, Count, Effect, Effects, ForEach, If, LetIn, Note, Require, Write
 from dscheck.model.expressions import Expression
@@ -213,15 +214,20 @@ _last: _Initialisation | None = None  # The search and every replay need the sam
 def _initialisation(system: System, limit: float = inf) -> _Initialisation:
     global _last  # noqa: PLW0603  (replaced as a whole)
     last = _last
-    if (
-        last is None
-        or last.system.initial is not system.initial
-        or (last.system.variables, last.system.definitions) != (system.variables, system.definitions)
-    ):
+    if last is None or not _has_same_start(last.system, system):
         last = _Initialisation(system, limit)
         if last.is_complete:  # A search must never start from a sample.
             _last = last
     return last
+
+
+def _has_same_start(one: System, other: System) -> bool:
+    """Return whether two systems have one initialisation. Reductions often rewrite definitions that it does not use."""
+    if one.initial is not other.initial or one.variables != other.variables:
+        return False
+    if one.definitions == other.definitions:
+        return True
+    return all(one.definitions[name] == other.definitions.get(name) for name in invoked_by(one, one.initial))
 
 
 def _paths_to(system: System, end: Failed | State) -> list[_Path]:

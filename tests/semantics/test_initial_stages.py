@@ -1,10 +1,15 @@
 """Tests that initialising in stages gives what running all initial effects together does."""
 
+from dataclasses import replace
+
 import pytest
 
 from dscheck.engines.reductions import permutations
 from dscheck.engines.reductions.permutations import Symmetry
+from dscheck.model.effects import Write
+from dscheck.model.expressions import Invoke, Literal
 from dscheck.model.layout import layout_of
+from dscheck.model.system import Definition
 from dscheck.semantics import step
 from dscheck.semantics.evaluate import scope_of
 from tests.support.oracles.unreduced_search import systems
@@ -63,3 +68,15 @@ def test_many_asymmetric_initial_states_are_refused(monkeypatch):
     (system,) = systems(f"{CHOICES}    on start:\n        b = 2 - total\n        total += 1\n")
     with pytest.raises(permutations.Refused):
         Symmetry(system, ["P"])
+
+
+def test_initial_states_are_reused_unless_a_definition_that_they_use_changes():
+    (system,) = systems(CHOICES)
+    a = system.variable("P.a")
+    zero, one = (Definition("constant", (), Literal(value, a.domain)) for value in (0, 1))
+    write = Write("total", (), Invoke("outer", (), a.domain))
+    definitions = {"inner": zero, "outer": Definition("outer", (), Invoke("inner", (), a.domain)), "unused": zero}
+    system = replace(system, initial=(*system.initial, write), definitions=definitions)
+    first = step._initialisation(system)
+    assert step._initialisation(replace(system, definitions=definitions | {"unused": one})) is first
+    assert step.initial_states(replace(system, definitions=definitions | {"inner": one}))[0] != first.states

@@ -23,13 +23,22 @@ def writes_in(effects: Effects) -> list[Write]:
 
 def read_by(system: System, tree: Tree, *, skipped: Collection[str] = ()) -> frozenset[str]:
     """Return the variables that a tree reads, directly or through definitions other than the `skipped` ones."""
+    return frozenset(part.variable for part in _reached_parts(system, tree, skipped) if isinstance(part, Read))
+
+
+def invoked_by(system: System, tree: Tree) -> frozenset[str]:
+    """Return the definitions that a tree invokes, directly or through others."""
+    return frozenset(part.definition for part in _reached_parts(system, tree, ()) if isinstance(part, Invoke))
+
+
+def _reached_parts(system: System, tree: Tree, skipped: Collection[str]) -> list[Expression]:
     parts = parts_of(tree)
     visited = set(skipped)
     for part in parts:  # The list grows during the loop.
         if isinstance(part, Invoke) and part.definition not in visited:
             visited.add(part.definition)
             parts += parts_of(system.definitions[part.definition].body)
-    return frozenset(part.variable for part in parts if isinstance(part, Read))
+    return parts
 
 
 def written_by(effects: Effects) -> frozenset[str]:
