@@ -51,6 +51,11 @@ CONFLICTS = {
     "sends if early": {(START, MOVE): to(EARLY, A)},
     "the other sends if late": {(EARLY, OTHER): to(BOTH, B)},
     "the other sends if early": {(START, OTHER): to(LATE, B)},
+    "one choice of the other ends apart": {
+        (START, MOVE): MoveEffect(((EARLY, ()), (EARLY, (A,))), False, 0),
+        (START, OTHER): MoveEffect(((LATE, (A,)), (LATE, (B,))), False, 0),
+        (EARLY, OTHER): MoveEffect(((BOTH, (A,)), (APART, (B,))), False, 0),
+    },
 }
 
 
@@ -74,7 +79,7 @@ def random_graph(random):
 
     def effect(state, sends):
         results = ((state if random.random() < 0.8 else 1, sent) for sent in sends)
-        return MoveEffect(tuple(results), random.random() < 0.05, random.choice([1, 1, 1, 2]))
+        return MoveEffect(tuple(results), random.random() < 0.1, random.choice([1, 1, 1, 2]))
 
     def sends():
         return random.choice([[()], [(A,)], [(B,)], [(A,), (B,)]])
