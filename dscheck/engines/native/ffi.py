@@ -478,6 +478,7 @@ FUNCTIONS: dict[str, tuple[Any, tuple[Any, ...]]] = {
     "search_start": (ctypes.c_int, (_SEARCH,)),
     "search_wait": (ctypes.c_int, (_SEARCH, ctypes.c_uint32)),
     "search_limit_initial": (None, (_SEARCH, ctypes.c_uint32)),
+    "search_limit_workers": (None, (_SEARCH, ctypes.c_uint32)),
     "search_pause_at": (None, (_SEARCH, ctypes.c_uint64)),
     "search_continue": (ctypes.c_int, (_SEARCH,)),
     "search_stop": (None, (_SEARCH,)),

@@ -23,6 +23,7 @@ from dscheck.engines.native.product import ProductSearch
 from dscheck.engines.native.reconstruction import ScheduleBuilder
 from dscheck.engines.native.supervisor import Supervisor
 from dscheck.engines.request import Request
+from dscheck.host.cores import allotment
 from dscheck.model.domains import Id
 from dscheck.model.layout import State
 from dscheck.model.system import System
@@ -109,7 +110,7 @@ class LivenessChecker:
         which there was no memory here. Under symmetry the instances of a property are a single search.
         """
         plain = [query for query in queries if query.formula is None and query.property.method is not Method.TRAPS]
-        workers = self.supervisor.workers
+        workers = allotment.capped(self.supervisor.workers)
         if self.symmetry is not None or min(workers, len(plain)) < 2:
             return queries
         holding: set[int] = set()

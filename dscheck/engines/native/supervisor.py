@@ -16,7 +16,7 @@ from dscheck.base.record import record
 from dscheck.engines.native.ffi import ReportStruct, Status
 from dscheck.engines.native.library import NativeSearch, Program
 from dscheck.engines.request import Level, Request
-from dscheck.host.cores import usable_cores
+from dscheck.host.cores import allotment, usable_cores
 from dscheck.host.memory import resident_bytes
 
 _SLICE = 50  # Milliseconds per wait. This bounds the delay in noticing Ctrl-C or a timeout.
@@ -184,7 +184,7 @@ class Supervisor:
                 if at_pause is not None:
                     at_pause()
                 report = search.report()
-                if self._runs_beside_pacer:
+                if self._runs_beside_pacer and allotment.threads != 1:
                     search.resume()
                     yield report
                 else:
@@ -193,6 +193,8 @@ class Supervisor:
             status = search.wait(_SLICE)
 
     def _poll(self, search: NativeSearch) -> None:
+        if allotment.threads is not None:
+            search.limit_workers(allotment.threads)
         if end := self.check_limits(search):
             raise LimitReached(end)
 

@@ -4,7 +4,7 @@ import time
 
 from dscheck.base.options import NativeOptions
 from dscheck.engines.thresholds import SCOUT_DELAY, SCOUT_SHARE, SHORTEST_SECONDS
-from dscheck.host.cores import usable_cores
+from dscheck.host.cores import allotment, usable_cores
 
 
 class Shares:
@@ -49,7 +49,7 @@ class Shares:
 
     def _allowance(self, *, is_equal: bool) -> float:
         seconds = self._lane_seconds()
-        with_idle_workers = max(seconds, self._workers * min(seconds, self._real_seconds()))
+        with_idle_workers = max(seconds, allotment.capped(self._workers) * min(seconds, self._real_seconds()))
         return with_idle_workers if is_equal else SCOUT_SHARE * with_idle_workers
 
     def _real_seconds(self) -> float:

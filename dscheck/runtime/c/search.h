@@ -129,6 +129,8 @@ int search_start(struct search *);
 int search_wait(struct search *, uint32_t milliseconds);
 /* Also pause before the first level at which this many states are stored; 0 for never. No worker may be expanding. */
 void search_pause_at(struct search *, uint64_t states);
+/* Let at most this many workers expand each later level; 0 for all. Any thread may call it at any time. */
+void search_limit_workers(struct search *, uint32_t workers);
 /* Resume after SEARCH_AT_LEVEL. */
 int search_continue(struct search *);
 /* Request a stop, at any time. Workers notice it between batches, and search_wait then returns SEARCH_STOPPED. */

@@ -186,3 +186,10 @@ def test_generated_specs(name, generate, seeds, searches):
         alone, shared = (run_search(request_for(system, workers).limited_to(3_000)) for workers in (1, 3))
         assert untimed(shared) == untimed(alone), seed
     assert has_shared(searches) or all(report.states < 1_000 for _, report in searches)
+
+
+def test_a_worker_of_the_pool_uses_only_its_allotted_threads(searches, monkeypatch):
+    monkeypatch.setattr("dscheck.host.cores.allotment.threads", 1)
+    assert run_search(request_for(grid(SAFETY), 8, "plain", None)).violations
+    assert searches
+    assert not has_shared(searches)

@@ -93,6 +93,17 @@ static uint64_t useful_workers(struct search *search)
     return search->merging && must_be_ordered(search) ? 1 : workers;
 }
 
+void search_limit_workers(struct search *search, uint32_t workers)
+{
+    atomic_store_explicit(&search->worker_limit, workers, memory_order_relaxed);
+}
+
+static unsigned allowed_workers(struct search *search)
+{
+    const uint32_t limit = atomic_load_explicit(&search->worker_limit, memory_order_relaxed);
+    return limit > 0 && limit < search->workers ? limit : search->workers;
+}
+
 void share_level(struct search *search)
 {
     const bool is_expanded = search->task == TASK_EXPAND;
@@ -101,7 +112,7 @@ void share_level(struct search *search)
         search->any_order = !search->options.keep_edges && search->visited > ORDERED_STATES;
     }
     const uint64_t useful = useful_workers(search);
-    search->active = (unsigned)clamped(useful, 1, search->workers);
+    search->active = (unsigned)clamped(useful, 1, allowed_workers(search));
     if (!must_be_ordered(search))
         close_order(search);
     else if ((keeps_order(search) || search->active > 1) && !rank_level(search))
