@@ -65,22 +65,24 @@ static void clear(struct cache *cache, struct vm *vm)
 void cache_put(struct cache *cache, struct vm *vm, uint32_t query, const value *state, const uint32_t *result,
                uint32_t length)
 {
-    struct cache_usage *usage = &cache->usage[query];
-    if (usage->bypassed > 0) {
-        usage->bypassed--;
-        return;
-    }
-    if (++usage->debt == MAX_DEBT)
-        *usage = (struct cache_usage){.bypassed = BYPASSED_CALLS};
+    if (charge_miss(&cache->usage[query], MAX_DEBT))
+        cache_insert(cache, vm, query, state, result, length);
+}
+
+void cache_insert(struct cache *cache, struct vm *vm, uint32_t query, const value *state, const uint32_t *result,
+                  uint32_t length)
+{
     const uint32_t *slots = vm->reads;
     const uint32_t slot_count = vm->read_count;
-    const uint64_t numbers = 2 * (uint64_t)slot_count + 1 + length;
+    const uint64_t numbers = 2 * (uint64_t)slot_count + 2 + length;
     if (!has_room(cache, numbers))
         clear(cache, vm);
     if (!has_room(cache, numbers))
         return;
     uint32_t *link = &cache->roots[query], known = 0;
     for (uint32_t at = *link; at != 0; known++) {
+        if (cache->paths[at] == LEAF)
+            return;
         value found = state[slots[known]];
         if (found == cache->paths[at + 1]) {
             at += 2;
@@ -100,6 +102,7 @@ void cache_put(struct cache *cache, struct vm *vm, uint32_t query, const value *
         *path++ = state[slots[known]];
     }
     *path++ = LEAF;
+    *path++ = length;
     cache->used = (uint32_t)(path - cache->paths) + length;
     memcpy(path, result, length * sizeof *result);
 }

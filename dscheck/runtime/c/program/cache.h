@@ -25,9 +25,26 @@ struct cache_usage {
     uint16_t bypassed; /* calls that remain until the next trial */
 };
 
+static inline void credit_hit(struct cache_usage *usage, uint16_t credit)
+{
+    usage->debt = usage->debt < credit ? 0 : usage->debt - credit;
+}
+
+/* Returns whether the result should be stored. */
+static inline bool charge_miss(struct cache_usage *usage, uint16_t max_debt)
+{
+    if (usage->bypassed > 0) {
+        usage->bypassed--;
+        return false;
+    }
+    if (++usage->debt == max_debt)
+        *usage = (struct cache_usage){.bypassed = BYPASSED_CALLS};
+    return true;
+}
+
 /* Place 0 of `paths` stands for none. */
 struct cache {
-    uint32_t *paths; /* each: slots and their values by turns, LEAF, the result */
+    uint32_t *paths; /* each: slots and their values by turns, LEAF, the length of the result, the result */
     uint32_t *roots; /* per question, its first path */
     struct fork *forks;
     struct cache_usage *usage; /* per question */
@@ -44,6 +61,8 @@ void cache_forget(struct cache *);
 /* Store a result that `cache_find` did not have, and that depends on the slots `vm->reads` of `state`. A full cache is
  * emptied first, because a search moves on to other values. */
 void cache_put(struct cache *, struct vm *, uint32_t query, const value *state, const uint32_t *result, uint32_t length);
+/* The same, however often the question misses. The cache may have the result already. */
+void cache_insert(struct cache *, struct vm *, uint32_t query, const value *state, const uint32_t *result, uint32_t length);
 
 /* That fork, or the empty place for it. */
 static inline struct fork *fork_of(const struct cache *cache, uint32_t from, value found)
@@ -65,13 +84,19 @@ static inline const uint32_t *cache_find(const struct cache *cache, struct vm *v
         const uint32_t *node = cache->paths + at;
         if (node[0] == LEAF) {
             vm->read_count = (uint32_t)(reads - vm->reads);
-            usage->debt = usage->debt < HIT_CREDIT ? 0 : usage->debt - HIT_CREDIT;
-            return node + 1;
+            credit_hit(usage, HIT_CREDIT);
+            return node + 2;
         }
         *reads++ = node[0];
         at = state[node[0]] == node[1] ? at + 2 : fork_of(cache, at, state[node[0]])->to;
     }
     return NULL;
+}
+
+/* The length of a result of `cache_find`. */
+static inline uint32_t cached_length(const uint32_t *result)
+{
+    return result[-1];
 }
 
 #endif

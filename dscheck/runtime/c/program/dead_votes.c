@@ -40,7 +40,14 @@ static const uint32_t *dead_slots(struct context *context, uint32_t query, const
 
 static const uint32_t *evaluate_inbox(struct vm *vm, uint32_t query)
 {
-    return dead_slots(context_of(vm), query, context_of(vm)->rows);
+    struct context *context = context_of(vm);
+    const uint32_t number = context->shared_numbers.first_inbox + query;
+    const uint32_t *slots = shared_find(&context->shared, vm, number, context->rows);
+    if (!slots) {
+        slots = dead_slots(context, query, context->rows);
+        shared_put(&context->shared, vm, number, context->rows, slots, 1 + slots[0]);
+    }
+    return slots;
 }
 
 static void emit_mask(struct vm *vm, struct memo *memo, uint32_t query, const uint32_t *slots)

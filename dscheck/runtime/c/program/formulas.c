@@ -37,25 +37,35 @@ static void interpret_formula(struct context *context, int32_t expression, uint3
     vm->catcher = NULL;
 }
 
-static const uint32_t *evaluate_cached(struct vm *vm, struct cache *cache, uint32_t list, uint32_t query, uint32_t shift)
+static const uint32_t *evaluate_cached(struct vm *vm, struct cache *cache, uint32_t list, uint32_t first_shared,
+                                       uint32_t query, uint32_t shift)
 {
     struct context *context = context_of(vm);
     const uint32_t *cached = cache_find(cache, vm, query, context->rows);
     if (cached)
         return cached;
-    interpret_formula(context, vm->code[list + 1 + query], shift);
-    cache_put(cache, vm, query, context->rows, context->formula_result, 2);
-    return context->formula_result;
+    const uint32_t *result = shared_find(&context->shared, vm, first_shared + query, context->rows);
+    if (!result) {
+        interpret_formula(context, vm->code[list + 1 + query], shift);
+        result = context->formula_result;
+        shared_put(&context->shared, vm, first_shared + query, context->rows, result, 2);
+    }
+    cache_put(cache, vm, query, context->rows, result, 2);
+    return result;
 }
 
 static const uint32_t *evaluate_in_state(struct vm *vm, uint32_t query)
 {
-    return evaluate_cached(vm, &context_of(vm)->state_formulas.cache, vm->parts.state_formulas, query, 0);
+    struct context *context = context_of(vm);
+    return evaluate_cached(vm, &context->state_formulas.cache, vm->parts.state_formulas,
+                           context->shared_numbers.first_state_formula, query, 0);
 }
 
 static const uint32_t *evaluate_in_step(struct vm *vm, uint32_t query)
 {
-    return evaluate_cached(vm, &context_of(vm)->step_formulas.cache, vm->parts.step_formulas, query, vm->parts.slots);
+    struct context *context = context_of(vm);
+    return evaluate_cached(vm, &context->step_formulas.cache, vm->parts.step_formulas,
+                           context->shared_numbers.first_step_formula, query, vm->parts.slots);
 }
 
 static void emit_unless_true(struct vm *vm, struct memo *memo, uint32_t query, const uint32_t *evaluated)

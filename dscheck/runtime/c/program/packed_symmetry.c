@@ -15,11 +15,13 @@
 #define MAX_TRANSPOSITIONS_IN_LIST 8
 
 #define IDENTITY 0
+#define BUCKET_BITS 12 /* of the hash table of comparing stages */
+#define BUCKETS ((size_t)1 << BUCKET_BITS)
 
 struct stage {
     permutation_set permutations; /* those that are tied, or the one that is applied */
     uint32_t from, to;            /* slots of the permuted state */
-    uint32_t previous;            /* the comparing stage that began at the same slot before */
+    uint32_t previous;            /* the comparing stage that was made before in the same bucket */
     bool permutes;
 };
 
@@ -151,13 +153,15 @@ static uint32_t new_stage(struct packed_symmetry *symmetry, permutation_set perm
 
 static uint32_t comparing_stage(struct packed_symmetry *symmetry, permutation_set tied, uint32_t from)
 {
-    uint32_t stage = symmetry->last_from[from];
-    while (stage != 0 && stage_at(symmetry, stage)->permutations != tied)
+    const uint64_t hash = (tied * UINT64_C(0xe7037ed1a0b428db) + from) * UINT64_C(0x9e3779b97f4a7c15);
+    uint32_t *bucket = symmetry->buckets + (hash >> (64 - BUCKET_BITS));
+    uint32_t stage = *bucket;
+    while (stage != 0 && (stage_at(symmetry, stage)->permutations != tied || stage_at(symmetry, stage)->from != from))
         stage = stage_at(symmetry, stage)->previous;
     if (stage == 0) {
         stage = new_stage(symmetry, tied, from, false);
-        stage_at(symmetry, stage)->previous = symmetry->last_from[from];
-        symmetry->last_from[from] = stage;
+        stage_at(symmetry, stage)->previous = *bucket;
+        *bucket = stage;
     }
     return stage;
 }
@@ -187,7 +191,7 @@ NOINLINE static void begin_again(struct packed_symmetry *symmetry, unsigned widt
     symmetry->root = 0; /* until the end, since this may give up */
     symmetry->known_bits = symmetry->encoding->bits;
     symmetry->stage_count = 1;
-    memset(symmetry->last_from, 0, symmetry->vm->parts.slots * sizeof *symmetry->last_from);
+    memset(symmetry->buckets, 0, BUCKETS * sizeof *symmetry->buckets);
     for (unsigned k = 0; k < symmetry->count; k++)
         symmetry->permutations[k].end_stage = 0;
     table_reset(&symmetry->table, width, width);
@@ -459,17 +463,17 @@ bool symmetry_open(struct packed_symmetry *symmetry, struct vm *vm, struct encod
         return true;
     }
     symmetry->first_moves = calloc(symmetry->count, (slots + 1) * sizeof *symmetry->first_moves);
-    symmetry->last_from = calloc(slots + 1, sizeof *symmetry->last_from);
+    symmetry->buckets = calloc(BUCKETS, sizeof *symmetry->buckets);
     symmetry->image = calloc(slots + 1, sizeof *symmetry->image);
-    memory_count(vm->memory, (symmetry->count + 3) * (uint64_t)slots * sizeof(uint32_t));
+    memory_count(vm->memory, ((symmetry->count + 2) * (uint64_t)slots + BUCKETS) * sizeof(uint32_t));
     for (uint32_t k = 0; symmetry->first_moves && k < symmetry->count; k++)
         index_moves(symmetry->permutations[k].moves, slots, symmetry->first_moves + (size_t)k * (slots + 1));
-    return symmetry->first_moves && symmetry->last_from && symmetry->image;
+    return symmetry->first_moves && symmetry->buckets && symmetry->image;
 }
 
 void symmetry_close(struct packed_symmetry *symmetry)
 {
-    void *arrays[] = {symmetry->first_moves, symmetry->last_from,  symmetry->image,     symmetry->originals.data,
+    void *arrays[] = {symmetry->first_moves, symmetry->buckets,    symmetry->image,     symmetry->originals.data,
                       symmetry->stages.data, symmetry->masks.data, symmetry->jobs.data, symmetry->probes.data};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         free(arrays[i]);

@@ -25,7 +25,7 @@ struct packed_symmetry {
     struct array stages, masks; /* by the number of a stage, from 1 */
     uint32_t stage_count, root;
     uint32_t known_bits;        /* `encoding->bits` when the first stage was made */
-    uint32_t *last_from;        /* per slot, the latest comparing stage that begins there */
+    uint32_t *buckets;          /* the latest comparing stage, by a hash of its permutations and its first slot */
 
     /* The identity, and then all other permutations or else the transpositions, list after list. */
     uint32_t count;             /* 0 if there are too many */
