@@ -50,7 +50,7 @@ SELECTED = (
     " or ((test_lamport_ranks or test_permuted_times) and (threads or too_many or of_a_lock or like_the_definition))"
     " or (test_timed_steps and not many- and not memory)"
     " or (test_vote_masks and (plain or two_words))"
-    " or (test_threads and not seeds1)"
+    " or (test_threads and not generated)"
     " or test_guided_tables or (test_scout and threads)"
     " or (test_local_states and not many)"
     " or (probabilistic and not many and not storm)"

@@ -17,6 +17,7 @@ from dscheck.engines.zone_merging import ZoneMerging
 from tests.support.fixtures.native import system_of
 from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec
+from tests.support.oracles.runtime_library import ROOT
 
 # 7,776 states. Each property fails in many states of its level, and each state has many parents.
 GRID = """protocol Grid
@@ -174,6 +175,19 @@ def test_merged_zones_keep_one_worker_while_their_runs_matter(fields, searches):
     result = run_search(replace(request_for(system_of(TIMED), 3), **fields))
     assert result.statistics.states > 50
     assert not has_shared(searches)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("name", ["paxos", "pbft"])
+def test_workers_share_dead_messages_and_symmetry(name, searches):
+    system = system_of((ROOT / "specs" / f"{name}.dsc").read_text("utf-8"))
+    limits = Limits(max_depth=12)
+    alone, shared = (
+        explore_system(system, "auto", limits, native=NativeOptions(workers=workers), reduce="dead,symmetry")
+        for workers in (1, 3)
+    )
+    assert untimed(shared) == untimed(alone)
+    assert has_shared(searches)
 
 
 @pytest.mark.second_tier
