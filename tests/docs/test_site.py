@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import runpy
 import shlex
 import subprocess
 import sys
@@ -11,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+import dscheck
 from dscheck.cli.commands import run as command_line
 from tests.support.fixtures.manual import MANUAL, PAGES, WALK, blocks
 
@@ -133,6 +135,16 @@ def test_python_on_the_pages_runs(text):
         env={**os.environ, "PYTHONPATH": str(ROOT)},
     )  # fmt: skip
     assert run.returncode == 0, run.stderr
+
+
+@pytest.mark.second_tier
+def test_the_first_race_needs_a_pause(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "test_bank.py").write_text(dict(blocks("py"))["asyncio.md-0"], "utf-8")
+    example = runpy.run_path("test_bank.py")
+    with pytest.raises(dscheck.SimulationFailure, match="'balance': -10"):
+        example["test_no_overdraft"]()
+    dscheck.assert_explored(example["bank"], delay=0.1, samples=10)
 
 
 @pytest.mark.parametrize("text", [text for _, text in blocks("json")], ids=[name for name, _ in blocks("json")])
