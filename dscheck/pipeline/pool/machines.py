@@ -1,14 +1,14 @@
 """The machines on which workers run: this one, or those of a Ray cluster."""
 
 from collections.abc import Sequence
-from contextlib import suppress
 from functools import partial
 from typing import Protocol
 
-from dscheck.base.diagnostics import Refused
 from dscheck.base.options import CheckOptions
 from dscheck.host.parallel import Event, Workers
 from dscheck.pipeline.pool import worker
+
+_ENTRY = worker.__name__, worker.serve_on_standard_streams.__name__
 
 
 class Machines(Protocol):
@@ -16,7 +16,7 @@ class Machines(Protocol):
 
     Attributes:
         sizes: The threads and the bytes of each machine. A machine that is lost has no threads.
-        is_remote: Whether a worker may be lost through no fault of its task, and begins without a context.
+        is_remote: Whether a worker may be lost through no fault of its task.
     """
 
     is_remote: bool
@@ -24,8 +24,8 @@ class Machines(Protocol):
     @property
     def sizes(self) -> Sequence[tuple[int, int]]: ...  # noqa: D102
 
-    def start(self, number: int, machine: int, context: object) -> None:
-        """Start a worker, or raise `OSError`."""
+    def start(self, number: int, machine: int, context: object) -> bool:
+        """Start a worker, or raise `OSError`. Return whether it has the context. For None, it is never forked."""
 
     def send(self, number: int, message: bytes) -> None:
         """Send a message to a worker."""
@@ -41,7 +41,7 @@ class Machines(Protocol):
 
 
 class ThisMachine(Workers):
-    """`Machines` whose workers are forked, so that they begin with all that this process has imported and read."""
+    """`Machines` whose workers are forked if possible, and then have all that this process has imported and read."""
 
     is_remote = False
 
@@ -49,18 +49,13 @@ class ThisMachine(Workers):
         super().__init__()
         self.sizes = [(threads, memory)]
 
-    def start(self, number: int, machine: int, context: object) -> None:  # noqa: ARG002
+    def start(self, number: int, machine: int, context: object) -> bool:  # noqa: ARG002
         """See `Machines`."""
-        self.fork(number, partial(worker.serve, context=context))
-
-
-def load_engine(options: CheckOptions) -> None:
-    """Load the native runtime before forking, or each worker would compile it. A check reports any failure."""
-    if options.engine in {"auto", "native"}:
-        from dscheck.engines.native.library import runtime_library
-
-        with suppress(Refused):
-            runtime_library(options.limits.timeout)
+        if context is None:
+            self.spawn(number, *_ENTRY)
+        else:
+            self.fork(number, partial(worker.serve, context=context))
+        return context is not None
 
 
 def cluster_machines(options: CheckOptions) -> Machines:
@@ -75,5 +70,4 @@ def cluster_machines(options: CheckOptions) -> Machines:
     connect(options.native.cluster)  # sets the environment before Ray is imported
     from dscheck.engines.native.partitioned.machines import RayMachines
 
-    entry = worker.__name__, worker.serve_on_standard_streams.__name__
-    return RayMachines(entry, options.native.workers, options.limits.max_memory)
+    return RayMachines(_ENTRY, options.native.workers, options.limits.max_memory)

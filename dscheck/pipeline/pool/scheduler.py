@@ -16,28 +16,29 @@ import signal
 import threading
 import time
 from collections import deque
-from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
 from dataclasses import field
 from itertools import count
-from types import FrameType
 from typing import Any
 
+from dscheck.base.interruption import is_interrupted
 from dscheck.base.progress import Observer, Progress, quiet
 from dscheck.base.record import mutable
 from dscheck.engines.thresholds import SCOUT_DELAY
-from dscheck.host.parallel import STOP_SIGNALS, Ended
+from dscheck.host.cores import allotment
+from dscheck.host.memory import resident_bytes_without_files
+from dscheck.host.parallel import Ended
+from dscheck.pipeline.pool.interrupts import noting_interrupts
 from dscheck.pipeline.pool.machines import Machines
-from dscheck.pipeline.pool.tasks import Place, Task, Usage, worker_count
+from dscheck.pipeline.pool.task_queue import TaskQueue
+from dscheck.pipeline.pool.tasks import KEPT_REPORTS, MIN_WORKER_BYTES, Place, Task, Usage, worker_count
 from dscheck.pipeline.pool.worker import Done, Memory, Start, Stop, Threads
 
 _POLL_SECONDS = 0.02
-_SOLO_SECONDS = 0.05  # Small tasks are over before a second worker would pay.
 _STOP_SECONDS = 5.0  # After Ctrl-C, the time that a worker has for its partial result.
 _SILENCE_SECONDS = 1.0  # After so long without a report, the progress line shows another task.
 _FULL = 0.9  # Of the memory limit. The rest is for what the workers allocate between two reports.
 _MAX_ATTEMPTS = 3  # On a cluster. A task that kills its worker would otherwise be repeated forever.
-_KEPT_REPORTS = 10
+_PARENT = -1  # The number of this process, while it runs a task beside the workers.
 
 
 @mutable
@@ -49,7 +50,7 @@ class _Running:
     divided_time: float
     thread_seconds: float = 0.0
     report_time: float = 0.0
-    progress: deque[Progress] = field(default_factory=lambda: deque(maxlen=_KEPT_REPORTS))
+    progress: deque[Progress] = field(default_factory=lambda: deque(maxlen=KEPT_REPORTS))
 
 
 @mutable
@@ -68,41 +69,6 @@ class _Worker:
         self.running.divided_time = now
 
 
-class _Queue:
-    """The tasks that wait. A worker stays with its context, since it would have to read another one first."""
-
-    def __init__(self) -> None:
-        self.shared: dict[int, deque[Task[Any]]] = {}  # by the identity of the context
-        self.alone: deque[Task[Any]] = deque()
-        self.for_parent: list[Task[Any]] = []
-
-    def add(self, tasks: Iterable[Task[Any]]) -> None:
-        for task in tasks:
-            if task.place is Place.SHARED:
-                self.shared.setdefault(id(task.context), deque()).append(task)
-            else:
-                (self.alone if task.place is Place.ALONE else self.for_parent).append(task)
-
-    def next_for(self, context: object, workers: Iterable[_Worker]) -> Task[Any]:
-        """Return a shared task of this context, or else of one that no worker has, or else any."""
-        if tasks := self.shared.get(id(context)):
-            return tasks[0]
-        taken = {id(worker.context) for worker in workers}
-        untaken = (tasks for key, tasks in self.shared.items() if key not in taken)
-        return next(untaken, next(iter(self.shared.values())))[0]
-
-    def remove(self, task: Task[Any]) -> None:
-        if task.place is Place.ALONE:
-            self.alone.remove(task)
-            return
-        self.shared[id(task.context)].remove(task)
-        if not self.shared[id(task.context)]:
-            del self.shared[id(task.context)]
-
-    def all(self) -> list[Task[Any]]:
-        return [*self.for_parent, *(task for tasks in self.shared.values() for task in tasks), *self.alone]
-
-
 class Scheduler:
     """Runs tasks on some machines. Workers are kept between calls of `run`, until `close`."""
 
@@ -111,10 +77,10 @@ class Scheduler:
         self._observer = observer
         self._workers: dict[int, _Worker] = {}
         self._numbers = count()
-        self._queue = _Queue()
+        self._queue = TaskQueue()
         self._attempts: dict[Task[Any], int] = {}
         self._warnings: set[tuple[str, str, str]] = set()
-        self._start_time = time.monotonic()
+        self._usage_of_parent: Usage | None = None
         self._can_start_workers = True
         self._has_large_tasks = False
         self._is_stopped = False
@@ -123,10 +89,46 @@ class Scheduler:
         """End all workers."""
         self._machines.close()
 
-    def run(self, waiting: deque[Task[Any]]) -> bool:
+    @property
+    def has_tasks(self) -> bool:
+        """Whether `accompany` has left tasks that `run` must finish."""
+        return bool(self._running() or self._queue.all())
+
+    def accompany(
+        self, waiting: deque[Task[Any]], start_time: float, reports: deque[Progress], has_ended: threading.Event
+    ) -> None:
+        """In another thread, take all tasks but the first, and run them until this process has ended the first."""
+        threads = self._machines.sizes[0][0]
+        running = _Running(waiting[0], start_time, start_time, progress=reports)
+        parent = self._workers[_PARENT] = _Worker(_PARENT, 0, waiting[0].context, running, threads)
+        self._queue.add(list(waiting)[1:])
+        while len(waiting) > 1:
+            waiting.pop()
+        try:
+            while not has_ended.is_set() and not is_interrupted():
+                running.report_time = time.monotonic()  # It reports its own progress.
+                parent.used_bytes = resident_bytes_without_files() + allotment.helper_bytes
+                self._start_tasks()
+                self._receive()
+                self._limit_memory()
+        finally:
+            self._usage_of_parent = self._usage_of(parent, time.monotonic() - start_time, allotment.has_lacked_core)
+            del self._workers[_PARENT]
+            allotment.threads = None
+        for worker in list(self._workers.values()):
+            if worker.running and not worker.used_bytes:  # It is still starting, and a fork is sooner ready.
+                self._kill(worker)
+                self._queue.add([worker.running.task])
+
+    def take_usage_of_parent(self) -> Usage | None:
+        """Return once how the task has fared that `accompany` was called for."""
+        usage, self._usage_of_parent = self._usage_of_parent, None
+        return usage
+
+    def run(self, waiting: deque[Task[Any]], *, is_stopped: bool = False) -> bool:
         """Run the tasks, and leave in `waiting` those that the parent must run. Return whether Ctrl-C was pressed."""
-        with self._noting_interrupts():
-            self._queue = _Queue()
+        with noting_interrupts(self._note_interrupt):
+            self._is_stopped |= is_stopped
             self._queue.add(waiting)
             waiting.clear()
             try:
@@ -141,6 +143,7 @@ class Scheduler:
 
     def _hand_back(self, waiting: deque[Task[Any]]) -> None:
         waiting += self._queue.all()
+        self._queue = TaskQueue()
         waiting += (running.task for running in self._running())
         for task in waiting:
             task.place = Place.PARENT
@@ -174,11 +177,12 @@ class Scheduler:
             for other in idle:
                 self._kill(other)
             return self._start(self._queue.alone[0], machine, None)
-        is_early = not (self._machines.is_remote or idle) and time.monotonic() - self._start_time < _SOLO_SECONDS
-        if len(busy) >= worker_count(threads, memory) or (busy and is_early):
+        has_room = sum(worker.used_bytes for worker in busy) + MIN_WORKER_BYTES // 2 < _FULL * memory
+        if busy and (len(busy) >= worker_count(threads, memory) or not has_room):
             return False
         worker = max(idle, key=lambda one: id(one.context) in self._queue.shared, default=None)
-        task = self._queue.next_for(worker and worker.context, self._workers.values())
+        contexts = (other.context for other in self._workers.values())
+        task = self._queue.next_for(worker and worker.context, contexts)
         cores = self._cores_of(task) + sum(self._cores_of(other.task) for other in self._running(machine))
         return (not busy or cores <= threads) and self._start(task, machine, worker)
 
@@ -195,15 +199,17 @@ class Scheduler:
         self._divide_threads(machine)
         context = None if worker.context is task.context else task.context
         worker.context = task.context
-        self._send(worker, Start(context, task.work, self._observer is not quiet))
+        self._send(worker, Start(context, task.work, task.needs_progress or self._observer is not quiet))
         return True
 
     def _new_worker(self, machine: int, context: object) -> _Worker | None:
         if not self._can_start_workers:
             return None
-        worker = _Worker(next(self._numbers), machine, None if self._machines.is_remote else context)
+        worker = _Worker(next(self._numbers), machine, None)
+        may_fork = _PARENT not in self._workers
         try:
-            self._machines.start(worker.number, machine, context)
+            if self._machines.start(worker.number, machine, context if may_fork else None):
+                worker.context = context
         except OSError:  # The other workers do the work, or else the parent.
             self._can_start_workers = False
             return None
@@ -220,7 +226,10 @@ class Scheduler:
             if threads != worker.threads:
                 worker.count_threads()
                 worker.threads = threads
-                self._send(worker, Threads(threads))
+                if worker.number == _PARENT:
+                    allotment.threads = threads
+                else:
+                    self._send(worker, Threads(threads))
 
     def _share_of(self, machine: int) -> int:
         threads, memory = self._machines.sizes[machine]
@@ -234,7 +243,8 @@ class Scheduler:
 
     def _make_room(self, workers: list[_Worker]) -> None:
         idle = [worker for worker in workers if not worker.running]
-        for worker in idle or [max(workers, key=lambda one: one.used_bytes)]:
+        children = [worker for worker in workers if worker.number != _PARENT]
+        for worker in idle or [max(children, key=lambda one: one.used_bytes)]:
             self._kill(worker)
             if worker.running:
                 worker.running.task.place = Place.ALONE
@@ -263,17 +273,22 @@ class Scheduler:
         if done.result is not None and done.result.interrupted and not self._is_stopped:
             self._lose(worker, "its worker process was terminated")
             return
-        worker.count_threads()
+        usage = self._usage_of(worker, done.seconds, done.has_lacked_core)
         worker.running = None
         if done.result is None:
             self._kill(worker)
             self._queue.for_parent.append(running.task)
-            return
+        else:
+            self._queue.add(running.task.finish(done.result, usage))
+
+    def _usage_of(self, worker: _Worker, seconds: float, has_lacked_core: bool) -> Usage:
+        running = worker.running
+        assert running is not None
+        worker.count_threads()
         available = self._machines.sizes[worker.machine][0] * (running.divided_time - running.start_time)
         has_shared = running.task.place is Place.SHARED and running.thread_seconds > 0
         ratio = available / running.thread_seconds if has_shared else 1.0
-        usage = Usage(done.seconds, ratio, done.has_lacked_core, tuple(running.progress))
-        self._queue.add(running.task.finish(done.result, usage))
+        return Usage(seconds, ratio, has_lacked_core, tuple(running.progress))
 
     def _lose(self, worker: _Worker, reason: str) -> None:
         self._kill(worker)
@@ -302,31 +317,8 @@ class Scheduler:
 
     # --- Ctrl-C ---
 
-    @contextmanager
-    def _noting_interrupts(self) -> Iterator[None]:
-        """Turn the first `KeyboardInterrupt` of a signal handler into a flag. It would lose a half-handled result."""
-        is_main = threading.current_thread() is threading.main_thread()
-        handlers: dict[int, Any] = {number: signal.getsignal(number) for number in STOP_SIGNALS if is_main}
-
-        def note(number: int, frame: FrameType | None) -> None:
-            try:
-                handlers[number](number, frame)
-            except KeyboardInterrupt:
-                self._is_stopped = True
-                restore()
-
-        def restore() -> None:
-            for number, handler in handlers.items():
-                if signal.getsignal(number) is note:  # The command's handler has replaced itself.
-                    signal.signal(number, handler)
-
-        for number, handler in handlers.items():
-            if callable(handler):
-                signal.signal(number, note)
-        try:
-            yield
-        finally:
-            restore()
+    def _note_interrupt(self) -> None:
+        self._is_stopped = True
 
     def _stop_tasks(self) -> None:
         """Collect the partial results. A task that has none in time is put back, and so reported as skipped."""

@@ -10,6 +10,7 @@ from dscheck.base.options import CheckOptions
 from dscheck.base.progress import Observer, Progress
 
 MIN_WORKER_BYTES = 500 * 10**6
+KEPT_REPORTS = 10
 _MIN_GAIN = 1.2  # A task that had nearly all threads, as a large one beside small ones has, is not repeated.
 
 
@@ -62,6 +63,7 @@ class Task(ABC, Generic[_Result]):
         context: What it shares with other tasks, such as a spec. A worker keeps the latest one.
         work: Like the context and the result, it must be picklable.
         place: Where it may run.
+        needs_progress: Whether `finish` reads the reports of its search, even if the user sees none.
         needs_two_cores: Whether its guided search takes a second core, and the load would count against a timeout.
     """
 
@@ -69,11 +71,12 @@ class Task(ABC, Generic[_Result]):
         self.context = context
         self.work = work
         self.place = Place.SHARED
+        self.needs_progress = False
         self.needs_two_cores = False
 
     @abstractmethod
     def finish(self, result: _Result, usage: Usage | None) -> "Iterable[Task[Any]]":
-        """Take the result, and return the tasks that follow. One may be this one. `usage` is None in the parent."""
+        """Take the result, and return the tasks that follow, or this one again. `usage` is None if none ran beside."""
 
     @abstractmethod
     def fail(self, reason: str) -> None:

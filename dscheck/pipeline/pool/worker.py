@@ -11,12 +11,15 @@ import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
+from importlib import import_module
 from queue import Empty, SimpleQueue
 from types import FrameType
 from typing import Any, NamedTuple
 
+from dscheck.base.diagnostics import Refused
 from dscheck.base.interruption import is_interrupted, set_interrupted
 from dscheck.base.limits import is_in_fragile_call
+from dscheck.base.options import CheckOptions
 from dscheck.base.progress import Progress, quiet
 from dscheck.host.cores import allotment
 from dscheck.host.memory import resident_bytes_without_files
@@ -59,6 +62,16 @@ class Done(NamedTuple):
     has_lacked_core: bool
 
 
+def load_engine(options: CheckOptions) -> None:
+    """Load the native engine, which each forked worker would otherwise compile. A check reports any failure."""
+    if options.engine in {"auto", "native"}:
+        from dscheck.engines.native.library import runtime_library
+
+        import_module("dscheck.engines.native.explore")
+        with suppress(Refused):
+            runtime_library(options.limits.timeout)
+
+
 def serve_on_standard_streams() -> None:
     """Serve in a new interpreter."""
     import gc
@@ -67,6 +80,7 @@ def serve_on_standard_streams() -> None:
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     channel = Channel(0, os.dup(1))
     os.dup2(2, 1)
+    import_module("dscheck.engines.native.explore")  # Its first report says that it is ready.
     serve(channel, None)
 
 
@@ -134,7 +148,7 @@ class _Worker:
                         signal.pthread_kill(main_thread, signal.SIGINT)  # Only a signal ends a query of z3.
 
     def _report(self) -> None:
-        due = time.monotonic() + _REPORT_SECONDS
+        due = time.monotonic()
         while True:
             with suppress(Empty):
                 self._channel.send(self._outbox.get(timeout=max(0.0, due - time.monotonic())))

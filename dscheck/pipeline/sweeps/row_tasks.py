@@ -99,6 +99,7 @@ class RowTask(Task[FinishedRow]):
         self, searcher: RowSearcher, row: PlannedRow, options: CheckOptions, announce: Callable[[SweepRow], None]
     ) -> None:
         super().__init__(searcher, partial(RowSearcher.decide, row=row, options=task_options(options)))
+        self.needs_progress = True
         self._searcher = searcher
         self._row = row
         self._options = options

@@ -70,6 +70,7 @@ def busy_workers(parent):
 def two_endless_checks(folder):
     """Yield a command whose first check has finished, whose next two are running, and whose last one waits."""
     (folder / "turns.dsc").write_text(turns(1, 12, 12, 2))
+    (folder / "with_a_second_file.dsc").write_text(turns(1))  # Otherwise the command would itself run a check.
     words = [*COMMAND, "check", folder, "--workers", "2", "--reduce", "none", "--format", "json"]
     with subprocess.Popen(words, stdout=subprocess.PIPE, text=True, start_new_session=True) as command:
         try:

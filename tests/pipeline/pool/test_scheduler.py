@@ -49,8 +49,7 @@ class Toy(Task):
 
 
 @pytest.fixture(autouse=True)
-def all_workers_at_once(monkeypatch):
-    monkeypatch.setattr(scheduler, "_SOLO_SECONDS", 0)
+def ctrl_c_interrupts():
     before = signal.signal(signal.SIGINT, signal.default_int_handler)
     yield
     signal.signal(signal.SIGINT, before)

@@ -97,10 +97,11 @@ class RayMachines:
             for (_, cores, memory), offered in zip(described, cpus.values(), strict=True)
         ]
 
-    def start(self, number: int, machine: int, context: object) -> None:  # noqa: ARG002
+    def start(self, number: int, machine: int, context: object) -> bool:  # noqa: ARG002
         """See `Machines`."""
         self._machine_of[number] = self._machines[machine]
         self._machines[machine].orders.append((number, self._entry))
+        return False
 
     def send(self, number: int, message: bytes) -> None:
         """See `Machines`."""
