@@ -28,7 +28,7 @@ from dscheck.traces.logs.syntax.fields import FIELDS
 from dscheck.traces.logs.syntax.files.input_files import trace_files
 from dscheck.traces.logs.syntax.files.sources import open_source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
-from dscheck.traces.logs.syntax.service_logs.log_envelopes import date_text
+from dscheck.traces.logs.syntax.times.date_writing import date_text
 from dscheck.traces.logs.syntax.times.timestamps import LOCAL, NO_YEAR, SECOND, UTC, Timestamp
 from dscheck.traces.logs.templates.listing import listing
 from dscheck.traces.logs.templates.needs import INTERNAL_FIELDS

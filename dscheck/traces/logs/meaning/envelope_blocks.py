@@ -9,7 +9,7 @@ from dscheck.traces.logs.go_tests.output import GoOutput
 from dscheck.traces.logs.meaning.detection.log_fields import native_record
 from dscheck.traces.logs.meaning.detection.writers import Writer
 from dscheck.traces.logs.meaning.entry_blocks import EntryBlock
-from dscheck.traces.logs.syntax.service_logs.log_envelopes import COLLECTED, time_of_writing, written_time
+from dscheck.traces.logs.syntax.service_logs.collection_times import COLLECTED, time_of_writing, written_time
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TIME
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 

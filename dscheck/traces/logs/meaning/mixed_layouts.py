@@ -14,8 +14,8 @@ from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.logs.meaning.detection.log_fields import Entry
 from dscheck.traces.logs.meaning.detection.system_logs import LINE
 from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
+from dscheck.traces.logs.syntax.service_logs.collection_times import without_delay, written_time
 from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
-from dscheck.traces.logs.syntax.service_logs.log_envelopes import without_delay, written_time
 from dscheck.traces.logs.syntax.service_logs.log_lines import LEVEL, TIME, leading_time, parse_line, split_prefix
 from dscheck.traces.logs.syntax.times import timestamps
 from dscheck.traces.logs.syntax.times.timestamps import SECOND, TimeDefaults, parse_time

@@ -10,7 +10,7 @@ from dscheck.traces.logs.meaning.envelope_blocks import UNUSUAL, EnvelopeBlock
 from dscheck.traces.logs.readers.exports.collectors import Export
 from dscheck.traces.logs.readers.exports.records import Record, text_of
 from dscheck.traces.logs.syntax.files.sources import LineBlock
-from dscheck.traces.logs.syntax.service_logs.log_envelopes import time_of_writing
+from dscheck.traces.logs.syntax.service_logs.collection_times import time_of_writing
 from dscheck.traces.logs.syntax.service_logs.log_lines import TIME
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 

@@ -16,9 +16,9 @@ from dscheck.traces.logs.readers.spans.record import Span
 from dscheck.traces.logs.syntax.files.sources import MAX_LINE_BYTES, Source
 from dscheck.traces.logs.syntax.origins import AROUND_WRITER, Namesakes, Origin, ScopedName, origin_of
 from dscheck.traces.logs.syntax.read_options import ReadOptions
-from dscheck.traces.logs.syntax.service_logs.log_envelopes import date_text
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TIME, LogRecord, TextRecord
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
+from dscheck.traces.logs.syntax.times.date_writing import date_text
 from dscheck.traces.logs.syntax.times.timestamps import UTC, Timestamp
 from dscheck.traces.logs.syntax.writer_labels import Label, label_of
 

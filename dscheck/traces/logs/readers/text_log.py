@@ -18,6 +18,7 @@ from dscheck.traces.logs.readers.exports.journald import IS_OMITTED, OMITTED
 from dscheck.traces.logs.readers.mapped.reader import MappedReader
 from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.service_logs.collection_times import without_delay
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
     MAPPED_LABELS,
     NO_MESSAGE,
@@ -28,8 +29,6 @@ from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
     contradicted_keys,
     has_own_fields,
     unwrapped_lines,
-    without_delay,
-    without_syslog_headers,
 )
 from dscheck.traces.logs.syntax.service_logs.log_lines import (
     CONTAINER,
@@ -39,6 +38,7 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import (
     leading_time,
     split_prefix,
 )
+from dscheck.traces.logs.syntax.service_logs.syslog_headers import without_syslog_headers
 
 NAME = "text"
 _SEARCH_LENGTH = 2000  # characters; searching with a user's expression can take quadratic time

@@ -21,12 +21,12 @@ from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
     CHANNEL,
     IS_PART,
     LoggedLine,
-    date_of_unix_time,
     message_lines,
     named_node,
 )
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, INVOCATION, PID, TIME
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
+from dscheck.traces.logs.syntax.times.date_writing import date_of_unix_time
 
 NAME = "journald"
 KEYS = re.compile(r"_*[A-Z][A-Z0-9_]*")  # the names of journal fields

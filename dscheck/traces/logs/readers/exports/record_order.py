@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby, pairwise
 
 from dscheck.traces.logs.readers.exports.records import Record
-from dscheck.traces.logs.syntax.service_logs.log_envelopes import written_time
+from dscheck.traces.logs.syntax.service_logs.collection_times import written_time
 from dscheck.traces.logs.syntax.times.timestamps import parse_time
 
 
