@@ -13,7 +13,8 @@ from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
 from dscheck.test_generation.labelled import Label, SpecRuns
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.traces.events.event import Trace
-from dscheck.traces.simulation.random_runs import recorded, with_origin
+from dscheck.traces.simulation.run_events import recorded
+from dscheck.traces.simulation.saved_runs import with_origin
 
 __all__ = ["Behaviour", "behaviours", "schedules", "traces", "vector_clocks"]
 

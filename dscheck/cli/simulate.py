@@ -27,8 +27,9 @@ from dscheck.language.analysis import read_spec
 from dscheck.model.durations import refuse_physical_clocks
 from dscheck.model.run_settings import run_notes, system_of
 from dscheck.results.verdict import EXIT_MET
-from dscheck.traces.simulation.random_runs import as_json_lines, has_timestamps
+from dscheck.traces.simulation.random_runs import has_timestamps
 from dscheck.traces.simulation.random_runs import simulate as walks
+from dscheck.traces.simulation.saved_runs import as_json_lines
 
 _MAX_CHECKED_STEPS = 100_000  # With --judge, all states of a run stay in memory until it ends.
 

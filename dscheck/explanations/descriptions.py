@@ -22,6 +22,7 @@ from dscheck.model.system import Rule, System, Variable
 from dscheck.model.values import as_json, message_fields, show, show_message
 from dscheck.results.counterexample import Change, Counterexample, MessageEvent, Step, heard_text
 from dscheck.semantics.evaluate import Failed
+from dscheck.semantics.fault_targets import chosen_copy, queue_position
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, message_events
 
@@ -317,10 +318,11 @@ class Describer:
 
     def _older_copies(self, state: State, transition: Transition) -> int:
         """Return how many equal messages precede the one that a fault hits. Queues and delays tell them apart."""
+        place = queue_position(transition)
+        if place is None:
+            return chosen_copy(transition)
         bound = {binding.name: binding for binding in transition.bindings}
-        if "place" not in bound:
-            return next((int(binding.value) for name, binding in bound.items() if name.startswith("copy ")), 0)
-        sender, receiver, place = bound["sender"], bound["receiver"], bound["place"].value
+        sender, receiver = bound["sender"], bound["receiver"]
         assert isinstance(sender.domain, domains.Id)
         assert isinstance(receiver.domain, domains.Id)
         name = channel_name(sender.domain.process, receiver.domain.process)

@@ -17,7 +17,8 @@ from dscheck.semantics.replay import Run
 from dscheck.test_generation.covering import Case
 from dscheck.test_generation.labelled import SpecRuns
 from dscheck.test_generation.pytest_text import tests_as_text
-from dscheck.traces.simulation.random_runs import as_json_lines, recorded
+from dscheck.traces.simulation.run_events import recorded
+from dscheck.traces.simulation.saved_runs import as_json_lines
 from dscheck.verdicts.scenarios.replay import violated_at_end
 
 SUFFIXES = (".jsonl", ".py", ".scenario", ".svg")

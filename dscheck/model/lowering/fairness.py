@@ -48,7 +48,7 @@ from dscheck.model.lowering.deliveries import is_kind
 from dscheck.model.lowering.happens_before import FIELD
 from dscheck.model.lowering.timers import with_epochs, with_restarts_postponing, with_stops_discharging
 from dscheck.model.physical_time import TIME, holds_times
-from dscheck.model.system import Obligation, Rule
+from dscheck.model.system import QUEUE_POSITION, Obligation, Rule
 
 ARRIVAL = "arrival "  # Followed by two process sets, this names the obligations of the network between them.
 
@@ -132,7 +132,7 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
                 return (*arrival, *_of_completed_quorum(rule, receiver, message, has_come))
             return (*arrival, *(own for shared in unstamped for own in _of_handler(rule, shared, has_come)))
         case "loss" if fifo:
-            place = bound["place"]
+            place = bound[QUEUE_POSITION]
             head = Apply("==", (place, Literal(0, domains.Int(0, 0))), BOOL)
             return _delivery_obligations(
                 bound["sender"], bound["receiver"], None, fifo=True, condition=head, enables=False

@@ -6,7 +6,6 @@ from functools import cache, partial
 
 from dscheck.base.wording import hint
 from dscheck.model.domains import Optional
-from dscheck.model.system import TALLY
 from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.conformance.constraints import EventConstraint, MessagePattern
 from dscheck.traces.conformance.event_classes import flat_value
@@ -47,7 +46,7 @@ class EventTranslator:
         self._arguments = matcher.arguments
         self._ignore = matcher.ignore
         rules = tuple(enumerate(system.rules))
-        self._unhandled = frozenset(at for at, rule in rules if rule.kind == "discard" or rule.name.startswith(TALLY))
+        self._unhandled = frozenset(at for at, rule in rules if rule.kind == "discard" or rule.bypasses_handlers)
         self._handlers = frozenset(at for at, rule in rules if rule.kind in ("arrival", "quorum")) - self._unhandled
         self._rule_names = {rule.name for rule in system.rules}
         self._rules_named = cache(partial(rules_named, system))

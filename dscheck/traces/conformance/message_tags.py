@@ -33,6 +33,7 @@ from dscheck.model.domains import Value
 from dscheck.model.expressions import Apply, Read
 from dscheck.model.layout import State
 from dscheck.model.system import Rule, System
+from dscheck.semantics.fault_targets import queue_position
 from dscheck.semantics.step import EvaluatedNote, Transition
 from dscheck.traces.conformance.constraints import Ends, Link, SentMessage, Ticket, ends_of
 from dscheck.traces.conformance.steps import Actor, Channel, Process, channels_of, persistent_kinds
@@ -216,7 +217,9 @@ class MessageTags:
         if place.store is _Store.FIFO:
             if note.note.kind in ("received", "discarded"):
                 return [0]
-            return [next(binding.value for binding in step.bindings if binding.name == "place")]  # The fault chose it.
+            chosen = queue_position(step)
+            assert chosen is not None
+            return [chosen]
         positions = [at for at, entry in enumerate(entries) if entry.content == content]
         if place.store is _Store.BAG:
             return positions

@@ -34,7 +34,7 @@ def is_bypassed(steps: Steps, rule: int, note: EvaluatedNote, state: State) -> b
     """Return whether a rule only counts a vote that an ordinary handler accepts, or that cannot arrive."""
     rules = steps.system.rules
     counting = rules[rule]
-    if counting.about not in steps.contested_votes or counting.name.startswith(TALLY):
+    if counting.about not in steps.contested_votes or counting.bypasses_handlers:
         return False
     if counting.kind != "quorum" and not (counting.only_counts and counting.handles_persistent):
         return False

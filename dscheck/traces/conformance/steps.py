@@ -17,7 +17,7 @@ from dscheck.model.expressions import Expression, Literal, tuple_of
 from dscheck.model.known_parameters import with_known
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.starts import noted_start
-from dscheck.model.system import TALLY, Rule, System, Variable
+from dscheck.model.system import Rule, System, Variable
 from dscheck.search.stepper import Edge, Formulas
 from dscheck.semantics.step import Binding, EvaluatedNote, Transition
 from dscheck.traces.conformance.multicast_log import Multicast, with_multicast_log
@@ -210,7 +210,7 @@ class Steps:
     @cached_property
     def contested_votes(self) -> frozenset[str]:
         """The message kinds that quorums count, and that also have an ordinary handler or a link that may fail."""
-        return frozenset(rule.about for rule in self.system.rules if rule.name.startswith(TALLY))
+        return frozenset(rule.about for rule in self.system.rules if rule.bypasses_handlers)
 
     @cached_property
     def actors(self) -> tuple[Actor, ...]:

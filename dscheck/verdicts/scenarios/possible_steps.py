@@ -23,7 +23,7 @@ from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note
 from dscheck.model.expressions import Expression, Literal
 from dscheck.model.layout import State, layout_of
 from dscheck.model.physical_time import TIME
-from dscheck.model.system import Parameter, Rule, System
+from dscheck.model.system import QUEUE_POSITION, Parameter, Rule, System
 from dscheck.model.values import show
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, alternatives, evaluate, scope_of
 from dscheck.semantics.step import Binding, EvaluatedNote, Transition
@@ -73,7 +73,7 @@ def _has_fixed_values(checked: CheckedSpec, matcher: StepMatcher, rule: Rule, na
         action = checked.processes[rule.process or ""].actions[rule.name]
         spans |= {binder.span for binder in action.parameters if binder.name.name == name}
     elif any(one.name == name for one in rule.parameters):
-        return name != "place"  # The other parameters are processes, messages and their fields.
+        return name != QUEUE_POSITION  # The other parameters are processes, messages and their fields.
     declarations = tuple(info.declaration for info in checked.processes.values())
     binders = [node for node in walk(declarations) if isinstance(node, syntax.Binder) and node.span in spans]
     parts = walk(tuple(binder.over for binder in binders))

@@ -15,7 +15,8 @@ from dscheck.traces.conformance.endings import check
 from dscheck.traces.conformance.endings.ending import Ending, final_of
 from dscheck.traces.conformance.endings.local_runs import LocalRuns
 from dscheck.traces.conformance.steps import Steps
-from dscheck.traces.simulation.random_runs import recorded, simulate
+from dscheck.traces.simulation.random_runs import simulate
+from dscheck.traces.simulation.run_events import recorded
 from tests.support.fixtures.conformance_inputs import SPECS, system_of, systems_of
 from tests.support.fixtures.sweeps import one_in, seed_blocks
 from tests.support.generators.course_programs import PROGRAMS

@@ -6,7 +6,8 @@ import dscheck
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.model.run_settings import system_of
-from dscheck.traces.simulation.random_runs import as_json_lines, simulate
+from dscheck.traces.simulation.random_runs import simulate
+from dscheck.traces.simulation.saved_runs import as_json_lines
 from tests.support.fixtures.native import ROOT
 from tests.support.fixtures.tiered_cases import default, tiered
 

@@ -71,7 +71,7 @@ COPIERS = {
     "dscheck/traces/runner/specs.py",
     "dscheck/traces/runner/validation.py",
     "dscheck/traces/logs/go_tests/saved_replays.py",
-    "dscheck/traces/simulation/random_runs.py",
+    "dscheck/traces/simulation/saved_runs.py",
 }
 
 
