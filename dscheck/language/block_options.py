@@ -1,8 +1,10 @@
 """The options of the `network` and `faults` blocks, and the error for any other."""
 
+from collections.abc import Iterable
 from typing import Literal
 
 from dscheck.base.diagnostics import Diagnostic
+from dscheck.base.fault_kinds import FAULTS, NETWORK_FAULTS, PROCESS_FAULTS
 from dscheck.base.record import record
 from dscheck.base.source import Span
 from dscheck.language.findings import did_you_mean, quoted_names
@@ -27,25 +29,33 @@ class OptionSyntax:
     duration: Literal["never", "optional", "always"] = "never"
 
 
+def _options_of(names: Iterable[str]) -> dict[str, OptionSyntax]:
+    """Return the syntax of some kinds of fault, by the words of their options, such as `clock back`."""
+    options = {}
+    for name in names:
+        kind = FAULTS[name]
+        options[name.replace("_", " ")] = OptionSyntax(
+            kind.example,
+            words=kind.policies,
+            amount="optional" if kind.may_be_unlimited else "always",
+            process="optional" if name in PROCESS_FAULTS or kind.may_name_process else "never",
+            duration="optional" if kind.has_duration else "never",
+        )
+    return options
+
+
 NETWORK_OPTIONS = {
     "order": OptionSyntax("order fifo", words=("fifo", "unordered"), amount="never"),
-    "loss": OptionSyntax("loss up to 1"),
-    "duplicate": OptionSyntax("duplicate up to 1", amount="optional"),
-    "cut": OptionSyntax("cut up to 1", words=("drop", "wait"), process="optional"),
-    "heal": OptionSyntax("heal up to 1", amount="optional"),
+    **_options_of(NETWORK_FAULTS),
     "capacity": OptionSyntax("capacity 2 drop", words=("drop", "block")),
     "reset": OptionSyntax("reset", amount="never"),
     "delay": OptionSyntax("delay 0..20", amount="never", duration="always"),
 }
 FAULT_OPTIONS = {
-    "crash": OptionSyntax("crash up to 1 of Node", process="optional"),
-    "recover": OptionSyntax("recover up to 1 of Node", process="optional"),
-    "down": OptionSyntax("down up to 1 of Node", process="optional"),
-    "byzantine": OptionSyntax("byzantine up to 1 of Node", process="optional"),
+    **_options_of(name for name, kind in PROCESS_FAULTS.items() if not kind.is_about_time),
     "total": OptionSyntax("total up to 1", process="optional"),
     "torn": OptionSyntax("torn", amount="never"),
-    "pause": OptionSyntax("pause up to 1 of Node for 0..500", process="optional", duration="optional"),
-    "clock back": OptionSyntax("clock back up to 1 of Node", process="optional"),
+    **_options_of(name for name, kind in PROCESS_FAULTS.items() if kind.is_about_time),
 }
 OPTIONS = {"network": NETWORK_OPTIONS, "faults": FAULT_OPTIONS}
 # The setting for the word that may end an option, as in `capacity 2 drop`.
@@ -53,13 +63,9 @@ POLICY_SETTINGS = {"capacity": "full", "cut": "on_cut"}
 
 # What other tools and bug reports call these options.
 _SYNONYMS = {
-    **dict.fromkeys(("partition", "partitions", "split", "isolate", "disconnect", "on_cut"), "cut"),
-    **dict.fromkeys(("drop", "lose", "lossy"), "loss"),
+    **{synonym: name.replace("_", " ") for name, kind in FAULTS.items() for synonym in kind.synonyms},
     **dict.fromkeys(("latency", "jitter"), "delay"),
     **dict.fromkeys(("reorder", "fifo", "unordered"), "order"),
-    **dict.fromkeys(("freeze", "stall", "suspend", "hang"), "pause"),
-    **dict.fromkeys(("restart", "reboot"), "recover"),
-    **dict.fromkeys(("kill", "fail"), "crash"),
 }
 _FORWARD_JUMPS = frozenset({"clock forward", "clock ahead", "clock jump"})
 

@@ -7,12 +7,13 @@ so a property that holds there has not survived two crashes.
 from collections.abc import Collection, Iterator, Mapping
 from math import comb, inf
 
+from dscheck.base.fault_kinds import NETWORK_FAULTS, PROCESS_FAULTS, FaultKind
 from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.lowering.calls import links
 from dscheck.model.lowering.context import Lowering
-from dscheck.model.settings import FAULT_BUDGETS, Configuration, declared_settings
+from dscheck.model.settings import Configuration, declared_settings
 
 _Limit = tuple[float, str]  # How often a fault can occur at most, and why.
 
@@ -50,25 +51,31 @@ def added_faults(checked: CheckedSpec, configuration: Configuration) -> Iterator
 
 
 def _raised_budgets(checked: CheckedSpec, configuration: Configuration) -> Iterator[AddedFault]:
-    def one_more(key: str, first: str, further: str) -> Iterator[AddedFault]:
-        budget = budget_of(configuration, key)
-        if budget is not None:
-            yield AddedFault(further if budget else first, {key: str(budget + 1)})
-
+    """Yield one more fault of the messages, of each process set, and of the links."""
+    of_links = [name for name, kind in NETWORK_FAULTS.items() if kind.is_about_links]
     if checked.messages:
-        yield from one_more("network.loss", "a lost message", "one more loss")
-        yield from one_more("network.duplicate", "a duplicate", "one more duplicate")
+        for name, kind in NETWORK_FAULTS.items():
+            if name not in of_links:
+                yield from _one_more(configuration, kind, f"network.{name}")
     declared = {key for key, _ in declared_settings(checked)}
-    for name in checked.processes:
-        yield from _crash_and_restart(configuration, name)
-        if name in configuration.down:
-            yield from one_more(f"faults.down.{name}", f"{name} is down", f"one more {name} down")
-        if name in configuration.byzantine or f"faults.byzantine.{name}" in declared:
-            yield from one_more(f"faults.byzantine.{name}", f"{name} is Byzantine", f"one more Byzantine {name}")
-        if name in configuration.pause or f"faults.pause.{name}" in declared:
-            yield from one_more(f"faults.pause.{name}", f"{name} pauses", f"one more {name} pause")
+    for process in checked.processes:
+        yield from _crash_and_restart(configuration, process)
+        for name, kind in PROCESS_FAULTS.items():  # The others are raised only if the spec or the check names them.
+            key = f"faults.{name}.{process}"
+            if process in configuration.process_budgets(name) or key in declared:
+                yield from _one_more(configuration, kind, key, process)
     if checked.linked_sets():
-        yield from one_more("network.cut", "a cut link", "one more cut link")
+        for name in of_links:
+            yield from _one_more(configuration, NETWORK_FAULTS[name], f"network.{name}")
+
+
+def _one_more(configuration: Configuration, kind: FaultKind, key: str, process: str = "") -> Iterator[AddedFault]:
+    """Yield the budget with this full key raised by one, unless it is unlimited or its kind is not swept."""
+    budget = budget_of(configuration, key)
+    if budget is not None and kind.sweep_labels is not None:
+        first, further = kind.sweep_labels
+        label = further if budget else first
+        yield AddedFault(label.format(process=process), {key: str(budget + 1)})
 
 
 def _crash_and_restart(configuration: Configuration, name: str) -> Iterator[AddedFault]:
@@ -119,13 +126,14 @@ def untried_faults(checked: CheckedSpec, configuration: Configuration, tried: Co
 
 def budget_of(configuration: Configuration, key: str) -> int | None:
     """Return the fault budget with this full key: None if it is unlimited, and 0 if the key names no budget."""
-    budget: int | None = 0
     match key.split("."):
-        case ["network", "loss" | "duplicate" | "cut" | "heal" as name] | ["faults", "total" as name]:
-            budget = getattr(configuration, name)
-        case ["faults", name, process] if name in FAULT_BUDGETS:
-            budget = getattr(configuration, name).get(process, 0)
-    return budget
+        case ["faults", "total"]:
+            return configuration.total
+        case ["network", name] if name in NETWORK_FAULTS:
+            return configuration.network_budget(name)
+        case ["faults", name, process] if name in PROCESS_FAULTS:
+            return configuration.process_budgets(name).get(process, 0)
+    return 0
 
 
 def why_without_effect(
@@ -196,9 +204,10 @@ def _process_limits(lowering: Lowering, name: str, process: str) -> Iterator[_Li
 def _all_faults(lowering: Lowering) -> float:
     """Return how many of the faults that `total` limits a run can have at most."""
     configuration = lowering.configuration
-    count: float = configuration.loss + (configuration.duplicate or 0) + configuration.cut
-    for budgets in (configuration.byzantine, configuration.pause, configuration.clock_back):
-        count += sum(budgets.values())
+    count: float = configuration.counted_network_faults()
+    for name, kind in PROCESS_FAULTS.items():
+        if kind.counts_in_total and not kind.is_about_crashes:
+            count += sum(map(_or_infinite, configuration.process_budgets(name).values()))
     for process, crashes in configuration.crash.items():
         count += min(_or_infinite(crashes), *(limit for limit, _ in _process_limits(lowering, "crash", process)))
     return count

@@ -9,6 +9,7 @@ from dataclasses import field, replace
 from typing import Any, Literal, get_args
 
 from dscheck.base.diagnostics import Diagnostic, Label, SpecError
+from dscheck.base.fault_kinds import NETWORK_FAULTS, PROCESS_FAULTS
 from dscheck.base.options import setting_text
 from dscheck.base.record import record
 from dscheck.base.source import Span
@@ -26,9 +27,8 @@ from dscheck.model.constants import Constant, NotConstantError, evaluate_constan
 from dscheck.model.durations import Durations, resolve_durations
 from dscheck.model.overrides import Override, constants_under, override_error
 
-NETWORK_BUDGETS = ("loss", "duplicate", "cut", "heal", "capacity")
-_INDEPENDENT_OF_CRASHES = ("byzantine", "pause", "clock_back")
-FAULT_BUDGETS = ("crash", "recover", "down", *_INDEPENDENT_OF_CRASHES)  # Each applies to one process set.
+NETWORK_BUDGETS = (*NETWORK_FAULTS, "capacity")
+_INDEPENDENT_OF_CRASHES = tuple(name for name, kind in PROCESS_FAULTS.items() if not kind.is_about_crashes)
 Unlimited = None
 _UNLIMITED = syntax.Name("unlimited")
 _Budgets = dict[str, dict[str, int | None]]  # By kind of fault and process set.
@@ -107,6 +107,25 @@ class Configuration:
     on_cut: OnCut = "wait"
     takes_other_answer: bool = field(default=False, repr=False)
 
+    def network_budget(self, fault: str) -> int | None:
+        """Return the budget of one of the `NETWORK_FAULTS`, or None if it is unlimited."""
+        budget: int | None = getattr(self, fault)
+        return budget
+
+    def process_budgets(self, fault: str) -> Mapping[str, int | None]:
+        """Return the budgets of one of the `PROCESS_FAULTS`, by process set."""
+        budgets: Mapping[str, int | None] = getattr(self, fault)
+        return budgets
+
+    def counted_network_faults(self) -> int:
+        """Return the sum of the network's budgets that `total` limits. It does not limit persistent messages."""
+        return sum(self.network_budget(name) or 0 for name, kind in NETWORK_FAULTS.items() if kind.counts_in_total)
+
+    def faulty_sets(self) -> set[str]:
+        """Return the process sets with a budget for a fault that `total` limits."""
+        counted = (name for name, kind in PROCESS_FAULTS.items() if kind.counts_in_total)
+        return {process for name in counted for process, budget in self.process_budgets(name).items() if budget != 0}
+
     def is_persistent(self, message: syntax.Message) -> bool:
         """Return whether messages of this kind can be delivered any number of times."""
         return self.duplicate is None or message.kept
@@ -135,23 +154,22 @@ class Configuration:
         words = {name: setting_text(value) for name, value in self.constants.items()}
         words |= self.durations.constant_texts
         words["network.order"] = self.order
-        for name, text in (
-            ("capacity", "" if self.capacity is None else str(self.capacity)),
-            ("full", "" if self.capacity is None or self.full == "violation" else self.full),
-            ("loss", self.loss),
-            ("duplicate", "unlimited" if self.duplicate is None else self.duplicate),
-            ("cut", self.cut),
-            ("on_cut", "drop" if self.cut and self.on_cut == "drop" else ""),
-        ):
-            if text:
-                words[f"network.{name}"] = str(text)
+        if self.capacity is not None:
+            words["network.capacity"] = str(self.capacity)
+            if self.full != "violation":
+                words["network.full"] = self.full
+        for name, kind in NETWORK_FAULTS.items():
+            if not kind.prerequisite and self.network_budget(name) != 0:
+                words[f"network.{name}"] = _budget(self.network_budget(name))
+        if self.cut and self.on_cut == "drop":
+            words["network.on_cut"] = "drop"
         if self.reset:
             words["network.reset"] = "true"
-        if self.cut and self.heal != 0:
-            words["network.heal"] = _budget(self.heal)
-        faults = (self.crash, self.recover, self.down, self.byzantine, self.pause, self.clock_back)
-        for name, budgets in zip(FAULT_BUDGETS, faults, strict=True):
-            for role, amount in budgets.items():
+        for name, kind in NETWORK_FAULTS.items():
+            if kind.prerequisite and self.network_budget(kind.prerequisite) and self.network_budget(name) != 0:
+                words[f"network.{name}"] = _budget(self.network_budget(name))
+        for name in PROCESS_FAULTS:
+            for role, amount in self.process_budgets(name).items():
                 if amount != 0 or (name == "down" and self.crash.get(role, 0) != 0):
                     words[f"faults.{name}.{role}"] = _budget(amount)
         if self.total is not None:
@@ -177,7 +195,7 @@ def _budget(amount: int | None) -> str:
 
 def _effective_budgets(declared: _Budgets, overridden: _Budgets, *, keeps_zeros: bool) -> _Budgets:
     """Apply the overrides to the declared budgets, and add the crashes and recoveries that `down` implies."""
-    budgets = {name: declared[name] | overridden[name] for name in FAULT_BUDGETS}
+    budgets = {name: declared[name] | overridden[name] for name in PROCESS_FAULTS}
     for name in _INDEPENDENT_OF_CRASHES:
         budgets[name] = {role: maximum for role, maximum in budgets[name].items() if maximum}
     for role in budgets["down"]:
@@ -249,14 +267,14 @@ def referenced_configuration(
 def full_key(checked: CheckedSpec, key: str) -> str:
     """Return the key of a setting with the process set that it implies: `faults.crash.Node` for `faults.crash`."""
     group, _, budget = key.partition(".")
-    roles = _candidate_roles(checked, budget) if group == "faults" and budget in FAULT_BUDGETS else []
+    roles = _candidate_roles(checked, budget) if group == "faults" and budget in PROCESS_FAULTS else []
     return f"{key}.{roles[0]}" if len(roles) == 1 else key
 
 
 def declared_key(checked: CheckedSpec, option: syntax.Option) -> str:
     """Return the full key of the setting that a line of the `faults` block declares."""
     key = f"faults.{option.key}"
-    if option.process and option.key in FAULT_BUDGETS:
+    if option.process and option.key in PROCESS_FAULTS:
         return f"{key}.{option.process.name}"
     return full_key(checked, key)
 
@@ -414,7 +432,7 @@ class _ConfigurationBuilder:
             self.errors.append(Diagnostic("DS0502", "the network order must be `fifo` or `unordered`", span))
 
     def _faults(self, network: Mapping[str, Any]) -> dict[str, Any]:
-        budgets: _Budgets = {name: {} for name in FAULT_BUDGETS}
+        budgets: _Budgets = {name: {} for name in PROCESS_FAULTS}
         settings: dict[str, Any] = {}
         for option in self.checked.faults.options if self.checked.faults else ():
             name = option.key
@@ -422,24 +440,24 @@ class _ConfigurationBuilder:
                 settings["torn"] = option.word is None or option.word.name == "true"
             elif name == "total":
                 settings["total"] = self._amount(option.amount, option.span)
-            elif name in FAULT_BUDGETS and option.word is None:
+            elif name in PROCESS_FAULTS and option.word is None:
                 role = option.process.name if option.process else self._only_role(name, option.span)
                 if role is not None and self._can_suffer(role, name, option.span):
                     budgets[name][role] = self._amount(option.amount, option.span, bare=Unlimited)
             else:
-                self._unknown_option(option, (*FAULT_BUDGETS, "total", "torn"))
-        declared, budgets = budgets, {name: {} for name in FAULT_BUDGETS}
+                self._unknown_option(option, (*PROCESS_FAULTS, "total", "torn"))
+        declared, budgets = budgets, {name: {} for name in PROCESS_FAULTS}
         for override in self.overrides:
             match override.key:
                 case ("faults", "torn"):
                     settings["torn"] = self._flag(override)
                 case ("faults", "total"):
                     settings["total"] = self._amount(override.value, override.span)
-                case ("faults", name) if name in FAULT_BUDGETS:
+                case ("faults", name) if name in PROCESS_FAULTS:
                     role = self._only_role(name, override.span)
                     if role is not None and self._can_suffer(role, name, override.span):
                         budgets[name][role] = self._amount(override.value, override.span)
-                case ("faults", name, role) if name in FAULT_BUDGETS:
+                case ("faults", name, role) if name in PROCESS_FAULTS:
                     if self._can_suffer(role, name, override.span):
                         budgets[name][role] = self._amount(override.value, override.span)
                 case ("faults", *_):
@@ -566,7 +584,7 @@ class _ConfigurationBuilder:
             "deadlock",
             "assumptions",
             *(f"network.{name}" for name in NETWORK_BUDGETS),
-            *(f"faults.{name}" for name in FAULT_BUDGETS),
+            *(f"faults.{name}" for name in PROCESS_FAULTS),
         ]
         help_text = self._available_settings(parameters)
         if meant := nearest(override.name, known):

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
+from dscheck.base.fault_kinds import NETWORK_FAULTS
 from dscheck.base.wording import listed
 from dscheck.report.sweeps.grids import (
     CRASHED_MARK,
@@ -20,7 +21,7 @@ from dscheck.results.verdict import Outcome
 _MAX_ROWS = 3  # That a remark names.
 _MAX_VARIABLES = 8
 _MAX_EQUAL_KEYS = 8  # Remarks with one key. The JSON report has all.
-_STOPPING_FAULTS = ("faults.", "network.loss", "network.cut")
+_STOPPING_FAULTS = ("faults.", *(f"network.{name}" for name, kind in NETWORK_FAULTS.items() if kind.withholds_messages))
 
 
 def remarks_of(table: SweepTable, columns: Sequence[Column]) -> Iterator[Qualifier]:

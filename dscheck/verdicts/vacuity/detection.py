@@ -303,6 +303,4 @@ def _replaced(checked: CheckedSpec, entries: Iterable[tuple[str, syntax.Node]]) 
 
 def _has_faults_outside(plan: Plan, process: str) -> bool:
     settings = plan.configuration
-    faulty = {*settings.byzantine, *settings.pause, *(name for name, budget in settings.crash.items() if budget != 0)}
-    faulty.update(settings.clock_back)
-    return bool(settings.loss or settings.duplicate or settings.cut or faulty - {process})
+    return bool(settings.counted_network_faults() or settings.faulty_sets() - {process})

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
+from dscheck.base.fault_kinds import FAULTS
 from dscheck.base.limits import SearchEnd
 from dscheck.base.record import record
 from dscheck.language import syntax
@@ -27,7 +28,7 @@ from dscheck.search.exploration import Exploration
 from dscheck.verdicts.running_check import RunningCheck
 
 _NOT_FAULTS = frozenset({"network.order", "network.capacity", "network.full", "network.on_cut", "network.delay"})
-_IN_TOTAL = frozenset({"byzantine", "crash", "down", "cut", "loss", "duplicate", "pause", "clock_back"})
+_IN_TOTAL = frozenset({"down", *(name for name, kind in FAULTS.items() if kind.counts_in_total)})
 _OCCURRED = Read("the fault has occurred", (), BOOL)
 _MARK = Write(_OCCURRED.variable, (), TRUE)
 _BUDGETS = {"loss": "losses left", "duplicate": "duplicates left"}
@@ -49,21 +50,16 @@ class _Fault(NamedTuple):
     reason: str
 
 
-_FAULTS = {
-    "loss": _Fault(None, "", "no message is ever in flight{in_time}"),
-    "duplicate": _Fault(None, "", "no message is ever in a channel{in_time}"),
-    "cut": _Fault("cut", "", "no two processes{among} exchange messages, so there is no link to cut"),
-    "heal": _Fault("heal", "cut", "no link can be cut"),
-    "crash": _Fault("crash", "down", "no {process} can ever crash"),
-    "down": _Fault("crash", "crash", "no {process} can ever crash"),
-    "recover": _Fault("recover", "crash", "{process} has no crash budget"),
-    "pause": _Fault("pause", "", "no {process} can ever be paused"),
-    "pause_for": _Fault("pause", "", "no {process} can ever be paused"),
-    "clock_back": _Fault("clock_back", "", "it has no effect on a clock with offset 0; give {process} an `offset`"),
+_SETTINGS = {
+    **{
+        name: _Fault(None if name in _BUDGETS else kind.rule_kind, kind.prerequisite, kind.why_unused)
+        for name, kind in FAULTS.items()
+    },
+    # These settings only modify other faults.
+    "pause_for": _Fault("pause", "", FAULTS["pause"].why_unused),
     "torn": _Fault(None, "crash", "no process takes a step while it can crash"),
     "reset": _Fault(None, "crash", "no crash ever discards a message"),
     "total": _Fault("", "", "it only limits other faults, and none has a budget"),
-    "byzantine": _Fault("", "", "there is no {process}"),
 }
 _ANY_OTHER = _Fault("", "", "it occurs in no run")
 
@@ -137,7 +133,7 @@ class _Setting:
 
     @property
     def fault(self) -> _Fault:
-        return _FAULTS.get(self.name, _ANY_OTHER)
+        return _SETTINGS.get(self.name, _ANY_OTHER)
 
     def occurs(self) -> bool:
         settings = self.plan.configuration
@@ -147,8 +143,7 @@ class _Setting:
             case "torn" | "reset" if not self._has_fired("crash"):
                 return False
             case "total":  # It only limits other budgets, and each of those has its own warning.
-                limited = (settings.loss, settings.duplicate, settings.cut, settings.byzantine, settings.pause)
-                is_used = any((*limited, settings.clock_back)) or any(budget != 0 for budget in settings.crash.values())
+                is_used = bool(settings.counted_network_faults() or settings.faulty_sets())
                 return is_used or not _IN_TOTAL.isdisjoint(self._overridden())
             case "byzantine":  # Staying silent is a fault too, so choosing the process is enough.
                 return self.system.processes[self.process] > 0
