@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from unittest.mock import patch
 
-from peer_models import SPECS
+from workloads import PEER_SPECS
 
 import dscheck
 from dscheck.engines.native.partitioned import search as partitioned_search
@@ -54,7 +54,7 @@ def sampled(partitions: int) -> Sample:
             return result
 
     with patch.object(partitioned_search, "LocalPool", lambda *given: Counting(*given, partitions)):
-        dscheck.check(SPECS / "ra.dsc", constants={"N": 4}, store="compact", workers=1, reduce="none")
+        dscheck.check(PEER_SPECS / "ra.dsc", constants={"N": 4}, store="compact", workers=1, reduce="none")
     return sample
 
 

@@ -3,9 +3,7 @@
 from dataclasses import dataclass
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[1]
-SPECS = ROOT / "tests" / "peer_semantics"
-MODELS = ROOT / "bench" / "models"
+from workloads import MODELS, PEER_SPECS
 
 
 @dataclass(frozen=True)
@@ -34,7 +32,7 @@ class Row:
     transitions: int
     depth: int = 10_000
     seeds: dict[str, tuple[str, str]] | None = None
-    folder: Path = SPECS
+    folder: Path = PEER_SPECS
     is_liveness: bool = False
 
 
@@ -97,7 +95,6 @@ ROWS = (
         seeds={
             "dscheck": ("(mine, self) < (at, q)", "mine < at"),
             "SPIN": ("mine == stamp && _pid < sender", "0"),
-            "Rumur": ("(ts[i] = t & i < k)", "false"),
         },
     ),
 )

@@ -1,4 +1,4 @@
-"""Running one protocol in dscheck, SPIN, TLC or Rumur, and reading the result."""
+"""Running one protocol in dscheck, SPIN or TLC, and reading the result."""
 
 import importlib.util
 import json
@@ -9,10 +9,10 @@ import sys
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
 
-from peer_models import ROOT, Row
+from peer_models import Row
 from processes import Cost, ProgramFailed, completed
+from workloads import ROOT
 
 PROMELA = ROOT / "bench" / "promela"
 
@@ -81,57 +81,29 @@ def _number(pattern: str, cost: Cost) -> int:
 # --- dscheck -------------------------------------------------------------------------------------
 
 
-def dscheck_command(spec: Path, settings: dict[str, int], engine: str, workers: int) -> list[str | Path]:
-    """Return the command for an unreduced check with this Python. The reference engine always uses one worker."""
-    command: list[str | Path] = [sys.executable, "-m", "dscheck", "check", spec, "--format", "json", "--engine", engine]
-    command += ["--reduce", "none"]
-    if engine != "reference":
-        command += ["--workers", str(workers)]
-    for name, value in settings.items():
-        command += ["--set", f"{name}={value}"]
-    return command
-
-
 def _selection(row: Row) -> list[str]:
-    return ["--check", "liveness"] if row.is_liveness else []
+    """Return the options of dscheck that select the check of a row."""
+    settings = [f"--set={name}={value}" for name, value in row.settings.items()]
+    return ["--check", "liveness", *settings] if row.is_liveness else settings
 
 
-def dscheck_environment(cache: Path) -> dict[str, str]:
-    """Return the environment for running the installed dscheck with its own cache."""
-    return {"XDG_CACHE_HOME": str(cache), "DSCHECK_CACHE": str(cache / "dscheck")}
-
-
-def dscheck_report(cost: Cost, engine: str) -> dict[str, Any]:
-    """Return the JSON report of the only check in a file.
-
-    Raises:
-        ProgramFailed: the check did not run, or another engine ran it.
-    """
-    try:
-        (check,) = json.loads(cost.output)["files"][0]["checks"]
-    except (ValueError, LookupError) as wrong:
-        raise ProgramFailed(cost.end()) from wrong
-    if engine not in {"auto", check["engine"]}:
-        raise ProgramFailed(f"the engine was {check['engine']}")
-    return dict(check)
-
-
-def dscheck(baseline: str | None = None) -> Tool:
-    """dscheck with one thread and an empty cache. `baseline` is the Python of another installation to run instead."""
+def dscheck() -> Tool:
+    """dscheck with one thread, no reductions and an empty cache."""
 
     def prepare(row: Row, folder: Path) -> Ready:
-        spec = folder / f"{row.model}.dsc"
-        _copied(row.folder / f"{row.model}.dsc", row, "dscheck", spec)
-        command = [*dscheck_command(spec, row.settings, "native", 1), *_selection(row)]
-        command[0] = baseline or command[0]
-        environment = dscheck_environment(folder / "cache")
-        return Ready(command, environment=environment)
+        _copied(row.folder / f"{row.model}.dsc", row, "dscheck", folder / "model.dsc")
+        options = ["--format", "json", "--engine", "native", "--reduce", "none", "--workers", "1", *_selection(row)]
+        environment = {"XDG_CACHE_HOME": str(folder / "cache"), "DSCHECK_CACHE": str(folder / "cache" / "dscheck")}
+        return Ready([sys.executable, "-m", "dscheck", "check", "model.dsc", *options], environment=environment)
 
     def answer(cost: Cost) -> Answer:
-        check = dscheck_report(cost, "native")
+        try:
+            (check,) = json.loads(cost.output)["files"][0]["checks"]
+        except (ValueError, LookupError) as wrong:
+            raise ProgramFailed(cost.end()) from wrong
         return Answer(check["states"], check["transitions"], check["outcome"] == "violated")
 
-    return Tool("baseline" if baseline else "dscheck", None, prepare, answer)
+    return Tool("dscheck", None, prepare, answer)
 
 
 # --- SPIN ----------------------------------------------------------------------------------------
@@ -172,31 +144,6 @@ def spin(level: str) -> Tool:
     return Tool(f"SPIN {level}", _absent("spin", "gcc"), prepare, answer)
 
 
-# --- Rumur ---------------------------------------------------------------------------------------
-
-
-def rumur() -> Tool:
-    """Rumur without symmetry reduction, on one thread, compiled at -O3."""
-    peers = os.environ.get("DSCHECK_PEERS", "")
-
-    def prepare(row: Row, folder: Path) -> Ready:
-        text = _copied(Path(peers) / "murphi" / f"{row.model}.m", row, "Rumur", folder / "model.m")
-        for name, value in row.settings.items():
-            text = re.sub(rf"(?m)^(\s*(?:const\s+)?{name}) : [^;]*;", rf"\g<1> : {value};", text)
-        (folder / "model.m").write_text(text)
-        options = ["--threads", "1", "--deadlock-detection", "off", "--symmetry-reduction", "off"]
-        generated = completed(["rumur", "--quiet", *options, "--output", "model.c", "model.m"], folder)
-        flags = ["-std=c11", "-O3", "-march=native", "-mcx16", "-w"]
-        compiled = completed(["gcc", *flags, "-o", "checker", "model.c", "-lpthread"], folder)
-        return Ready([folder / "checker"], (generated, compiled))
-
-    def answer(cost: Cost) -> Answer:
-        states = _number(r"(\d+) states, \d+ rules fired in", cost)
-        return Answer(states, _number(r"states, (\d+) rules fired in", cost), "No error found" not in cost.output)
-
-    return Tool("Rumur", _absent("rumur", "gcc") if peers else "DSCHECK_PEERS is not set", prepare, answer)
-
-
 # --- TLC -----------------------------------------------------------------------------------------
 
 
@@ -208,7 +155,7 @@ def tlc(jar: Path | None, timeout: int) -> Tool:
 
     def prepare(row: Row, folder: Path) -> Ready:
         _copied(row.folder / f"{row.model}.dsc", row, "dscheck", folder / "model.dsc")
-        settings = [*_selection(row), *(f"--set={name}={value}" for name, value in row.settings.items())]
+        settings = _selection(row)
         completed([sys.executable, "-m", "dscheck", "export", "model.dsc", "--to", "tla", "-o", ".", *settings], folder)
         (configuration,) = folder.glob("*.cfg")
         configuration.write_text(re.sub(r" +(TypeOK|NoDeadlock)\n", "", configuration.read_text()))

@@ -1,0 +1,292 @@
+"""Measures whole dscheck commands, and prints a Markdown table row by row.
+
+    python bench/run.py --list
+    python bench/run.py cores --rows 'eight-*' paxos-7 --baseline /path/to/other/bin/dscheck
+    python bench/run.py holding --variants one-worker --together same-core --baseline /path/to/other/bin/dscheck
+
+The load of a machine drifts, so the commands of one row take turns, and only figures of one row are compared.
+Nothing is subtracted from a figure. A first small check, which is not measured, fills the cache of each installation.
+The exit status is 1 if a command gave no report, or if the installations gave different results.
+"""
+
+import argparse
+import json
+import os
+import shlex
+import shutil
+import sys
+import tempfile
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from fnmatch import fnmatchcase
+from pathlib import Path
+from statistics import median
+
+from processes import Cost, Program, ProgramFailed, completed, machine, measured, measured_together
+from tables import TABLES
+from workloads import ONE_WORKER, SHIPPED, Table, Workload
+
+STOPPED = "stopped"
+FAILED = "failed"
+FIGURES = ("result", "counts", "wall s", "CPU s", "MB")
+
+Installation = Sequence[str]  # the command that starts it
+
+
+@dataclass(frozen=True)
+class Measurement:
+    """The median figures of the runs of one command, and the result of the first."""
+
+    result: str
+    counts: str
+    wall: float
+    cpu: float
+    peak: float
+
+    @property
+    def is_finished(self) -> bool:
+        """Whether its time is the time to a verdict."""
+        return self.result not in {STOPPED, FAILED} and "unknown" not in self.result
+
+    def cells(self) -> list[str]:
+        """Return the cells under `FIGURES`."""
+        return [self.result, self.counts, f"{self.wall:.2f}", f"{self.cpu:.2f}", f"{self.peak / 1e6:,.0f}"]
+
+
+def result_of(cost: Cost) -> tuple[str, str]:
+    """Return the verdicts and the counts in the JSON report of `check`, `sweep` or `verify`."""
+    if cost.is_stopped:
+        return STOPPED, ""
+    try:
+        report = json.loads(cost.output)
+        if "verdict" in report:
+            return report["verdict"], f"{report['counts']['events']:,} events"
+        if "tables" in report:
+            rows = report["tables"][0]["rows"]
+            return tally([cell["outcome"] for row in rows for cell in row["properties"]]), f"{len(rows):,} rows"
+        checks = [check for file in report["files"] for check in file["checks"]]
+        states = sum(check["states"] for check in checks)
+        return tally([check["outcome"] for check in checks]), f"{states:,} states"
+    except (ValueError, LookupError):
+        print(cost.end(), file=sys.stderr)
+        return FAILED, ""
+
+
+def tally(outcomes: list[str]) -> str:
+    """Return `holds` for one outcome, or `7 holds, 1 violated` for several.
+
+    Raises:
+        ValueError: there is none, as for a spec with an error.
+    """
+    first, *others = outcomes
+    if not others:
+        return first
+    return ", ".join(f"{count} {outcome}" for outcome, count in sorted(Counter(outcomes).items()))
+
+
+def summarised(runs: Sequence[Cost]) -> Measurement:
+    """Combine the runs of one command. One that did not finish stands for all, so that no median hides it."""
+    results = [result_of(run) for run in runs]
+    result, counts = next((one for one in results if one[0] in {STOPPED, FAILED}), results[0])
+    wall = median(run.wall for run in runs)
+    cpu = median(run.cpu for run in runs)
+    return Measurement(result, counts, wall, cpu, median(run.peak for run in runs))
+
+
+def ratios(numerator: Measurement, denominator: Measurement) -> str:
+    """Return the ratios of the wall-clock times and of the CPU times, if both commands reached a verdict."""
+    if not (numerator.is_finished and denominator.is_finished):
+        return "–"
+    return f"{numerator.wall / denominator.wall:.2f}, {numerator.cpu / denominator.cpu:.2f}"
+
+
+@dataclass(frozen=True)
+class Method:
+    """How each command is run, as the options say. This checkout is the first installation."""
+
+    installations: list[Installation]
+    runs: int
+    cap: float | None
+    together: str | None
+    options: str
+
+    def run_once(self, workload: Workload, variant: str, cap: float) -> list[Cost]:
+        """Run a command once with each installation."""
+        arguments = shlex.split(f"{workload.arguments} {variant} {self.options} --format json")
+        is_together = self.together is not None and ONE_WORKER in variant
+        available = sorted(os.sched_getaffinity(0))
+        with tempfile.TemporaryDirectory() as parent:
+            programs = []
+            for number, installation in enumerate(self.installations):
+                folder = Path(parent, str(number))
+                write_files(workload, folder)
+                core = available[number if self.together == "own-cores" else 0] if is_together else None
+                programs.append(Program([*installation, *arguments], folder, core=core))
+            if is_together:
+                return measured_together(programs, cap)
+            return [measured(program, cap) for program in programs]
+
+    def measure_row(self, workload: Workload, variants: list[str], cap: float) -> Iterator[list[Measurement]]:
+        """For each variant, yield a measurement of each installation as soon as its last run has ended."""
+        turns: list[list[list[Cost]]] = [[] for _ in variants]
+        for _ in range(self.runs):
+            for variant, own_turns in zip(variants, turns, strict=True):
+                own_turns.append(self.run_once(workload, variant, self.cap or cap))
+                if len(own_turns) == self.runs:
+                    yield [summarised(runs) for runs in zip(*own_turns, strict=True)]
+
+
+def write_files(workload: Workload, folder: Path) -> None:
+    folder.mkdir()
+    for name, pieces in workload.files.items():
+        with (folder / name).open("w", encoding="utf-8") as file:
+            file.writelines(pieces())
+
+
+def print_line(cells: Sequence[str]) -> None:
+    print(f"| {' | '.join(cells)} |", flush=True)
+
+
+def print_table(table: Table, method: Method) -> bool:
+    """Measure and print a table. Return whether every command gave a report, and the installations agree."""
+    has_variants = len(table.variants) > 1
+    headings = ["row", "variant", *FIGURES]
+    if has_variants:
+        headings.append("first variant / this: wall, CPU")
+    if len(method.installations) > 1:
+        headings += [*(f"baseline: {figure}" for figure in FIGURES), "this / baseline: wall, CPU"]
+    print_line(headings)
+    print_line(["---"] * len(headings))
+    is_sound = True
+    for name, workload in table.rows.items():
+        first = None
+        measurements = method.measure_row(workload, list(table.variants.values()), table.cap)
+        for variant, (own, *baselines) in zip(table.variants, measurements, strict=True):
+            first = first or own
+            cells = [f"`{name}`", variant, *own.cells()]
+            if has_variants:
+                cells.append("" if own is first else ratios(first, own))
+            is_sound &= own.result != FAILED
+            for baseline in baselines:
+                cells += [*baseline.cells(), ratios(own, baseline)]
+                differs = own.is_finished and baseline.is_finished and own.result != baseline.result
+                is_sound &= baseline.result != FAILED and not differs
+            print_line(cells)
+    return is_sound
+
+
+def selection(names: Sequence[str], rows: Sequence[str], variants: Sequence[str]) -> dict[str, Table]:
+    """Return the named tables, with only the rows and variants that match a pattern.
+
+    Raises:
+        ValueError: a name or a pattern matches nothing.
+    """
+    require_matches("table", names, list(TABLES))
+    tables = {name: TABLES[name] for name in matching(list(TABLES), names)}
+    require_matches("row", rows, [row for table in tables.values() for row in table.rows])
+    require_matches("variant", variants, [variant for table in tables.values() for variant in table.variants])
+    selected = {}
+    for name, table in tables.items():
+        own_rows = {row: table.rows[row] for row in matching(list(table.rows), rows)}
+        own_variants = {variant: table.variants[variant] for variant in matching(list(table.variants), variants)}
+        if own_rows and own_variants:
+            selected[name] = Table(table.summary, own_rows, own_variants, table.cap)
+    return selected
+
+
+def matching(names: Sequence[str], patterns: Sequence[str]) -> list[str]:
+    return [name for name in names if any(fnmatchcase(name, pattern) for pattern in patterns)]
+
+
+def require_matches(kind: str, patterns: Sequence[str], names: Sequence[str]) -> None:
+    for pattern in patterns:
+        if not matching(names, [pattern]):
+            raise ValueError(f"no {kind} matches `{pattern}`; choose from {', '.join(dict.fromkeys(names))}")
+
+
+def argument_parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("tables", nargs="*", metavar="TABLE", help=", ".join(TABLES))
+    parser.add_argument("--list", action="store_true", help="print the commands instead of running them")
+    parser.add_argument("--rows", nargs="+", default=["*"], metavar="PATTERN")
+    parser.add_argument("--variants", nargs="+", default=["*"], metavar="PATTERN")
+    parser.add_argument("--baseline", metavar="DSCHECK", help="the `dscheck` command of a second installation")
+    parser.add_argument(
+        "--together",
+        choices=["own-cores", "same-core"],
+        help="run both installations at once where a variant has one worker. On their own cores this halves the wait. "
+        "On the same core both meet the same noise, and only CPU times mean anything",
+    )
+    parser.add_argument("--runs", type=int, default=1, help="how often each command runs; figures are medians")
+    parser.add_argument("--cap", type=float, metavar="SECONDS", help="kill a command after this wall-clock time")
+    parser.add_argument("--options", default="", help="added to every command, as in --options='--reduce none'")
+    return parser
+
+
+def method_of(arguments: argparse.Namespace) -> Method:
+    """Return the method that the options describe.
+
+    Raises:
+        ValueError: they cannot be carried out.
+    """
+    installations: list[Installation] = [[sys.executable, "-m", "dscheck"]]
+    if arguments.baseline:
+        baseline = shutil.which(arguments.baseline)
+        if baseline is None:
+            raise ValueError(f"--baseline must be a command such as /path/to/bin/dscheck, not {arguments.baseline}")
+        installations.append([str(Path(baseline).absolute())])
+    elif arguments.together:
+        raise ValueError("--together needs --baseline")
+    if arguments.together == "own-cores" and len(os.sched_getaffinity(0)) < len(installations):
+        raise ValueError("--together own-cores needs two cores; use same-core")
+    if arguments.runs < 1:
+        raise ValueError("--runs must be at least 1")
+    return Method(installations, arguments.runs, arguments.cap, arguments.together, arguments.options)
+
+
+def print_commands(tables: dict[str, Table]) -> None:
+    for name, table in tables.items():
+        print(f"{name}: {table.summary}")
+        for variant, options in table.variants.items():
+            print(f"  variant {variant}: {options or 'no further options'}")
+        for row, workload in table.rows.items():
+            print(f"  {row}: dscheck {' '.join(workload.arguments.split())}")
+
+
+def warm_up(installation: Installation) -> str:
+    """Fill the cache of an installation, and return its version."""
+    completed([*installation, "check", SHIPPED / "two_phase_commit.dsc", "--check", "two", "--engine", "native"])
+    return completed([*installation, "--version"]).output.strip()
+
+
+def main(command_line: Sequence[str]) -> int:
+    """Measure what the command line selects, and return the exit status."""
+    parser = argument_parser()
+    arguments = parser.parse_args(command_line)
+    if not arguments.tables and not arguments.list:
+        parser.error("name a table, or see --list")
+    try:
+        tables = selection(arguments.tables or ["*"], arguments.rows, arguments.variants)
+        method = method_of(arguments)
+    except ValueError as error:
+        parser.error(str(error))
+    if arguments.list:
+        print_commands(tables)
+        return 0
+    versions = " beside ".join(map(warm_up, method.installations))
+    print(f"`python bench/run.py {shlex.join(command_line)}`: {versions}; {machine()}; load {os.getloadavg()[0]:.1f}")
+    is_sound = True
+    for name, table in tables.items():
+        print(f"\n`{name}`: {table.summary}\n")
+        is_sound &= print_table(table, method)
+    return 0 if is_sound else 1
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main(sys.argv[1:]))
+    except ProgramFailed as failure:
+        sys.exit(str(failure))
+    except KeyboardInterrupt:
+        sys.exit(130)

@@ -1,0 +1,258 @@
+"""The tables that `run.py` measures. To measure something new, add a row or a table here."""
+
+import re
+from functools import partial
+from pathlib import Path
+
+from service_logs import SERVICES, log_lines
+from workloads import (
+    MODELS,
+    ONE_WORKER,
+    PEER_SPECS,
+    ROOT,
+    SHIPPED,
+    Table,
+    Workload,
+    copy_of,
+    new_check,
+    on_spec,
+    own_check,
+)
+
+WORKERS = {"one-worker": ONE_WORKER, "two-workers": "--workers 2"}
+LARGE = "--max-states 100000000 --max-memory 4G"
+UNREDUCED = "--engine native --reduce none"
+
+LOCK_SAFETY = "only = {mutex, contention, cost}"
+RAFT_SAFETY = "only = {one_leader, log_matching, leader_completeness, state_machine_safety}"
+
+
+def shipped(name: str) -> Path:
+    return SHIPPED / f"{name}.dsc"
+
+
+def model(name: str) -> Path:
+    """A model is more detailed than the shipped spec of the same name."""
+    return MODELS / f"{name}.dsc"
+
+
+def peer(name: str) -> Path:
+    return PEER_SPECS / f"{name}.dsc"
+
+
+# --- Sizes ---
+
+LARGEST_SETTINGS = {  # The constraints say that F nodes are Byzantine.
+    "centralized_lock": f"N = 13, {LOCK_SAFETY}",
+    "lamport_mutex": "N = 5",
+    "ricart_agrawala": "N = 6",
+    "quorum_lock": "N = 16",
+    "bully": "N = 5, only = {one_leader, agreed, best, worst}",
+    "chang_roberts": "N = 14",
+    "ring_election": "N = 7",
+    "primary_backup": "N = 8",
+    "smr_flip_flop": "N = 16",
+    "raft": f"N = 5, TERMS = 1, {RAFT_SAFETY}",
+    "paxos": "F = 4, PROPOSERS = 3",
+    "pbft": "N = 10, F = 3, only = agreement, constraint len(honest(Replica)) <= N - F",
+    "tendermint": "N = 7, F = 2, only = agreement, constraint len(honest(Validator)) <= N - F",
+    "dbft": "N = 7, F = 2, COMMIT = true, LIARS = F, only = no_fork, constraint len(honest(Node)) <= N - F",
+}
+LARGEST = Table(
+    "well-known specs at the largest sizes that are known to finish",
+    {name: new_check(shipped(name), settings, LARGE) for name, settings in LARGEST_SETTINGS.items()},
+)
+
+HISTORIES = Table(
+    "agreement of Byzantine protocols with N = 3F + 1 and no constraint, with default options and by the proof alone",
+    {
+        f"{name}-{nodes}": new_check(shipped(name), f"N = {nodes}, F = {nodes // 3}, only = agreement")
+        for name, sizes in (("pbft", (7, 10)), ("tendermint", (7, 10, 13, 16)))
+        for nodes in sizes
+    },
+    {"default": "", "proof-alone": "--reduce histories"},
+    cap=60,
+)
+
+# --- Cores ---
+
+COPIES = range(1, 9)  # One check, eight times. No rule reads the constant COPY.
+SMALL_CHECKS = [
+    name
+    for name in re.findall(r"(?m)^check (\w+)", shipped("centralized_lock").read_text("utf-8"))
+    if name != "all"  # a parameterized proof
+]
+CORES = Table(
+    "what a second worker gains",
+    {
+        "eight-checks": on_spec(
+            "check " + " ".join(f"--check copy_{copy}" for copy in COPIES),
+            shipped("lamport_mutex"),
+            "const COPY = 1",
+            *(f"check copy_{copy}: N = 5, COPY = {copy} expect holds" for copy in COPIES),
+        ),
+        "eight-rows": on_spec(
+            "sweep --set N=5 --vary COPY=1..8 --timeout 100", shipped("lamport_mutex"), "const COPY = 1"
+        ),
+        "pbft-10": LARGEST.rows["pbft"],
+        "paxos-7": new_check(shipped("paxos"), "F = 3, PROPOSERS = 3", LARGE),
+        "raft-5": LARGEST.rows["raft"],
+        "small-checks": on_spec(
+            "check " + " ".join(f"--check {name}" for name in SMALL_CHECKS), shipped("centralized_lock")
+        ),
+    },
+    WORKERS,
+)
+
+HOLDING = Table(
+    "checks of a few seconds that hold, to notice a slowdown beside --baseline",
+    {
+        # Without reductions
+        "ra-unreduced": new_check(peer("ra"), "N = 3, R = 5", UNREDUCED),
+        "window-unreduced": new_check(model("sliding_window"), "W = 4, ROOM = 6", UNREDUCED),
+        "ring-unreduced": own_check(model("quiet_ring"), "liveness", f"--set N=8 --set LAPS=2 {UNREDUCED}"),
+        # The models of peers.py
+        "ra-4": new_check(peer("ra"), "N = 4"),
+        "cr-10": new_check(peer("cr"), "N = 10"),
+        "central-8": new_check(peer("central"), "N = 8"),
+        "bully-4": new_check(peer("bully"), "N = 4, F = 3"),
+        "peterson-6": new_check(peer("peterson"), "N = 6"),
+        # Dead messages and partial order
+        "raft-3": new_check(shipped("raft_messages"), "TERMS = 3, LOG = 2"),
+        "lock-6": new_check(shipped("centralized_lock"), f"N = 6, {LOCK_SAFETY}"),
+        "epochs-3": new_check(shipped("kafka_epochs"), "N = 3, EPOCHS = 4"),
+        "read-index-4": new_check(shipped("read_index"), "N = 4"),
+        "ring-9": new_check(shipped("chang_roberts"), "N = 9"),
+        # Quorums and symmetry
+        "paxos-5": own_check(shipped("paxos"), "three", "--set F=2"),
+        "multi-paxos-3": new_check(shipped("multi_paxos"), "SLOTS = 3"),
+        "tendermint-3": new_check(shipped("tendermint"), "ROUNDS = 3, only = {agreement, decides}"),
+        "tendermint-7": LARGEST.rows["tendermint"],
+        "dbft-7": LARGEST.rows["dbft"],
+        "ben-or-4": own_check(shipped("ben_or"), "safe", "--set N=4 --set ROUNDS=3"),
+        # Lamport clocks and real time
+        "ricart-4": new_check(shipped("ricart_agrawala"), "N = 4"),
+        "csma-4": own_check(model("csma_bus"), "safe", "--set N=4"),
+        "heartbeats-3": own_check(model("mutual_heartbeats"), "enough", "--set N=3 --set clock.drift=0.001"),
+        "kubernetes-3": own_check(model("kubernetes_lease"), "defaults", "--set N=3"),
+        "fifo-commit": own_check(model("fifo_commit"), "safe"),
+    },
+    WORKERS,
+    cap=30,
+)
+
+# --- Bugs ---
+
+
+def bug(spec: Path, settings: str, violated: str) -> Workload:
+    """Add the checks `expected` and `unexpected`, which differ in whether they expect the violation."""
+    settings = ", ".join(filter(None, [settings, f"only = {violated}", "deadlock = false"]))
+    return on_spec(
+        "check",
+        spec,
+        f"check expected: {settings} expect violates {violated}",
+        f"check unexpected: {settings} expect holds",
+    )
+
+
+BUGS = Table(
+    "the time to report a bug that is deep, or in a large state space",
+    {
+        # These were used to tune guided search.
+        "zab": bug(model("zab"), "ORDER = ACK_FIRST", "committed_stays"),
+        "zab_5": bug(model("zab"), "N = 5, ORDER = ACK_FIRST", "committed_stays"),
+        "raft_messages": bug(shipped("raft_messages"), "TERMS = 4, OWN_TERM = false", "complete"),
+        "read_index": bug(model("read_index"), "OWN_TERM = false", "linearizable"),
+        "kafka_epochs": bug(
+            model("kafka_epochs"), "N = 2, RULE = EPOCH_END, UNCLEAN = true, EPOCHS = 4, RECORDS = 3", "no_divergence"
+        ),
+        "dbft": bug(shipped("dbft"), "N = 4", "no_fork"),
+        "paxos": bug(shipped("paxos"), "PROPOSERS = 3, LATEST = false", "agreement"),
+        # These were not.
+        "ben_or": bug(shipped("ben_or"), "N = 5, F = 2, ROUNDS = 3, ENOUGH = 1", "agreement"),
+        "ccf_consistency": bug(shipped("ccf_consistency"), "TXS = 6, VIEWS = 4, LENGTH = 6", "reads_are_fresh"),
+        "election_with_lock": bug(
+            shipped("election_with_lock"), "TRIES = 2, FENCE = false, faults.crash = 2", "no_stale_write"
+        ),
+        "multi_paxos": bug(
+            shipped("multi_paxos"), "LEADERS = 3, faults.crash.Leader = 1, faults.recover.Leader = 1", "agreement"
+        ),
+        "paxos_commit": bug(shipped("paxos_commit"), "MANAGERS = 3, ASK = false", "atomic"),
+        "raft": bug(shipped("raft"), "N = 5, TERMS = 3, MAJORITY = false, SENDS = 0", "leader_completeness"),
+        "raft_figure_8": bug(shipped("raft_figure_8"), "OWN_TERM = false", "leader_completeness"),
+        "raft_log": bug(shipped("raft_log"), "N = 5, TERMS = 3, LOG = 2, CUTS = true", "complete"),
+        "raft_membership": bug(
+            shipped("raft_membership"), "TERMS = 4, LOG = 3, OWN_TERM = false", "leader_completeness"
+        ),
+        "tendermint": bug(shipped("tendermint"), "N = 7, F = 2, LOCK = false", "agreement"),
+        "viewstamped_replication": bug(shipped("viewstamped_replication"), "CRASHES = 2", "kept"),
+        "viewstamped_transfer": bug(shipped("viewstamped_transfer"), "", "survives"),
+        "zyzzyva": bug(shipped("zyzzyva"), "VIEWS = 3", "agreement"),
+    },
+    {
+        "expected": f"--check expected {ONE_WORKER}",
+        "unexpected": f"--check unexpected {ONE_WORKER}",
+        "guided": f"--check expected --search guided {ONE_WORKER}",
+    },
+    cap=30,
+)
+
+# --- Other engines ---
+
+STORES = Table(
+    "ten million states in the plain and in the compact store",
+    {
+        "ra": new_check(peer("ra"), "N = 3, R = 9", f"{UNREDUCED} {LARGE}"),
+        "twophase": new_check(peer("twophase"), "N = 9", f"{UNREDUCED} {LARGE}"),
+        "family": new_check(ROOT / "bench" / "family.dsc", "LIMIT = 28", f"{UNREDUCED} {LARGE}"),
+    },
+    {store: f"--store {store} {ONE_WORKER}" for store in ("plain", "compact")},
+)
+
+
+def proofs() -> dict[str, Workload]:
+    """Return the parameterized check of each spec that has a certificate, without it and with it."""
+    rows = {}
+    for certificate in sorted(SHIPPED.glob("*.proofs.json")):
+        name = certificate.name.partition(".")[0]
+        arguments = f"check {name}.dsc --check all"
+        rows[f"{name}-inferred"] = Workload(arguments, copy_of(shipped(name)))
+        rows[f"{name}-certified"] = Workload(arguments, copy_of(shipped(name)) | copy_of(certificate))
+    return rows
+
+
+PROOFS = Table("inferring a parameterized proof, beside checking its certificate", proofs())
+
+PROBABILITIES = Table(
+    "a probability in a model of a million states",
+    {
+        "no-cycles": on_spec("check", model("race")),
+        "scheduler": on_spec("check --set CHOICE=1", model("race")),
+        "cycles": on_spec("check --set BACK=1", model("race")),
+    },
+)
+
+RULES = Table(
+    "the shipped rule files on healthy logs of five nodes",
+    {
+        f"{service}-{lines}": Workload(
+            f"verify run.log --rules {service}_rules.dsc",
+            copy_of(SHIPPED / "rules" / f"{service}_rules.dsc") | {"run.log": partial(log_lines, service, lines)},
+        )
+        for service in SERVICES
+        for lines in (25_000, 50_000, 100_000)
+    },
+    {"default": ""},
+)
+
+TABLES = {
+    "cores": CORES,
+    "histories": HISTORIES,
+    "holding": HOLDING,
+    "largest": LARGEST,
+    "bugs": BUGS,
+    "stores": STORES,
+    "proofs": PROOFS,
+    "probabilities": PROBABILITIES,
+    "rules": RULES,
+}
