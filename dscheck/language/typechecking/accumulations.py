@@ -12,6 +12,7 @@ The caller must check that the other operands do not read the variable, and that
 """
 
 from dataclasses import replace
+from enum import Enum, auto
 
 from dscheck.base.record import record
 from dscheck.language import syntax, types
@@ -20,8 +21,40 @@ from dscheck.language.named_fields import has_named
 from dscheck.language.syntax.traversal import operands_of
 from dscheck.language.typechecking.type_rules import plain
 
-_EXTREMES = {">": "max", ">=": "max", "<": "min", "<=": "min"}
-_OPPOSITES = {"max": "min", "min": "max"}
+
+class WriteKind:
+    """How a statement in a loop changes a variable. Writes of different kinds are never taken to commute."""
+
+    __slots__ = ()
+
+
+class Operation(WriteKind, Enum):
+    """The operator of an accumulation."""
+
+    ADD = auto()  # to an integer or a set
+    REMOVE = auto()  # from an integer, a set or a map
+    MULTIPLY = auto()
+    INTERSECT = auto()
+    AND = auto()
+    OR = auto()
+    MIN = auto()
+    MAX = auto()
+    FIRST_OR_MIN = auto()  # The accumulator begins as `none` or as a missing entry.
+    FIRST_OR_MAX = auto()
+
+
+_OPERATIONS = {
+    "*": Operation.MULTIPLY,
+    "&": Operation.INTERSECT,
+    "and": Operation.AND,
+    "or": Operation.OR,
+    "min": Operation.MIN,
+    "max": Operation.MAX,
+}
+_EXTREMES = {">": Operation.MAX, ">=": Operation.MAX, "<": Operation.MIN, "<=": Operation.MIN}
+_OPPOSITES = {Operation.MAX: Operation.MIN, Operation.MIN: Operation.MAX}
+_FROM_NO_VALUE = {Operation.MAX: Operation.FIRST_OR_MAX, Operation.MIN: Operation.FIRST_OR_MIN}
+KEEPS_AN_EXTREME = frozenset({*_FROM_NO_VALUE, *_FROM_NO_VALUE.values()})
 _NONE = syntax.Name("none")
 
 _Operands = tuple[syntax.Expression, ...]
@@ -32,15 +65,14 @@ class Accumulation:
     """One update of an accumulator.
 
     Attributes:
-        kind: "adds", "removes", "min", "max", "and", "or", "*" or "&", or "first or min" and "first or max" for an
-            accumulator that begins as `none` or as a missing entry. Updates of one kind commute.
+        kind: Updates of one kind commute.
         assignment: The assignment, whose target is the accumulator.
         operands: What the statement evaluates, besides the accumulator and its indices.
         default: The value that a missing entry starts from, if the accumulator is read with `get`.
         is_guarded: Whether it is assigned only under a condition.
     """
 
-    kind: str
+    kind: WriteKind
     assignment: syntax.Assign
     operands: _Operands
     default: syntax.Expression | None = None
@@ -49,7 +81,7 @@ class Accumulation:
     @property
     def is_conditional(self) -> bool:
         """Whether the accumulator decides what else is evaluated, and thus what can fail."""
-        return self.is_guarded or self.default is not None or self.kind in {"and", "or"}
+        return self.is_guarded or self.default is not None or self.kind in {Operation.AND, Operation.OR}
 
 
 def accumulation_of(node: syntax.Node, tables: Tables) -> Accumulation | None:
@@ -99,20 +131,20 @@ def _steps_to(target: syntax.Expression) -> list[syntax.Index | syntax.Attribute
 def _with_operator(node: syntax.Assign, value: syntax.Expression, tables: Tables) -> Accumulation | None:
     """Recognise an assignment of the value `x op e` to `x`."""
     changed = _type_of(value, tables)
-    kind: str
     match value, tables.call.get(id(value)):
-        case syntax.Call(_, operands), BuiltinMeaning("min" | "max" as kind) if len(operands) > 1:
+        case syntax.Call(_, operands), BuiltinMeaning("min" | "max" as function) if len(operands) > 1:
             if has_named(operands):  # Of two values with equal keys, the first stays.
                 return None
-        case syntax.Binary("and" | "or" | "*" | "&" as kind), _:
-            operands = operands_of(kind, value)
+            kind = _OPERATIONS[function]
+        case syntax.Binary("and" | "or" | "*" | "&" as operator), _:
+            kind, operands = _OPERATIONS[operator], operands_of(operator, value)
         case syntax.Binary("+" | "-"), _ if has_no_range(node, tables):
             added, subtracted = _signed_terms(value)
-            return _among(added, "adds", node, tables, others=subtracted)
+            return _among(added, Operation.ADD, node, tables, others=subtracted)
         case syntax.Binary("+"), _ if isinstance(changed, types.Int | types.Set):
-            kind, operands = "adds", operands_of("+", value)
+            kind, operands = Operation.ADD, operands_of("+", value)
         case syntax.Binary("-", left, right), _ if isinstance(changed, types.Int | types.Set | types.Map):
-            return _among((left,), "removes", node, tables, others=(right,))
+            return _among((left,), Operation.REMOVE, node, tables, others=(right,))
         case _:
             return None
     return _among(operands, kind, node, tables)
@@ -129,7 +161,7 @@ def _signed_terms(total: syntax.Expression) -> tuple[_Operands, _Operands]:
 
 
 def _among(
-    candidates: _Operands, kind: str, node: syntax.Assign, tables: Tables, others: _Operands = ()
+    candidates: _Operands, kind: Operation, node: syntax.Assign, tables: Tables, others: _Operands = ()
 ) -> Accumulation | None:
     """Return the update if one of the candidates is the accumulator. A second one remains among the operands."""
     current = next((one for one in candidates if _is_accumulator(one, node, tables)), None)
@@ -156,7 +188,7 @@ def _conditional(
 
 def _tested_accumulator(
     test: syntax.Expression, node: syntax.Assign, value: syntax.Expression, tables: Tables
-) -> tuple[str, syntax.Expression] | None:
+) -> tuple[Operation, syntax.Expression] | None:
     """Return the operator that `if test: x = value` applies, and the part of the test that reads `x`."""
     match test:
         case syntax.Comparison((left, right), (sign,)) if sign in _EXTREMES:
@@ -169,11 +201,11 @@ def _tested_accumulator(
             may_be_none = any(_is_optional(part, tables) for part in comparison.operands if part == value)
             if not may_be_none:
                 found = _tested_accumulator(comparison, node, value, tables)
-                return found and (f"first or {found[0]}", found[1])
+                return found and (_FROM_NO_VALUE[found[0]], found[1])
         case syntax.Unary("not", flag) if _is_accumulator(flag, node, tables):
-            return "or", flag
+            return Operation.OR, flag
         case _ if _is_accumulator(test, node, tables):
-            return "and", test
+            return Operation.AND, test
     return None
 
 

@@ -8,6 +8,7 @@ locals that outlive an iteration count as variables. Helpers are checked as if t
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import field, replace
+from enum import Enum, auto
 
 from dscheck.base.diagnostics import Label
 from dscheck.base.record import mutable, record
@@ -26,25 +27,40 @@ from dscheck.language.checked import (
 )
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
-from dscheck.language.typechecking.accumulations import Accumulation, accumulation_of, has_no_range, indices_of, path_of
+from dscheck.language.typechecking.accumulations import (
+    KEEPS_AN_EXTREME,
+    Accumulation,
+    Operation,
+    WriteKind,
+    accumulation_of,
+    has_no_range,
+    indices_of,
+    path_of,
+)
 from dscheck.language.typechecking.type_rules import NO_ORDER, has_order, plain, process_within
 from dscheck.language.types import Difference, Int, List, Map, Set, Time, Type, Unknown
 
 _EFFECTS = syntax.Assign | syntax.Send | syntax.StartTimer | syntax.StopTimer | syntax.EmitEvent
-_PLAIN_WRITES = frozenset({"own", "set", "start", "stop"})
 _MAX_INLINED_CALLS = 1_000  # The lowering rejects a body with fewer calls than this as too long.
+
+
+class Overwrite(WriteKind, Enum):
+    """A write that is no accumulation. The examples are in `for q in Node`."""
+
+    OWN_ENTRY = auto()  # `acked[q] = …`, which no other iteration writes
+    WHOLE = auto()  # `found = …`
+    START_TIMER = auto()
+    STOP_TIMER = auto()
+    OTHER = auto()  # `log[0] = …`, which never commutes
 
 
 @record
 class Write:
-    """A write in a loop.
+    """A write in a loop."""
 
-    `how` is "own" (indexed by the loop variable), "set", "start", "stop", "other", or the kind of an `Accumulation`.
-    """
-
-    how: str
+    how: WriteKind
     span: Span
-    value: object = None  # The `Frame.invariant_value` of what is "set", or of an accumulator's default.
+    value: object = None  # The `Frame.invariant_value` of a whole new value, or of an accumulator's default.
     path: tuple[str, ...] = ()  # The `path_of` the part that is accumulated in.
 
 
@@ -164,7 +180,7 @@ def _accumulators(effects: Effects) -> frozenset[str]:
     return frozenset(
         name
         for name, writes in effects.writes.items()
-        if writes[0].how not in _PLAIN_WRITES and not _writes_whole_and_part(writes)
+        if isinstance(writes[0].how, Operation) and not _writes_whole_and_part(writes)
     )
 
 
@@ -178,20 +194,20 @@ def first_conflict(effects: Effects, reads: set[str]) -> tuple[Span, str] | None
     for variable, writes in effects.writes.items():
         kinds = {write.how for write in writes}
         first = writes[0]
-        other = next((write for write in writes if write.how == "other"), None)
+        other = next((write for write in writes if write.how is Overwrite.OTHER), None)
         if other is not None:
             return other.span, f"each iteration overwrites `{variable}`"
-        if len(kinds) > 1 or (first.how.endswith(("min", "max")) and _writes_whole_and_part(writes)):
+        if len(kinds) > 1 or (first.how in KEEPS_AN_EXTREME and _writes_whole_and_part(writes)):
             return writes[-1].span, f"`{variable}` is written in several ways"
         if variable in reads:
             return first.span, f"another iteration reads `{variable}`"
-        if kinds != {"own"} and variable in effects.own_reads:
+        if kinds != {Overwrite.OWN_ENTRY} and variable in effects.own_reads:
             return first.span, f"another iteration reads `{variable}`"
-        if kinds == {"set"}:
+        if kinds == {Overwrite.WHOLE}:
             values = {write.value for write in writes}
             if len(values) > 1 or None in values:
                 return writes[-1].span, f"the last iteration decides `{variable}`"
-        elif kinds != {"own"} and len({write.value for write in writes}) > 1:
+        elif kinds != {Overwrite.OWN_ENTRY} and len({write.value for write in writes}) > 1:
             return writes[-1].span, f"the first iteration decides what a missing entry of `{variable}` starts from"
     return None
 
@@ -220,16 +236,16 @@ def _collect_statement(node: syntax.Statement, frame: Frame, effects: Effects) -
                 effects.queued.append(node.span)
         case syntax.StartTimer() | syntax.StopTimer() if node.index is not None and frame.is_element(node.index):
             collect_reads(node, frame, effects)
-            effects.writes.setdefault(f"timer {node.timer.name}", []).append(Write("own", node.span))
+            effects.writes.setdefault(f"timer {node.timer.name}", []).append(Write(Overwrite.OWN_ENTRY, node.span))
         case syntax.StartTimer(timer, duration):
             collect_reads(node.index or (), frame, effects)
             if duration is not None or node.until is not None:
                 why = f"the last iteration would decide the duration of `{timer.name}`"
                 effects.fault = effects.fault or (node.span, why)
-            effects.writes.setdefault(f"timer {timer.name}", []).append(Write("start", node.span))
+            effects.writes.setdefault(f"timer {timer.name}", []).append(Write(Overwrite.START_TIMER, node.span))
         case syntax.StopTimer(timer):
             collect_reads(node.index or (), frame, effects)
-            effects.writes.setdefault(f"timer {timer.name}", []).append(Write("stop", node.span))
+            effects.writes.setdefault(f"timer {timer.name}", []).append(Write(Overwrite.STOP_TIMER, node.span))
         case syntax.EmitEvent(label):
             why = f"the `{label.name}` events would be ordered relative to each other and to sends"
             effects.fault = effects.fault or (node.span, why)
@@ -300,21 +316,21 @@ def _collect_assignment(node: syntax.Assign, frame: Frame, effects: Effects) -> 
         return
     written = effects.writes.setdefault(target.name, [])
     if own_entry or _is_own_member(node, frame):
-        written.append(Write("own", node.span))
+        written.append(Write(Overwrite.OWN_ENTRY, node.span))
         return
     changed = plain(frame.tables.type_of.get(id(node.target), Unknown()))
     path = path_of(node.target)
     match node.operator:
         case "+=" | "-=" if has_no_range(node, frame.tables):
-            written.append(Write("adds", node.span, path=path))
+            written.append(Write(Operation.ADD, node.span, path=path))
         case "+=" if isinstance(changed, Set | Int | Unknown):
-            written.append(Write("adds", node.span, path=path))
+            written.append(Write(Operation.ADD, node.span, path=path))
         case "-=" if isinstance(changed, Set | Map | Int | Unknown):
-            written.append(Write("removes", node.span, path=path))
+            written.append(Write(Operation.REMOVE, node.span, path=path))
         case "=" if target is node.target:
-            written.append(Write("set", node.span, frame.invariant_value(node.value)))
+            written.append(Write(Overwrite.WHOLE, node.span, frame.invariant_value(node.value)))
         case _:
-            written.append(Write("other", node.span))
+            written.append(Write(Overwrite.OTHER, node.span))
 
 
 def _collect_symmetric_accumulation(node: syntax.Assign | syntax.If, frame: Frame, effects: Effects) -> bool:
@@ -324,7 +340,7 @@ def _collect_symmetric_accumulation(node: syntax.Assign | syntax.If, frame: Fram
         return False
     if any(map(frame.is_element, indices_of(found.assignment.target)[:1])):
         return False  # No other iteration sees this entry, whatever is done to it.
-    if found.kind == "*" and not has_no_range(found.assignment, frame.tables):
+    if found.kind is Operation.MULTIPLY and not has_no_range(found.assignment, frame.tables):
         return False  # An early zero would prevent an overflow.
     if found.is_conditional and _uses_times(node, frame.tables):
         return False  # A comparison of times constrains the state, so it matters which iterations evaluate one.
@@ -339,9 +355,9 @@ def collect_accumulation(update: Accumulation, frame: Frame, effects: Effects) -
     collect_reads((*update.operands, *indices, update.default or ()), frame, effects)
     default = None if update.default is None else frame.invariant_value(update.default)
     if indices and frame.is_element(indices[0]):
-        write = Write("own", assignment.span)
+        write = Write(Overwrite.OWN_ENTRY, assignment.span)
     elif update.default is not None and default is None:
-        write = Write("other", assignment.span)
+        write = Write(Overwrite.OTHER, assignment.span)
     else:
         write = Write(update.kind, assignment.span, default, path_of(assignment.target))
     effects.writes.setdefault(assignment.root.name, []).append(write)

@@ -16,6 +16,7 @@ from dscheck.language.syntax.traversal import children, operands_of, walk
 from dscheck.language.typechecking.type_rules import element_of, has_order, plain, process_within
 from dscheck.model.settings import Configuration, referenced_configuration
 from dscheck.results.verdict import Caution
+from dscheck.verdicts.vacuity.constant_conditions import is_switched_off, live_branches
 
 _MAX_LISTED = 6
 _IGNORE_ORDER = frozenset({"len", "sum", "min", "max", "sorted"})
@@ -84,8 +85,6 @@ class _Finder:
 
     def _live_children(self, node: object) -> list[object]:
         """Omit what the constants disable, and functions and helpers, which are visited through their calls."""
-        from dscheck.verdicts.vacuity.loop_order import is_switched_off, live_branches
-
         match node:
             case syntax.Function() | syntax.Helper():
                 return []
