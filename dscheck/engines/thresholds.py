@@ -1,8 +1,8 @@
 """The sizes at which a check moves from one search to the next, in the order in which a large check meets them.
 
 They decide how soon a result comes and whether its run is a shortest one, but never whether a property holds. Unless
-a comment names another unit, each is a number of states. `bench/versions.py` and `bench/deep_bugs.py` measure their
-effect.
+a comment names another unit, each is a number of states. The tables `holding` and `bugs` of `bench/run.py` measure
+their effect.
 """
 
 from dscheck.engines.turns import TurnSizes

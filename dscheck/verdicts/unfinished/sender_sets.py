@@ -70,7 +70,10 @@ def _separates_votes(
     adding: GuardedEffect,
     effects: list[GuardedEffect],
 ) -> bool:
-    """Return whether all senders in one set have sent the same fields, and a full set acts only on those."""
+    """Return whether all senders in one set have sent the same fields, and a full set acts only on those.
+
+    `effects` are all those of the handler, and `adding` is the one that makes the addition.
+    """
     fixed = _lastingly_fixed_fields(checked, process, adding, addition.variable)
     has_rounds = any(fixed.values())
     if other_assignments(process, addition) and not has_rounds:
