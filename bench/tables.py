@@ -20,7 +20,8 @@ from workloads import (
 )
 
 WORKERS = {"one-worker": ONE_WORKER, "two-workers": "--workers 2"}
-LARGE = "--max-states 100000000 --max-memory 4G"
+ENOUGH_MEMORY = "--max-memory 4G"
+LARGE = f"--max-states 100000000 {ENOUGH_MEMORY}"  # A limit on states keeps the default engine on one thread.
 UNREDUCED = "--engine native --reduce none"
 
 LOCK_SAFETY = "only = {mutex, contention, cost}"
@@ -94,9 +95,9 @@ CORES = Table(
         "eight-rows": on_spec(
             "sweep --set N=5 --vary COPY=1..8 --timeout 100", shipped("lamport_mutex"), "const COPY = 1"
         ),
-        "pbft-10": LARGEST.rows["pbft"],
-        "paxos-7": new_check(shipped("paxos"), "F = 3, PROPOSERS = 3", LARGE),
-        "raft-5": LARGEST.rows["raft"],
+        "pbft-10": new_check(shipped("pbft"), LARGEST_SETTINGS["pbft"], ENOUGH_MEMORY),
+        "paxos-7": new_check(shipped("paxos"), "F = 3, PROPOSERS = 3", ENOUGH_MEMORY),
+        "raft-5": new_check(shipped("raft"), LARGEST_SETTINGS["raft"], ENOUGH_MEMORY),
         "small-checks": on_spec(
             "check " + " ".join(f"--check {name}" for name in SMALL_CHECKS), shipped("centralized_lock")
         ),
