@@ -83,13 +83,10 @@ def test_no_module_has_a_generic_name() -> None:
     assert not [path for path in MODULES if path.stem in FORBIDDEN_NAMES]
 
 
-def test_only_the_listed_tests_import_other_tests() -> None:
-    """The list may only shrink, so a file that has become clean must leave it."""
-    tests = ROOT / "tests"
-    listed = {line for line in (tests / "cross_imports.txt").read_text("utf-8").splitlines() if line[0] != "#"}
-    cross_import = re.compile(r"^ *(from|import) tests\.(?!support)", re.MULTILINE)
-    found = [path for path in tests.rglob("*.py") if cross_import.search(path.read_text("utf-8"))]
-    assert {path.relative_to(tests).as_posix() for path in found} == listed
+def test_no_test_imports_another_test() -> None:
+    """What tests share belongs in tests/support."""
+    cross_import = re.compile(r"^ *(from|import) (tests\b(?!\.support)|\.)", re.MULTILINE)
+    assert not [path for path in (ROOT / "tests").rglob("*.py") if cross_import.search(path.read_text("utf-8"))]
 
 
 @pytest.mark.second_tier

@@ -8,33 +8,18 @@ from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.registry import ENGINES, EngineEntry, stepper_of
 from dscheck.engines.strategy import explore_system
 from dscheck.model.system import System
-from dscheck.search.exploration import Exploration
 from dscheck.search.queries import queries_of
 from dscheck.semantics.replay import replay
 from tests.support.fixtures.systems import ricart_agrawala
 from tests.support.fixtures.unusual_systems import ZOO, array
+from tests.support.oracles.engine_agreement import OTHERS, found
 
 SYSTEMS = {
     **ZOO,
     "Ricart-Agrawala": ricart_agrawala(2, 2),
     "Ricart-Agrawala without tie break": ricart_agrawala(2, tie_break=False),
 }
-OTHERS = [entry for entry in ENGINES if entry.stepper and entry.name != "definition"]
 MOST = 150  # states in which labels are compared
-
-
-def found(exploration: Exploration) -> dict[str, object]:
-    statistics = exploration.statistics
-    return {
-        "counts": (statistics.states, statistics.transitions, statistics.depth, exploration.end),
-        "outcomes": dict(exploration.outcomes),
-        "lengths": {name: violation.length for name, violation in exploration.violations.items()},
-        "witnesses": {name: len(schedule.steps) for name, schedule in exploration.witnesses.items()},
-        "fired": exploration.fired,
-        "branches": exploration.branches,
-        "unexercised": exploration.unexercised,
-        "unevaluated": dict(exploration.unevaluated),
-    }
 
 
 def assert_same_labels(system: System, entry: EngineEntry, most: int = MOST) -> int:

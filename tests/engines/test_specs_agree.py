@@ -12,8 +12,8 @@ from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
-from tests.engines.test_agreement import OTHERS, found
 from tests.support.fixtures.sweeps import one_in
+from tests.support.oracles.engine_agreement import OTHERS, found
 
 ROOT = Path(__file__).resolve().parents[2]
 MOST = Limits(max_states=60)

@@ -8,7 +8,7 @@ from dscheck.base.diagnostics import SpecError
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.language.formatting.formatter import format_spec
-from tests.language.test_error_pages import PACKAGE, codes_of, examples
+from tests.support.fixtures.error_pages import PACKAGE, codes_of, examples
 
 PAGES = sorted((PACKAGE / "language" / "errors").glob("DS076*.md"))
 SPEC = """protocol Example

@@ -1,35 +1,10 @@
 """Tests that every error code has a page, and that only the page's wrong examples produce the code."""
 
 import re
-from pathlib import Path
 
-from dscheck.base.diagnostics import SpecError
-from dscheck.base.source import SourceFile
-from dscheck.language.analysis import read_spec
-from dscheck.language.grammar.layout import is_rule_file
-from dscheck.language.rules.lowering import read_rules
+from tests.support.fixtures.error_pages import PACKAGE, codes_of, examples
 
-ROOT = Path(__file__).parents[2]
-PACKAGE = ROOT / "dscheck"
 PAGES = sorted((PACKAGE / "language" / "errors").glob("DS0[1-47]*.md"))
-EXAMPLE = re.compile(r"^```dsc (?P<kind>wrong|right)\n(?P<text>.*?)^```$", re.MULTILINE | re.DOTALL)
-
-
-def codes_of(text: str, *, warnings: bool = True) -> list[str]:
-    """The codes of all errors of a spec, or of its warnings when it has none."""
-    source = SourceFile("<page>", text)
-    try:
-        if is_rule_file(text):
-            read_rules(source)
-            return []
-        found = read_spec(source).warnings
-        return [warning.code for warning in found] if warnings else []
-    except SpecError as error:
-        return [diagnostic.code for diagnostic in error.diagnostics]
-
-
-def examples(page: Path, kind: str) -> list[str]:
-    return [found["text"] for found in EXAMPLE.finditer(page.read_text(encoding="utf-8")) if found["kind"] == kind]
 
 
 def test_wrong_examples_give_exactly_their_code() -> None:

@@ -1,19 +1,21 @@
-"""Mutation tests of the lowering. Each row injects a bug and names the test that must catch it."""
+"""Mutation tests of the lowering. Each row injects a bug and names the comparison or the spec that must catch it."""
 
 import inspect
 import textwrap
+from pathlib import Path
 
 import pytest
 
+import dscheck
 from dscheck.model.lowering import byzantine, changes, deliveries, faults, persistent_messages, quorums, sending
-from tests.model import test_consensus_cases
-from tests.properties import test_consensus
+from tests.support.oracles import explicit_encodings
 
 pytestmark = pytest.mark.slow
 
-ORACLE = test_consensus.test_quorums_agree_with_explicit_tallies_and_byzantine_messages
-DUPLICATION = test_consensus.test_unbounded_duplication_matches_a_sufficient_budget
-TALLIES = test_consensus.test_a_quorum_has_the_fairness_of_an_explicit_tally
+CASES = Path(__file__).resolve().parents[1] / "cases" / "consensus"
+ORACLE = explicit_encodings.assert_same_states_as_tallies
+DUPLICATION = explicit_encodings.assert_same_as_counted_duplication
+TALLIES = explicit_encodings.assert_same_fairness_as_tallies
 QUORUM = quorums._PersistentQuorum
 MUTANTS = [
     (QUORUM._enough, '">=", (number', '">", (number', ORACLE),
@@ -48,13 +50,17 @@ MUTANTS = [
 ]
 
 
+def assert_expectations_are_met(case):
+    report = dscheck.check(CASES / f"{case}.dsc", engine="reference")
+    assert report.ok, str(report)
+
+
 def run_detector(detector):
     if isinstance(detector, str):
-        case = test_consensus_cases.CASES / f"{detector}.dsc"
-        test_consensus_cases.test_a_case_meets_its_expectations(case, "reference")
+        assert_expectations_are_met(detector)
         return
     for seed in range(20):
-        for order in test_consensus.ORDERS:
+        for order in explicit_encodings.ORDERS:
             detector(seed, order)
 
 
@@ -66,5 +72,5 @@ def test_a_mutant_is_detected(function, old, new, detector, monkeypatch):
     monkeypatch.setattr(function, "__code__", names[function.__name__].__code__)
     with pytest.raises(AssertionError) as failure:
         run_detector(detector)
-    assert failure.traceback[-1].name.startswith("test_")
+    assert failure.traceback[-1].name.startswith("assert_")
     assert "internal error" not in str(failure.value)

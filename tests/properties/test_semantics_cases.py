@@ -12,16 +12,10 @@ import pytest
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.source import SourceFile
 from dscheck.engines.strategy import explore_system
-from dscheck.language.analysis import read_spec
-from dscheck.model.lower import lower
-from dscheck.model.plans import plans_of
-from dscheck.model.system import System
+from tests.support.fixtures.semantics_cases import CASES, systems_of
 from tests.support.oracles.agreement import ENGINES
 
 pytestmark = pytest.mark.second_tier
-
-FOLDER = Path(__file__).resolve().parents[1] / "cases"
-CASES = sorted(path for kind in ("semantics", "liveness") for path in (FOLDER / kind).glob("*.dsc"))
 
 
 def expectations(text: str) -> list[dict[str, object]]:
@@ -36,11 +30,6 @@ def _expectation(line: str) -> dict[str, object]:
         else:
             found[key] = int(value) if value.isdecimal() else value
     return found
-
-
-def systems_of(source: SourceFile) -> list[System]:
-    checked = read_spec(source)
-    return [lower(checked, plan.configuration) for plan in plans_of(checked, {})]
 
 
 @pytest.mark.parametrize("path", CASES, ids=lambda path: path.stem)

@@ -23,8 +23,8 @@ from dscheck.model.system import System
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.verdicts.counterexamples import counterexample_of
-from tests.properties.test_semantics_cases import CASES, systems_of
 from tests.support.fixtures.native import system_of
+from tests.support.fixtures.semantics_cases import CASES, systems_of
 from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec
 from tests.support.oracles.runtime_library import MODELS, RUNTIME, WARNINGS

@@ -17,15 +17,12 @@ from dscheck.model.lowering.context import TRUE
 from dscheck.pipeline import check_paths, check_text, resume
 from dscheck.semantics.replay import replay
 from dscheck.semantics.step import initial_states, transitions
-from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.ranked_searches import ONE_THREAD, counts, is_proved_by_ranks, searched
+from tests.support.fixtures.reducible_specs import ENDLESS_LOCK, HOARDING, LOCK
 from tests.support.generators.protocols import EVERYTHING, random_liveness_spec, random_spec
 from tests.support.generators.protocols.timestamps import random_timestamp_spec
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.unreduced_search import lengths
-
-ONE_THREAD = NativeOptions(workers=1)
-LOCK = (ROOT / "specs" / "ricart_agrawala.dsc").read_text("utf-8").partition("\ncheck ")[0]
-ENDLESS_LOCK = LOCK.replace(", left -= 1", "")
 
 # Both clocks show 1, but ranks also let them differ.
 TWINS = """protocol Twins
@@ -79,33 +76,12 @@ process A:
 eventually arrives: A.got
 """
 
-HOARDING = """protocol Hoarding
-process A:
-    clock lamport
-    var all_seen: set[stamp] = {}
-    action add when len(all_seen) < 40:
-        all_seen += {now}
-invariant few: len(A.all_seen) <= 40
-"""
-
-
-def searched(system, reduce, max_states=200_000, native=ONE_THREAD):
-    return explore_system(system, "native", Limits(max_states=max_states), native=native, reduce=reduce)
-
 
 def checked(text, reduce):
     (check,) = check_text(
         text, CheckOptions(reduce=reduce, native=ONE_THREAD, limits=Limits(max_states=200_000))
     ).checks
     return check
-
-
-def is_proved_by_ranks(result):
-    return any(note.startswith("timestamp ranks") for note in result.notes)
-
-
-def counts(result):
-    return result.statistics.states, result.statistics.transitions, result.statistics.depth
 
 
 @pytest.fixture

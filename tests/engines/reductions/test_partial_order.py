@@ -2,7 +2,6 @@
 
 from contextlib import suppress
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -14,20 +13,16 @@ from dscheck.engines.reductions.description import describe_reductions
 from dscheck.engines.strategy import explore_system
 from dscheck.model.domains import Id, Int, Optional, Set
 from dscheck.semantics.replay import replay
+from tests.support.fixtures.native import ROOT
 from tests.support.fixtures.partial_order_mutants import MISTAKES, make
+from tests.support.fixtures.reducible_specs import ricart_agrawala
 from tests.support.fixtures.sweeps import assert_exercised, slow_blocks
 from tests.support.generators import protocols as generator
 from tests.support.generators.racing_protocols import racing_protocol
 from tests.support.oracles import voting
 from tests.support.oracles.unreduced_search import agree, compared, systems
 
-ROOT = Path(__file__).parents[3]
 SPECS = sorted((ROOT / "specs").glob("*.dsc"))
-
-
-def ricart_agrawala(nodes=3, more=""):
-    text = (ROOT / "tests" / "peer_semantics" / "ra.dsc").read_text("utf-8")
-    return systems(text.replace("3 in 2..4", str(nodes)) + more)[0]
 
 
 def two(first, second, rest="", messages="", final="true"):

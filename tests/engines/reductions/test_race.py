@@ -8,15 +8,9 @@ from dscheck.base.limits import LimitReached, SearchEnd
 from dscheck.engines.native.job import RunningSearch
 from dscheck.engines.reductions import proof_order
 from dscheck.engines.turns import TurnSizes
-from tests.engines.reductions.test_lamport_ranks import (
-    ENDLESS_LOCK,
-    HOARDING,
-    ONE_THREAD,
-    counts,
-    is_proved_by_ranks,
-    searched,
-)
 from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.ranked_searches import ONE_THREAD, counts, is_proved_by_ranks, searched
+from tests.support.fixtures.reducible_specs import ENDLESS_LOCK, HOARDING
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.unreduced_search import lengths
 

@@ -7,8 +7,8 @@ import pytest
 from dscheck.base.options import REDUCTIONS, STORES, ZONE_REDUCTIONS, Limits, NativeOptions
 from dscheck.base.property_kinds import Claim
 from dscheck.engines.strategy import explore_system, restarts
-from tests.engines.reductions.test_partial_order import ROOT, ricart_agrawala
-from tests.engines.reductions.test_symmetry import PEERS, TWO_SETS
+from tests.support.fixtures.native import PEERS, ROOT
+from tests.support.fixtures.reducible_specs import TWO_SETS, ricart_agrawala
 from tests.support.generators import protocols as generator
 from tests.support.generators.racing_protocols import racing_protocol
 from tests.support.oracles.unreduced_search import compared, random_protocol, systems

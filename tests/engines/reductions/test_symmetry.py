@@ -2,7 +2,6 @@
 
 from dataclasses import replace
 from itertools import permutations, product
-from pathlib import Path
 
 import pytest
 
@@ -24,34 +23,10 @@ from dscheck.model.domains import Bag, Id, List, Map, Message, Optional, Record,
 from dscheck.model.layout import layout_of
 from dscheck.pipeline.show import show_reductions
 from dscheck.semantics.step import initial_states, transitions
+from tests.support.fixtures.native import PEERS
+from tests.support.fixtures.reducible_specs import TWO_SETS
 from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.oracles.unreduced_search import agree, compared, systems
-
-PEERS = Path(__file__).resolve().parents[2] / "peer_semantics"
-
-TWO_SETS = """
-protocol Pairs
-message Ask(n: 0..1), Yes
-process Client[2]:
-    var asked: set[Server] = {}
-    var best: Server? = none
-    action ask(s in Server) when s not in asked:
-        asked += {s}
-        send Ask(len(asked) - 1) to s
-    on Yes from s:
-        best = s
-process Server[2]:
-    var first: map[Client, 0..1] = {}
-    on Ask(n) from c:
-        first[c] = n
-        if len(first) == 2:
-            send Yes to c
-network:
-    order unordered
-final: true
-invariant once: forall c in Client: c.best == none or c.best in c.asked
-reachable both: exists s in Server: forall c in Client: c.best == s
-"""
 
 
 def permuted(domain, value, images):

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from tests.traces.runner.test_warnings import verified
+from tests.support.fixtures.crashed_job import verified
 
 PLUGIN = ("-p", "dscheck.integrations.pytest_plugin")
 ONCE = 'event done = "job {id} done"\nrule once: forall a, b in done: a.id == b.id implies a == b\n'

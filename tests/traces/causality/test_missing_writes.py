@@ -1,20 +1,29 @@
 """Each dot has one context: that of its write, or with `gaps` any one that fits the whole trace."""
 
-import json
 import random
 from itertools import permutations, product
 
 import pytest
 
-import dscheck
 from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.versioned_writes import (
+    A1,
+    A2,
+    A5,
+    B1,
+    BOTH,
+    C1,
+    CONCURRENT,
+    DELIVERY,
+    MERGED,
+    SEND,
+    operation,
+    put,
+    result_of,
+    stores,
+)
 
 DOTS = [(replica, number) for replica in "ab" for number in (1, 2, 3)]
-
-
-def result_of(events, *, gaps):
-    header = {"format": "dscheck-trace/1", "gaps": gaps}
-    return dscheck.verify([header, *json.loads(json.dumps(events))], checks="causality").traces[0]
 
 
 def random_store(rng):
@@ -90,35 +99,17 @@ def test_gaps_are_accepted_exactly_if_some_contexts_fit(seeds):
             assert "unconfirmed_versions" in result.findings[0].data, seed
 
 
-def put(node, dot=None, **fields):
-    return {"node": node, "f": "put", **({"dot": dot} if dot else {}), **fields}
-
-
-def stores(*siblings):
-    return {"node": "c", "siblings": list(siblings)}
-
-
 def get(**fields):
     return {"node": "c", "f": "get", "dot": A1, **fields}
 
 
-A1, A2, A5, B1 = ("a", 1), ("a", 2), ("a", 5), ("b", 1)
-BOTH = {"a": 1, "b": 1}
-CONCURRENT = [put("a", A1), put("b", B1)]
 PLAIN = [put("a", vv={"a": 1}), put("b", vv=BOTH)]
 RELAYED = [{"node": "d", "kind": "send", "msg": "m", "dot": A1, "vv": BOTH}, {"node": "c", "kind": "recv", "msg": "m"}]
-C1 = ("c", 1)
-SEND, DELIVERY = {"node": "d", "kind": "send", "msg": "m"}, {"node": "c", "kind": "recv", "msg": "m"}
 GREATER = {"dot": A1, "vv": BOTH, "vv_context": {}}
 LACKS_B = put("c", vv={"a": 1, "c": 1})
-MERGED = {"node": "c", "f": "get", "vv": BOTH}
 CALLED = [*CONCURRENT, put("c", C1, kind="invoke")]
 BOTH_STORED = stores(A1, C1) | {"node": "q"}
 AFTER_A, FOREIGN = {"a": 1, "c": 1}, {"vv": {"a": 1, "b": 1}, "vv_context": {}}
-
-
-def operation(call, end):
-    return [put("c", kind="invoke") | call, put("c", kind="ok") | end]
 
 
 CASES = {

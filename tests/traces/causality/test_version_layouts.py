@@ -7,8 +7,7 @@ import pytest
 
 import dscheck
 from tests.support.fixtures.sweeps import slow_blocks
-from tests.support.oracles.versions import broken_rule, mutate, random_trace
-from tests.traces.causality.test_missing_writes import (
+from tests.support.fixtures.versioned_writes import (
     A1,
     B1,
     BOTH,
@@ -22,6 +21,7 @@ from tests.traces.causality.test_missing_writes import (
     result_of,
     stores,
 )
+from tests.support.oracles.versions import broken_rule, mutate, random_trace
 
 
 @pytest.mark.second_tier

@@ -5,9 +5,9 @@ from random import Random
 import pytest
 
 import dscheck
+from tests.support.fixtures.message_records import header, recv, send
 from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.oracles.retransmissions import has_valid_assignment, random_trace
-from tests.traces.checks.test_one_copy_for_all_rules import header, recv, send
 
 # After an ambiguous delivery, vector clocks may disagree about an event without one; see `checks.causality`.
 CLOCKS_DISAGREE = {64}

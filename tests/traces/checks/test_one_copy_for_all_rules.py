@@ -3,22 +3,7 @@
 import pytest
 
 import dscheck
-
-
-def event(node, **fields):
-    return {"node": node, **fields}
-
-
-def send(node, msg="m", **fields):
-    return event(node, kind="send", msg=msg, **fields)
-
-
-def recv(node, msg="m", **fields):
-    return event(node, kind="recv", msg=msg, **fields)
-
-
-def header(*delivery, **fields):
-    return {"format": "dscheck-trace/1", "delivery": list(delivery), **fields}
+from tests.support.fixtures.message_records import event, header, recv, send
 
 
 def version(**entries):

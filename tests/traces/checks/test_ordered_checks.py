@@ -12,7 +12,7 @@ from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.logs.readers.json_lines import read_records
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from tests.support.generators.executions import trace_of
-from tests.traces.causality.test_known_order import partly_recorded, random_run
+from tests.support.generators.partly_recorded_runs import partly_recorded, random_run
 
 ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.UNKNOWN
 START = {"node": "z", "action": "start"}

@@ -9,8 +9,8 @@ import pytest
 
 from dscheck.traces.conformance.timed import search, strategy
 from dscheck.traces.conformance.timed.cycles import repeated
+from tests.support.fixtures.timed_conformance import of_files
 from tests.support.generators.heartbeat_logs import WATCH_EVENTS, random_watch
-from tests.traces.conformance.test_heartbeats import of_files
 
 SEEDS = [*range(3), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 500))]
 

@@ -1,8 +1,6 @@
 """Simulated traces conform to their spec, and verdicts on their mutations agree with an explicit search."""
 
-from collections.abc import Iterator
 from dataclasses import replace
-from functools import cache
 from random import Random
 from typing import Any
 
@@ -10,10 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from dscheck.model.system import System
-from dscheck.traces.conformance.checker import conforms
-from dscheck.traces.conformance.steps import Steps
-from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.event import Event
 from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
 from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.conformance_inputs import (
@@ -21,52 +16,17 @@ from tests.support.fixtures.conformance_inputs import (
     TRACEABLE,
     delivers_before_sending,
     ordered_by_lines,
-    system_of,
     systems_of,
 )
+from tests.support.fixtures.simulated_runs import SMALL, check_trace, system, walks
 from tests.support.fixtures.sweeps import one_in
+from tests.support.generators.altered_traces import mutations, with_events
 from tests.support.oracles.conformance import is_behaviour
 
 pytestmark = pytest.mark.second_tier
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 NAMES = [path.stem for path in TRACEABLE]
-SMALL = [
-    ("ricart_agrawala", "lossy"),
-    ("lamport_mutex", "lossy"),
-    ("two_phase_commit", "torn_recovery"),
-    ("chang_roberts", "two_winners"),
-    ("lost_update", ""),
-    ("centralized_lock", ""),
-    ("happens_before", ""),
-]
-
-
-@cache
-def system(spec: str, check: str) -> System:
-    return system_of(spec, check)
-
-
-_STEPS: dict[int, Steps] = {}
-
-
-def steps_of(of: System) -> Steps:
-    """The steps of a system, compiled once for all tests."""
-    if id(of) not in _STEPS:
-        _STEPS[id(of)] = Steps(of)
-    return _STEPS[id(of)]  # which keeps the system, so that no other one gets its id
-
-
-def walks(of: System, runs: int, most: int, seed: int, **options: Any) -> Iterator[Trace]:
-    return simulate(of, runs, most, seed, of=steps_of(of), **options)
-
-
-def check_trace(trace: Trace, of: System, **options: Any) -> TraceFinding:
-    return conforms(trace, of, **{"steps": steps_of(of), "invariants": False, **options})
-
-
-def with_events(trace: Trace, events: list[Event]) -> Trace:
-    return replace(trace, events=tuple(events))
 
 
 # --- simulate, then verify -----------------------------------------------------------------------
@@ -96,48 +56,6 @@ def test_a_recovery_budget_without_crashes_is_not_shared_state() -> None:
 
 
 # --- mutations -----------------------------------------------------------------------------------
-
-
-def _bumped(value: Any) -> Any:
-    if isinstance(value, bool):
-        return not value
-    return value + 1 if isinstance(value, int) else 1 if value is None else None
-
-
-def mutations(trace: Trace, random: Random) -> Iterator[tuple[str, Trace]]:
-    """Yield one trace for each kind of mutation."""
-    events = list(trace.events)
-    at = random.randrange(len(events))
-    yield "dropped", with_events(trace, events[:at] + events[at + 1 :])
-    if at:
-        yield "swapped", with_events(trace, [*events[: at - 1], events[at], events[at - 1], *events[at + 1 :]])
-    step = events[at].other["step"]
-    whole = [event for event in events if event.other["step"] == step]
-    rest = [event for event in events if event.other["step"] != step]
-    yield "step dropped", with_events(trace, rest)
-    where = random.randrange(len(rest) + 1)
-    yield "step moved", with_events(trace, rest[:where] + whole + rest[where:])
-    for index, event in enumerate(events[at:], start=at):
-        if event.variables:
-            name = random.choice(sorted(event.variables))
-            spoiled = replace(event, variables={**event.variables, name: _bumped(event.variables[name])})
-            yield "bumped", with_events(trace, [*events[:index], spoiled, *events[index + 1 :]])
-            break
-    for index, event in enumerate(events[at:], start=at):
-        if event.arguments:
-            name = random.choice(sorted(event.arguments))
-            spoiled = replace(event, arguments={**event.arguments, name: _bumped(event.arguments[name])})
-            yield "argument", with_events(trace, [*events[:index], spoiled, *events[index + 1 :]])
-            break
-    actions = sorted({event.action for event in events if event.action})
-    renamed = [replace(event, action=random.choice(actions)) if event in whole else event for event in events]
-    yield "renamed", with_events(trace, renamed)
-    unknown = replace(events[at], action="no such action")
-    yield "unknown", with_events(trace, [*events[:at], unknown, *events[at + 1 :]])
-    if events[at].peer is not None:
-        peers = sorted({event.node for event in events} - {events[at].node})
-        if peers:
-            yield "peer", with_events(trace, [*events[:at], replace(events[at], peer=peers[0]), *events[at + 1 :]])
 
 
 @pytest.mark.parametrize(("spec", "check"), SMALL)

@@ -10,7 +10,8 @@ from dscheck.traces.conformance import event_classes
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.events.event import Event, Place
 from dscheck.traces.events.packed_events import PackedEvents
-from tests.traces.conformance.test_conformance import SMALL, check_trace, mutations, system, walks, with_events
+from tests.support.fixtures.simulated_runs import SMALL, check_trace, system, walks
+from tests.support.generators.altered_traces import mutations, with_events
 
 
 @pytest.mark.second_tier

@@ -13,87 +13,16 @@ from dscheck.traces.events.event import Event
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.conformance_inputs import SPECS, TRACEABLE, system_of, systems_of
+from tests.support.fixtures.conformance_specs import BALLOT, FREE, STREAM
 from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.generators.altered_traces import shuffled, with_events, with_less
 from tests.support.oracles.conformance import is_behaviour
-from tests.traces.conformance.test_properties_along_traces import FREE, keeps_all
+from tests.support.oracles.properties_of_steps import keeps_all
 
 pytestmark = pytest.mark.second_tier
 
 ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.UNKNOWN
 
-# Unlike most protocols, this one keeps many messages in one channel, some of them equal.
-STREAM = """
-protocol Stream
-
-message Put(v: 0..1) KEPT
-message Pass(v: 0..1)
-
-process Writer:
-    var sent: 0..4 = 0
-
-    action put(v in {0, 1}) when sent < 4:
-        sent += 1
-        send Put(v) to Reader
-
-    action burst when sent == 0:
-        sent += 2
-        send Put(0) to Reader
-        send Put(1) to Reader
-
-process Reader:
-    var last: 0..1 = 0
-    var passed: bool = false
-
-    on Put(v):
-        last = v
-        if not passed:
-            passed = true
-            send Pass(v) to Sink
-
-process Sink:
-    var got: 0..2 = 2
-
-    on Pass(v):
-        got = v
-
-network:
-    NETWORK
-
-final: true
-
-check all: expect holds
-"""
-# The chair receives only votes, so that any of its deliveries shows that the trace records them.
-BALLOT = """
-protocol Ballot
-
-message Call(round: 1..2)
-message Vote(round: 1..2) kept
-
-process Caller:
-    var round: 0..2 = 0
-
-    action call when round < 2:
-        round += 1
-        send Call(round) to Voter
-
-process Voter[2]:
-    var last: 0..2 = 0
-
-    on Call(round):
-        last = round
-        send Vote(round) to Chair
-
-process Chair:
-    var won: 0..2 = 0
-
-    on 2 Vote(round) when won != round:
-        won = round
-
-final: true
-
-check all: expect holds
-"""
 # An ordinary handler counts the votes too, until it has seen two.
 COUNTED_BALLOT = BALLOT.replace(
     "    on 2 Vote", "    var seen: 0..2 = 0\n\n    on Vote(round) when seen < 2:\n        seen += 1\n\n    on 2 Vote"
@@ -129,10 +58,6 @@ def steps_of(name):
     return Steps(system)
 
 
-def with_events(trace, events):
-    return replace(trace, events=tuple(events))
-
-
 def simulated(name, length, seed):
     """Return a run with timestamps, and perhaps with an observation of another node's variables after some step."""
     steps = steps_of(name)
@@ -153,38 +78,6 @@ def simulated(name, length, seed):
         vector = None if event.node == "network" else event.vector
         events[at] = replace(event, seq=counts[event.node], time=10 * at, vector=vector)
     return with_events(trace, events)
-
-
-def shuffled(trace, random, skew):
-    """Drop the total order, and mix the lines."""
-    events = random.sample(list(trace.events), len(trace.events))
-    return replace(trace, events=tuple(events), header=replace(trace.header, order="per-node", skew=skew))
-
-
-def with_less(trace, random, *, ids):
-    """Remove random fields. `ids` is the probability that an event keeps its message id."""
-    clocks, times, values, names = (random.choice([0, 0.5, 1]) for _ in range(4))
-    has_labels = random.random() < 0.5
-
-    def some(mapping, share):
-        return {name: value for name, value in mapping.items() if random.random() < share}
-
-    def less(event):
-        other = {name: value for name, value in event.other.items() if has_labels or name != "step"}
-        if event.kind == "recv" and random.random() >= names:
-            other.pop("message")
-            event = replace(event, action=None, peer=None)
-        return replace(
-            event,
-            msg=event.msg if random.random() < ids else None,
-            vector=event.vector if random.random() < clocks else None,
-            time=event.time if random.random() < times else None,
-            variables=some(event.variables, values),
-            arguments=some(event.arguments, random.choice([0, 1])),
-            other=other,
-        )
-
-    return with_events(trace, map(less, trace.events))
 
 
 def with_hidden_action(trace, random):

@@ -5,10 +5,10 @@ import pytest
 from dscheck.cli.commands import run
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from tests.support.fixtures.tiered_cases import default, tiered
+from tests.support.fixtures.timed_conformance import CRASH, PING, conformance, of_log, verdict
+from tests.support.fixtures.timed_conformance import EVENTS as PING_EVENTS
 from tests.support.generators.heartbeat_logs import write_logs
 from tests.support.generators.lease_logs import log_line
-from tests.traces.conformance.test_durations import CRASH, PING, conformance, of_log, verdict
-from tests.traces.conformance.test_durations import EVENTS as PING_EVENTS
 
 RESTART = f"{CRASH}    recover up to 1 of A\n"
 

@@ -9,25 +9,12 @@ from dscheck.traces.conformance.timed import ending, strategy
 from dscheck.traces.runner import program_logs
 from tests.support.fixtures.native import ROOT
 from tests.support.fixtures.tiered_cases import default, tiered
-from tests.support.generators.lease_logs import log_line, write_lease_logs
+from tests.support.fixtures.timed_conformance import CRASH, PING, conformance, of_log, verdict
+from tests.support.generators.lease_logs import write_lease_logs
 
 CASES = ROOT / "tests" / "cases" / "durations"
 LEASES = ROOT / "traces" / "leases"
 SILENT_SERVER = {"spec": CASES / "silent_server.dsc", "rules": CASES / "rules" / "events.dsc"}
-
-
-def conformance(source, **options):
-    report = dscheck.verify(source, **{"durations": True, **options})
-    assert not report.errors, str(report)
-    return next(one for one in report.traces[0].findings if one.check == "conformance")
-
-
-def verdict(finding):
-    """Return the outcome, or for a rejection the setting that is blamed or else its kind."""
-    if finding.outcome != "rejected":
-        return finding.outcome
-    blamed = finding.data.get("durations")
-    return f"{blamed['name']} {blamed['too']}" if blamed else finding.kind
 
 
 def of_redis_lock(folder, workers):
@@ -123,57 +110,11 @@ def test_without_the_option_a_note_names_it():
     assert "--durations" in str(report)
 
 
-PING = """
-protocol Ping
-message Ping
-process A:
-    var state: idle | armed | rung = idle
-    timer t = 2s
-    timer u = 2s
-    action arm:
-        state = armed
-        start t
-    action other:
-        start u
-    action brief:
-        start t for 500ms
-    action work:
-        pass
-    action ping:
-        send Ping to B
-    on timeout t:
-        state = rung
-    on timeout u:
-        pass
-process B:
-    action rest:
-        pass
-    on Ping:
-        pass
-network:
-    order unordered
-    delay 1s..2s
-"""
-EVENTS = """
-optional event got = "{node} got" as "kind=recv message=Ping"
-optional event sent = "{node} sent" as "kind=send message=Ping peer=B"
-optional event step = "{node} did {step}" as "action={step}"
-"""
 PAUSE = "faults:\n    pause up to 1 of A for 1s..3s\n"
-CRASH = "faults:\n    crash up to 1 of A\n"
 WITHIN = "progress rings: A.state == armed ~> A.state == rung within 1s\n"
 FINAL = "final: A.state != armed\n"
 FINAL_IF_UP = "final: up(A) implies A.state != armed\n"
 DRIFT = {"constants": {"clock.drift.A": "0.2"}}
-
-
-def of_log(folder, spec, lines, events=EVENTS, **options):
-    """Check lines such as `0 A did arm, 2000 A did t`, whose times are in milliseconds."""
-    (folder / "spec.dsc").write_text(spec)
-    (folder / "events.dsc").write_text(events)
-    parts = (line.split(" ", 1) for line in lines.split(", "))
-    (folder / "run.log").write_text("".join(log_line(int(time), text) for time, text in parts))
-    return conformance(folder / "run.log", spec=folder / "spec.dsc", rules=folder / "events.dsc", **options)
 
 
 @pytest.mark.parametrize(

@@ -18,13 +18,14 @@ from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.simulation.random_runs import simulate
 from dscheck.traces.simulation.run_events import recorded
 from tests.support.fixtures.conformance_inputs import SPECS, system_of, systems_of
+from tests.support.fixtures.conformance_specs import BALLOT, STREAM
 from tests.support.fixtures.sweeps import one_in, seed_blocks
+from tests.support.generators.altered_traces import shuffled, with_events, with_less
 from tests.support.generators.course_programs import PROGRAMS
 from tests.support.generators.protocols.specs import EVERYTHING, SpecBuilder
 from tests.support.generators.racing_protocols import racing_protocol
 from tests.support.oracles.conformance import is_behaviour, is_final
-from tests.traces.conformance.test_conformance_properties import BALLOT, STREAM, shuffled, with_events, with_less
-from tests.traces.conformance.test_properties_along_traces import keeps_all
+from tests.support.oracles.properties_of_steps import keeps_all
 
 pytestmark = pytest.mark.second_tier
 

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.fixtures.tiered_cases import default, tiered
-from tests.traces.conformance.test_heartbeats import of_files
+from tests.support.fixtures.timed_conformance import of_files
 
 PULSE = """
 protocol Pulse

@@ -10,8 +10,7 @@ from dscheck.traces.logs.readers.writers.json_lines import event_record
 from dscheck.traces.logs.syntax.fields import FIELDS
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.simulation.random_runs import simulate
-from tests.traces.conformance.test_conformance_cases import TOTAL, act, recv, send, steps_of, verdict
-from tests.traces.conformance.test_unread_data import VALUES
+from tests.support.fixtures.conformance_records import TOTAL, VALUES, act, recv, send, steps_of, verdict
 
 WRONG = 987  # in no domain of these specs
 # Any value of these is valid, or a wrong one is a matter of the known order.

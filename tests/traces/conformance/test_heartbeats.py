@@ -8,8 +8,8 @@ from dscheck.report.text.trace_explanations import core_of
 from dscheck.traces.conformance.timed import readings, strategy
 from tests.support.fixtures.native import ROOT
 from tests.support.fixtures.tiered_cases import default, tiered
+from tests.support.fixtures.timed_conformance import PING, conformance, of_files, verdict
 from tests.support.generators.heartbeat_logs import failover_logs, write_logs
-from tests.traces.conformance.test_durations import PING, conformance, verdict
 
 FAILOVER = {"spec": ROOT / "traces/failover/failover.dsc", "rules": ROOT / "traces/failover/steps.dsc"}
 HOUR = 3_600_000
@@ -57,13 +57,6 @@ KILLED = {"leader": "0 ready", "harness": "9000 killed leader"}
 TWICE = {"leader": "0 ready, 10000 is back", "harness": "9000 killed leader, 19000 killed leader"}
 CUT = {"leader": "0 beats, 1000 beats, 2000 beats", "follower1": "2010 hears"}
 HUNG = {"leader": "0 beats", "follower1": "10 hears, 5010 suspects"}
-
-
-def of_files(folder, spec, events, logs, **options):
-    (folder / "spec.dsc").write_text(spec)
-    (folder / "events.dsc").write_text(events)
-    run = write_logs(folder / "run", logs)
-    return conformance(run, spec=folder / "spec.dsc", rules=folder / "events.dsc", **options)
 
 
 @pytest.mark.parametrize(

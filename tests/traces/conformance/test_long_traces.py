@@ -5,7 +5,7 @@ import json
 import pytest
 
 import dscheck
-from tests.traces.conformance.test_properties_along_traces import FREE
+from tests.support.fixtures.conformance_specs import FREE
 
 # The first steps of each trace, as node, action and a number. Node[0] then enters and leaves for ever.
 STARTS = {

@@ -15,8 +15,8 @@ from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.conformance_inputs import delivers_before_sending, ordered_by_lines, systems_of
+from tests.support.generators.altered_traces import mutations
 from tests.support.oracles.conformance import is_behaviour
-from tests.traces.conformance.test_conformance import mutations
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 

@@ -1,22 +1,20 @@
 """Invariants and step properties are checked along a trace, and violations are located."""
 
-from collections.abc import Callable
 from dataclasses import replace
 from random import Random
 from typing import Any
 
 import pytest
 
-from dscheck.model.layout import State
-from dscheck.model.system import System
-from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.conformance_inputs import system_of, systems_of
+from tests.support.fixtures.conformance_specs import FREE
 from tests.support.oracles.conformance import is_behaviour
+from tests.support.oracles.properties_of_steps import keeps_all
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 
@@ -185,24 +183,6 @@ def test_all_possible_interleavings_are_checked() -> None:
     assert conforms(unknown, of).outcome is ACCEPTED, "they may have come one after the other"
 
 
-FREE = """
-protocol Free "nobody waits for anybody"
-
-process Node[2]:
-    var inside: bool = false
-
-    action enter when not inside:
-        inside = true
-
-    action leave when inside:
-        inside = false
-
-invariant alone: count(p in Node if p.inside) <= 1
-
-check all: expect violates alone
-"""
-
-
 @pytest.mark.second_tier
 @pytest.mark.parametrize("order", ["per-node", "causal"])
 @pytest.mark.parametrize("clocks", [False, True])
@@ -253,25 +233,6 @@ def test_violation_is_unknown_if_too_many_interleavings_remain() -> None:
 
 
 # --- the oracle ----------------------------------------------------------------------------------
-
-
-def keeps_all(system: System) -> Callable[[State | None, State], bool]:
-    """Return whether a step and its successor state satisfy all properties."""
-
-    def true(condition: Any, before: State, after: State) -> bool:
-        try:
-            return bool(evaluate(condition, scope_of(system, after, before)))
-        except StepFailed:
-            return False
-
-    def keeps(before: State | None, after: State) -> bool:
-        return all(
-            true(prop.condition, after if before is None else before, after)
-            for prop in system.properties
-            if prop.kind == "invariant" or (prop.kind == "step" and before is not None)
-        )
-
-    return keeps
 
 
 CASES = [

@@ -11,8 +11,9 @@ from dscheck.traces.logs.readers import json_lines
 from dscheck.traces.logs.syntax.fields import FIELDS
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from tests.support.fixtures.conformance_inputs import systems_of
+from tests.support.fixtures.conformance_records import CRASH, PUTS, TOTAL, VALUES, act, recv, send, verdict
+from tests.support.fixtures.conformance_specs import SPECS
 from tests.support.fixtures.tiered_cases import default, tiered
-from tests.traces.conformance.test_conformance_cases import CRASH, PUTS, SPECS, TOTAL, act, recv, send, verdict
 
 # A valid run for each role that an event can have. The last event gets the wrong field.
 RUNS = {
@@ -61,10 +62,6 @@ def test_wrong_field_is_not_accepted_silently(run):
 
 # Every event has a node, a position, a kind and a source; the other exceptions hold the data of the spec.
 NAMES = sorted({*FIELDS, "step", "step_of"} - {"node", "seq", "kind", "src", "action", "args", "vars", "vars_before"})
-VALUES = {
-    "f": "x", "role": "x", "hold": True, "vc": {"P": 1}, "vv": {"P": 1}, "vv_context": {"P": 1}, "hlc": [7, 7],
-    "dot": ["P", 1], "siblings": [{"P": 1}], "peer": "P",
-}  # fmt: skip
 
 
 @cache

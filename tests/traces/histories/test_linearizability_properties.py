@@ -1,8 +1,5 @@
 """The search, its pruning rules and the special cases agree with brute force on small histories."""
 
-import itertools
-from collections.abc import Sequence
-from copy import copy
 from dataclasses import replace
 from typing import Any
 
@@ -18,114 +15,17 @@ from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.first_violation import earlier_violations
 from dscheck.traces.histories.linearizability.partitioning import Partition, partition
-from dscheck.traces.histories.linearizability.result import PartitionResult, is_linearization
+from dscheck.traces.histories.linearizability.result import is_linearization
 from dscheck.traces.histories.linearizability.shortcuts import shortcut_for
 from dscheck.traces.histories.linearizability.shrinking import shrink
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
 from tests.support.fixtures.history_traces import check
+from tests.support.generators.small_histories import CALLS, traces
+from tests.support.oracles.linearizability import has_order, plain_search
 from tests.support.oracles.operation_pairing import checked_history
 
 pytestmark = pytest.mark.second_tier
-
-VALUE = st.integers(1, 3)
-MAYBE = st.none() | VALUE
-TEXT = st.sampled_from(["a", "b", "ab"])
-TXN_STEP = st.one_of(
-    st.tuples(st.sampled_from(["read", "write"]), st.sampled_from("xy"), st.integers(1, 2)),
-    st.tuples(st.just("append"), st.sampled_from("yz"), st.integers(1, 2)),
-    st.tuples(st.just("read"), st.sampled_from("yz"), st.sampled_from([None, [], [1], [2], [1, 2]])),
-).map(list)
-
-# For each object: function, argument, result.
-CALLS: dict[str, st.SearchStrategy[tuple[str, Any, Any]]] = {
-    "register": st.tuples(st.just("write"), VALUE, st.none()) | st.tuples(st.just("read"), st.none(), MAYBE),
-    "cas-register": st.one_of(
-        st.tuples(st.just("write"), VALUE, st.none()),
-        st.tuples(st.just("read"), st.none(), MAYBE),
-        st.tuples(st.just("cas"), st.tuples(VALUE, VALUE).map(list), st.sampled_from([None, True, False])),
-    ),
-    "kv": st.one_of(
-        st.tuples(st.just("put"), TEXT, st.none()),
-        st.tuples(st.just("append"), TEXT, st.none()),
-        st.tuples(st.just("get"), st.none(), st.sampled_from([None, "", "a", "b", "ab", "ba", "aab", "abb"])),
-        st.tuples(st.just("delete"), st.none(), st.sampled_from([None, True, False])),
-        st.tuples(st.just("cas"), st.tuples(TEXT, TEXT).map(list), st.none()),
-    ),
-    "lock": st.tuples(st.sampled_from(["acquire", "release"]), st.none(), st.sampled_from([None, None, False])),
-    "owned-lock": st.tuples(st.sampled_from(["acquire", "release"]), st.none(), st.none()),
-    "counter": st.one_of(
-        st.tuples(st.just("add"), st.integers(-1, 2), MAYBE),
-        st.tuples(st.just("read"), st.none(), st.none() | st.integers(0, 3)),
-    ),
-    "set": st.one_of(
-        st.tuples(st.sampled_from(["add", "add", "remove"]), VALUE, st.sampled_from([None, None, True, False])),
-        st.tuples(st.just("contains"), VALUE, st.booleans()),
-        st.tuples(st.just("read"), st.none(), st.lists(VALUE, max_size=3, unique=True)),
-    ),
-    "element-set": st.one_of(
-        st.tuples(st.sampled_from(["add", "remove"]), VALUE, st.sampled_from([None, True, False])),
-        st.tuples(st.just("contains"), VALUE, st.booleans()),
-    ),
-    "queue": st.tuples(st.just("enqueue"), VALUE, st.none()) | st.tuples(st.just("dequeue"), st.none(), MAYBE),
-    "stack": st.tuples(st.just("push"), VALUE, st.none()) | st.tuples(st.just("pop"), st.none(), MAYBE),
-    "multi-register": st.lists(TXN_STEP, min_size=1, max_size=2).map(lambda steps: ("txn", steps, steps)),
-}
-
-
-@st.composite
-def traces(draw: st.DrawFn, calls: st.SearchStrategy[tuple[str, Any, Any]], most: int = 5) -> Trace:
-    """A history of three processes whose operations overlap; some never return, some fail."""
-    events: list[Event] = []
-    opened: dict[str, tuple[str, Any, Any]] = {}
-    count = 0
-    crashed: set[str] = set()
-    for line, choice in enumerate(draw(st.lists(st.integers(0, 2), max_size=2 * most + 4)), 1):
-        process = f"p{choice}"
-        place = Place("h", line)
-        if process in crashed:
-            continue
-        if process in opened:
-            function, _, result = opened.pop(process)
-            kind = draw(st.sampled_from(["ok", "ok", "ok", "ok", "info", "fail"]))
-            events.append(Event(process, line, kind, function=function, value=result, place=place))
-            if kind == "info":
-                crashed.add(process)
-        elif count < most:
-            opened[process] = call = draw(calls)
-            events.append(Event(process, line, "invoke", function=call[0], value=call[1], place=place))
-            count += 1
-    return Trace("h", "test", "", TraceHeader(order="total"), tuple(events))
-
-
-def has_order(part: Partition) -> bool:
-    """The definition: some order of all that returned and some that did not, none before one that it followed."""
-    optional = [index for index, item in enumerate(part.items) if item.returned is None]
-    needed = [index for index, item in enumerate(part.items) if item.returned is not None]
-    for size in range(len(optional) + 1):
-        for chosen in itertools.combinations(optional, size):
-            for order in itertools.permutations([*needed, *chosen]):
-                if _explained(part, order):
-                    return True
-    return False
-
-
-def _explained(part: Partition, order: Sequence[int]) -> bool:
-    for first, second in itertools.combinations(order, 2):
-        returned = part.items[second].returned
-        if returned is not None and returned < part.items[first].called:
-            return False
-    states = {part.initial}
-    for index in order:
-        states = {after for state in states for after in part.object.step(state, part.items[index].call)}
-    return bool(states)
-
-
-def plain_search(part: Partition) -> PartitionResult:
-    """Search in Python, without the pruning that a model supplies."""
-    model = copy(part.object)
-    vars(model).update(looks_ahead=False, expiries=lambda *_: {})
-    return decide([replace(part, object=model)], nodes=1_000_000, shortcuts=False, native=False)[0]
 
 
 @pytest.mark.parametrize("name", sorted(CALLS))

@@ -26,8 +26,8 @@ from dscheck.traces.histories.linearizability.shrinking import shrink
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
 from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
+from tests.support.oracles.linearizability import has_order, plain_search
 from tests.support.oracles.operation_pairing import checked_history
-from tests.traces.histories.test_linearizability_properties import has_order, plain_search
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 LATE = 0.1  # how often one that crashed takes effect, each time that somebody does something

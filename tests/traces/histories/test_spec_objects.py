@@ -30,8 +30,9 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.specs import STEPPER
 from tests.support.fixtures.history_notation import history
 from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
+from tests.support.generators.small_histories import CALLS, traces
+from tests.support.oracles.linearizability import has_order
 from tests.support.oracles.operation_pairing import checked_history
-from tests.traces.histories.test_linearizability_properties import CALLS, has_order, traces
 
 SPECS = Path(__file__).parents[3] / "specs"
 ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.UNKNOWN

@@ -10,18 +10,10 @@ from click.testing import CliRunner
 import dscheck
 from dscheck.cli.convert import convert
 from dscheck.traces.logs.meaning.thresholds import AT_ONCE, fast_path
+from tests.support.fixtures.lifetime_events import FIELDS, RULES
 from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.rule_logs import verified_files
 
-FIELDS = {
-    "wins": "role=leader",
-    "yields": "role=follower",
-    "enters": "lock=L hold=true",
-    "leaves": "lock=L hold=false",
-    "dies": "action=crash",
-    "returns": "action=recover",
-}
-RULES = "".join(f'optional event {word} = "{word}" as "{fields}"\n' for word, fields in FIELDS.items())
 MAPPING = """
 node = who
 ts = @time

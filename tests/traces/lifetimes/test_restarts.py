@@ -3,9 +3,9 @@
 import pytest
 
 import dscheck
+from tests.support.fixtures.lifetime_events import FIELDS, RULES
 from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.rule_logs import verified_files
-from tests.traces.lifetimes.test_logged_crashes import FIELDS, RULES
 
 UP = "Starting server"
 TASK = "backup process started"

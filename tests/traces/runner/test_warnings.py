@@ -5,15 +5,13 @@ from pathlib import Path
 
 import pytest
 
-import dscheck
 from dscheck.cli.defaults import defaults_for
 from dscheck.cli.verify import verify
 from dscheck.report.formats import render_report
 from dscheck.report.text.status import TextOptions
 from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
+from tests.support.fixtures.crashed_job import CALM, INFO, UNCAUGHT, traceback, verified
 
-CALM = 'rule calm: forall e in lines: e.level != "ERROR"\n'
-INFO = "2025-03-14 10:00:01,100 INFO export begins\n"
 CHAINED = "\nDuring handling of the above exception, another exception occurred:\n\n"
 GROUP = (
     "  + Exception Group Traceback (most recent call last):\n"
@@ -22,24 +20,12 @@ GROUP = (
 )
 
 
-def traceback(*functions, exception="KeyError: 3"):
-    frames = "".join(f'  File "job.py", line 9, in {name}\n    step()\n' for name in functions)
-    return f"Traceback (most recent call last):\n{frames}{exception}\n"
-
-
-UNCAUGHT = INFO + traceback("<module>", "main")
 INTERRUPT = traceback("<module>", exception="KeyboardInterrupt")
 
 
 @pytest.fixture(autouse=True)
 def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-
-
-def verified(log=UNCAUGHT, rules=CALM, **options):
-    Path("job.log").write_text(log, "utf-8")
-    Path("rules.dsc").write_text(rules, "utf-8")
-    return dscheck.verify("job.log", rules="rules.dsc", **options)
 
 
 TRACEBACKS = {

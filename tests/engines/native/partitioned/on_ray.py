@@ -16,11 +16,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.engines.native.partitioned.test_cluster import QUIET
 from tests.support.fixtures.native import COUNTERS, SIZES, assert_matches_plain_store, generated, peer, system_of
+from tests.support.fixtures.network_namespaces import QUIET_RAY
 from tests.support.fixtures.pool import turns, without_measurements
 
-if [name for _, name in socket.if_nameindex()] != ["lo"] or not QUIET.items() <= os.environ.items():
+if [name for _, name in socket.if_nameindex()] != ["lo"] or not QUIET_RAY.items() <= os.environ.items():
     pytest.skip("Ray is only started as test_cluster.py does it", allow_module_level=True)
 
 import ray

@@ -9,9 +9,8 @@ from pathlib import Path
 import pytest
 
 from dscheck.host.cache_folder import cache_folder
-from tests.support.fixtures.network_namespaces import ISOLATED, can_isolate
+from tests.support.fixtures.network_namespaces import ISOLATED, QUIET_RAY, can_isolate
 
-QUIET = {"RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0", "RAY_USAGE_STATS_ENABLED": "0"}
 SHARE_OF_SAMPLE = 0.1
 
 
@@ -26,6 +25,6 @@ def test_on_ray(chosen, tmp_path, pytestconfig):
     if seconds := pytestconfig.getoption("--sample"):  # All slow cases would take many minutes.
         command += [f"--sample={seconds * SHARE_OF_SAMPLE}", f"--salt={pytestconfig.getoption('--salt')}"]
     # Ray writes an authentication token to the home folder.
-    environment = os.environ | QUIET | {"HOME": str(tmp_path), "DSCHECK_CACHE": str(cache_folder())}
+    environment = os.environ | QUIET_RAY | {"HOME": str(tmp_path), "DSCHECK_CACHE": str(cache_folder())}
     ran = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=3000, check=False)
     assert ran.returncode == 0, ran.stdout + ran.stderr

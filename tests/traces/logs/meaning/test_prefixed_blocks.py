@@ -12,7 +12,7 @@ from dscheck.traces.logs.meaning.entries import EntryReader
 from dscheck.traces.logs.meaning.thresholds import AT_ONCE, NEVER, fast_path
 from dscheck.traces.logs.syntax.service_logs.collection_times import time_of_writing, without_delay
 from dscheck.traces.logs.syntax.service_logs.log_lines import TIME
-from tests.traces.logs.readers.test_export_blocks import COUNT, LAYOUTS, RULES, START, generated, seen
+from tests.support.generators.exported_lines import COUNT, LAYOUTS, RULES, START, generated, seen
 
 pytestmark = pytest.mark.second_tier
 

@@ -10,6 +10,7 @@ import pytest
 import dscheck
 from dscheck.traces.logs.readers import read_traces
 from dscheck.traces.logs.readers.exports import collectors
+from tests.support.fixtures.spans import attributes
 
 SECOND = 1746522000
 OWNER = 'event ran = "ran job {id}"\nrule r: forall a, b in ran: a.id == b.id implies a.node == b.node\n'
@@ -36,10 +37,6 @@ def nested(labels):
 def loki(steps):
     streams = [{"stream": labels, "values": [[f"{SECOND + at}000000000", text]]} for at, labels, text in steps]
     return json.dumps({"data": {"resultType": "streams", "result": streams}})
-
-
-def attributes(labels):
-    return [{"key": key, "value": {"stringValue": value}} for key, value in labels.items()]
 
 
 def otlp(steps, own=()):

@@ -4,17 +4,11 @@ import json
 
 import pytest
 
-from tests.traces.logs.readers import test_span_readings as readings
-from tests.traces.logs.readers.test_ambiguous_steps import span
-from tests.traces.logs.readers.test_span_readings import EARLIER, HOLDS, lines, said
-
-verify = readings.verify
+from tests.support.fixtures.log_files import lines, said
+from tests.support.fixtures.spans import CALL, EARLIER, HOLDS, jaeger, section, span
 
 KINDS = ("internal", "server", "client", "producer", "consumer")
 NOW = 1741946400_000  # milliseconds
-CALL = span("a", "ask", 1, 9, {}, spanId="08", kind=3) + span(
-    "b", "do", 2, 8, {}, spanId="09", parentSpanId="08", kind=2
-)
 
 
 @pytest.mark.second_tier
@@ -32,16 +26,6 @@ def test_span_in_another_place(verify, span_id):
     (other,) = json.loads(span("c", "hold lock", 3, 25, spanId=span_id))["resourceSpans"]
     document["resourceSpans"][0]["instrumentationLibrarySpans"] = other["scopeSpans"]
     assert verify(EARLIER + HOLDS + lines(document), skew=0).outcome == "unknown"
-
-
-def jaeger(*spans):
-    common = {"traceID": "01", "operationName": "hold lock"}
-    return lines({"data": [{"spans": [common | {"spanID": str(at + 1)} | one for at, one in enumerate(spans)]}]})
-
-
-def section(node, start, lock, **more):
-    tags = [{"key": "lock.name", "value": lock}]
-    return {"process": {"serviceName": node}, "startTime": start, "duration": 10, "tags": tags, **more}
 
 
 def test_jaeger_array_of_locks(verify):

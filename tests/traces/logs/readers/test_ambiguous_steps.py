@@ -5,9 +5,7 @@ import json
 import pytest
 
 import dscheck
-
-JOBS = {"lock": "jobs"}
-LEADER = {"role": "leader"}
+from tests.support.fixtures.spans import ACQUIRE, JOBS, LEADER, OTHER, RELEASE, span
 
 
 @pytest.fixture
@@ -20,21 +18,6 @@ def outcome(tmp_path):
     return verify
 
 
-def span(node, name, start, end, values=JOBS, events=(), **more):
-    def attributes(of):
-        return [{"key": key, "value": {"boolValue" if type(of[key]) is bool else "stringValue": of[key]}} for key in of]
-
-    body = {"name": name, "startTimeUnixNano": start, "endTimeUnixNano": end, "attributes": attributes(values), **more}
-    body["events"] = [
-        {"timeUnixNano": time, "name": text, "attributes": attributes(dict(*own))} for time, text, *own in events
-    ]
-    resource = {"attributes": attributes({"service.name": node})}
-    return json.dumps({"resourceSpans": [{"resource": resource, "scopeSpans": [{"spans": [body]}]}]}) + "\n"
-
-
-ACQUIRE = span("a", "acquire lock", 1, 2)
-RELEASE = span("a", "release lock", 8, 9)
-OTHER = span("b", "acquire lock", 20, 21) + span("b", "release lock", 30, 31)
 VAIN = ["release failed", "lock not released", "wait for release", "lock release skipped"]
 VAGUE = ["update under lock", "try payment", "run locked", "acquire and release lock", "publish release"]
 

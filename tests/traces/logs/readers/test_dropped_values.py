@@ -2,10 +2,7 @@
 
 import pytest
 
-from tests.traces.logs.readers import test_span_readings as readings
-from tests.traces.logs.readers.test_span_readings import lines
-
-verify = readings.verify
+from tests.support.fixtures.log_files import lines
 
 FLAG = """protocol Flag
 process P:

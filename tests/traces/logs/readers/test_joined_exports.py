@@ -5,24 +5,13 @@ import json
 import pytest
 
 from dscheck.traces.logs.syntax.read_options import ReadNeeds
+from tests.support.fixtures.export_records import COLUMNS, START, WITH_SPEC, WITHOUT_SPEC, entry, event, results
+from tests.support.fixtures.log_files import as_log, table
 from tests.support.fixtures.log_reading import one, refused
-from tests.traces.logs.readers.test_log_exports import START, lines, table
-
-COLUMNS = ["timestamp", "message", "logStreamName"]
-
-
-def event(term, time=0, **fields):
-    message = f"role=leader term={term}"
-    return {"logStreamName": "a", "timestamp": START + time, "message": message, "eventId": str(term)} | fields
-
-
-def entry(sequence, number, time, **fields):
-    address = {"__CURSOR": f"s={sequence};i={number}", "__REALTIME_TIMESTAMP": f"{START + time}000"}
-    return address | {"_HOSTNAME": "a", "MESSAGE": f"role=leader term={number}"} | fields
 
 
 def responses(*terms):
-    return lines({"events": list(map(event, listed))} for listed in terms)
+    return as_log({"events": list(map(event, listed))} for listed in terms)
 
 
 def query(*fractions):
@@ -35,11 +24,11 @@ def query(*fractions):
     ("text", "words"),
     [
         (responses([2], [3, 2]), "order within"),
-        (lines([event(2, ingestionTime=START + 9), event(3, ingestionTime=START + 1)]), "order within"),
+        (as_log([event(2, ingestionTime=START + 9), event(3, ingestionTime=START + 1)]), "order within"),
         (query("500", "5"), "order within"),
-        (lines([event(1), event(2, 1, message='{"stream":"stdout","log":"role=leader","log":"x"}')]), "two values"),
-        (lines([entry("A", 5, 0), entry("B", 1, 1), entry("A", 3, 2)]), "precedes"),
-        (lines([entry("A", 1, 0), entry("A", 1, 0, TERM="1")]), "other values"),
+        (as_log([event(1), event(2, 1, message='{"stream":"stdout","log":"role=leader","log":"x"}')]), "two values"),
+        (as_log([entry("A", 5, 0), entry("B", 1, 1), entry("A", 3, 2)]), "precedes"),
+        (as_log([entry("A", 1, 0), entry("A", 1, 0, TERM="1")]), "other values"),
     ],
     ids=["overlap", "ingestion", "digits", "forwarded", "sequences", "cursor"],
 )
@@ -54,9 +43,9 @@ def test_contradictions_prevent_acceptance(text, words):
         responses([1, 2], [1, 2, 3]),
         responses([1, 2, 1, 2, 3]),
         table([event(1), event(2, 1)], COLUMNS) + table([event(3, 2)], COLUMNS),
-        lines(entry("A", number, number) for number in (1, 2, 2, 3)),
-        lines(entry("A", number, number) for number in (1, 2, 1, 2, 3)),
-        lines(entry("A", number, number) for number in (3, 2, 2, 1)),
+        as_log(entry("A", number, number) for number in (1, 2, 2, 3)),
+        as_log(entry("A", number, number) for number in (1, 2, 1, 2, 3)),
+        as_log(entry("A", number, number) for number in (3, 2, 2, 1)),
     ],
     ids=range(6),
 )
@@ -70,7 +59,7 @@ def test_a_stray_quote_in_a_header_hides_no_rows():
 
 
 def wrapped(**members):
-    return lines([event(1), event(2, 1, message=json.dumps({"log": "elected"} | members))])
+    return as_log([event(1), event(2, 1, message=json.dumps({"log": "elected"} | members))])
 
 
 def test_a_record_with_a_key_called_log_is_no_wrapper():
@@ -84,9 +73,9 @@ def test_a_record_with_a_key_called_log_is_no_wrapper():
     [
         wrapped(stream="stdout", fields={"role": "leader"}),
         wrapped(stream="stdout", lc=3),
-        lines([entry("A", 1, 0, _LINE_BREAK="pid-change"), entry("A", 2, 1, MESSAGE="0")]),
-        lines([event(1, role="follower", message='{"log":"x","stream":"stdout","role":"leader"}')]),
-        lines(
+        as_log([entry("A", 1, 0, _LINE_BREAK="pid-change"), entry("A", 2, 1, MESSAGE="0")]),
+        as_log([event(1, role="follower", message='{"log":"x","stream":"stdout","role":"leader"}')]),
+        as_log(
             entry("A", at, at, KIND="invoke", F="write", MESSAGE=text)
             for at, text in enumerate(["value=a b", '{"value":"a"}'])
         ),
@@ -120,7 +109,7 @@ def test_custom_fields_have_no_types_whatever_the_message():
     entries = [
         entry("A", at, at, KIND="invoke", F="write", VALUE="1", MESSAGE=text) for at, text in enumerate(["x", "{}"])
     ]
-    assert [event.value for event in one(lines(entries)).events] == [1, 1]
+    assert [event.value for event in one(as_log(entries)).events] == [1, 1]
 
 
 @pytest.mark.second_tier
@@ -144,19 +133,13 @@ def test_columns_may_agree(text):
     assert not one(text).unparsed
 
 
-def results(*rows):
-    """Return a response of Logs Insights on one line."""
-    rows = [{"@timestamp": f"2025-03-14 10:00:0{at}.000", "@logStream": "a"} | row for at, row in enumerate(rows)]
-    return json.dumps({"results": [[{"field": key, "value": row[key]} for key in row] for row in rows]})
-
-
 @pytest.mark.parametrize("fields", [{"VARS": '{"x":1}'}, {"LC": "1"}, {"NEW_TERM": "1"}, {"EXTRA": '{"lc":1}'}])
 def test_custom_fields_record_one_event(fields):
-    assert len(one(lines([entry("A", 1, 0, MESSAGE="x\ny\nretry=3", ACTION="go", **fields)])).events) == 1
+    assert len(one(as_log([entry("A", 1, 0, MESSAGE="x\ny\nretry=3", ACTION="go", **fields)])).events) == 1
 
 
 def test_an_event_in_a_further_line_has_the_custom_fields():
-    assert one(lines([entry("A", 1, 0, MESSAGE="x\nrole=leader", TERM="2")])).events[-1].term == 2
+    assert one(as_log([entry("A", 1, 0, MESSAGE="x\nrole=leader", TERM="2")])).events[-1].term == 2
 
 
 @pytest.mark.parametrize("message", ["\nacquired", "TimeoutError: x", "acquired key="])
@@ -172,7 +155,7 @@ def test_custom_fields_are_read_like_those_of_the_message(fields):
 
 
 def forwarded(*parts):
-    return lines([event(1), *(event(at, at, **part) for at, part in enumerate(parts, 2))])
+    return as_log([event(1), *(event(at, at, **part) for at, part in enumerate(parts, 2))])
 
 
 def fluent(log, stream="stdout", **members):
@@ -185,7 +168,7 @@ def cri(text, stream="a"):
 
 def interleaved(part, other, rest):
     messages = ["role=follower", "x rol", "noise", "e=leader"]
-    return lines(entry("A", at, at, MESSAGE=messages[at], **more) for at, more in enumerate([{}, part, other, rest]))
+    return as_log(entry("A", at, at, MESSAGE=messages[at], **more) for at, more in enumerate([{}, part, other, rest]))
 
 
 FULL_PART = " rol".rjust(16384, "x")
@@ -212,8 +195,8 @@ def test_parts_are_joined_within_their_channel(text):
 @pytest.mark.parametrize(
     "text",
     [
-        lines([{"events": [event(1)], "Events": [event(2)]}]),
-        lines([{"events": [event(1)]}, {"messageType": "CONTROL_MESSAGE", "logEvents": [event(2)]}]),
+        as_log([{"events": [event(1)], "Events": [event(2)]}]),
+        as_log([{"events": [event(1)]}, {"messageType": "CONTROL_MESSAGE", "logEvents": [event(2)]}]),
         "b;leader;2\nnode,role,term\na,leader,2\n",
     ],
     ids=["member", "control", "separator"],
@@ -222,26 +205,22 @@ def test_events_beside_the_records_prevent_acceptance(text):
     assert one(text).unparsed
 
 
-@pytest.mark.parametrize("text", [lines([entry("A", 1, 0)]), "__CURSOR=s=A;i=1\n_HOSTNAME=a\nMESSAGE=role=leader\n\n"])
+@pytest.mark.parametrize("text", [as_log([entry("A", 1, 0)]), "__CURSOR=s=A;i=1\n_HOSTNAME=a\nMESSAGE=role=leader\n\n"])
 def test_the_last_cursor_may_be_shown(text):
     trace = one(f"{text}-- cursor: s=A;i=1\n")
     assert (trace.unparsed, trace.skipped) == ((), 1)
 
 
 def test_a_custom_role_does_not_account_for_a_further_line():
-    journal = lines([entry("A", 1, 0, MESSAGE="x\nbecame leader", ROLE="leader", TERM="2")])
+    journal = as_log([entry("A", 1, 0, MESSAGE="x\nbecame leader", ROLE="leader", TERM="2")])
     assert one(journal, needs=ReadNeeds(unread=frozenset({"other"}))).unparsed
-
-
-WITH_SPEC = {"needs": ReadNeeds(unread=frozenset())}
-WITHOUT_SPEC = {"needs": ReadNeeds(unread=frozenset({"other"}))}
 
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("text", "words"),
     [
-        (lines([entry("A", 1, 0), entry("A", 2, 1, MESSAGE="elected", EXTRA=None)]), "--all"),
+        (as_log([entry("A", 1, 0), entry("A", 2, 1, MESSAGE="elected", EXTRA=None)]), "--all"),
         (
             (
                 "__CURSOR=s=A;i=1\n_HOSTNAME=h\nMESSAGE=role=leader\n"
@@ -249,9 +228,9 @@ WITHOUT_SPEC = {"needs": ReadNeeds(unread=frozenset({"other"}))}
             ),
             "two entries",
         ),
-        (lines([{"events": [event(1)], "message": "node=b role=leader term=1"}]), "outside its messages"),
-        (lines([event(1, hold=False, message='{"log":"x","stream":"stdout","lock":"L","hold":true}')]), "two values"),
-        (lines([entry("A", 1, 0, MESSAGE='{"log":"x","stream":"stdout","role":"a"}', ROLE="leader")]), "two values"),
+        (as_log([{"events": [event(1)], "message": "node=b role=leader term=1"}]), "outside its messages"),
+        (as_log([event(1, hold=False, message='{"log":"x","stream":"stdout","lock":"L","hold":true}')]), "two values"),
+        (as_log([entry("A", 1, 0, MESSAGE='{"log":"x","stream":"stdout","role":"a"}', ROLE="leader")]), "two values"),
         ("node,role,term\na,leader,2\n,,3\n", "no node"),
         ("node,role,term,reported_leader\na,leader,2,\n,,2,c\n", "no node"),
         ("client,op,result,start,end\n1,get,7,3,4\n,,9,5,6\n", "no node"),
@@ -266,9 +245,9 @@ def test_values_that_reach_no_event_prevent_acceptance(text, words):
 @pytest.mark.parametrize(
     "text",
     [
-        lines([entry("A", 1, 0, MESSAGE="action=inc", OWNER=None)]),
-        lines([entry("A", 1, 0, MESSAGE="\naction=inc", VARS='{"x":1}')]),
-        lines([entry("A", 1, 0, MESSAGE="x\nvars.x=1", ACTION="inc")]),
+        as_log([entry("A", 1, 0, MESSAGE="action=inc", OWNER=None)]),
+        as_log([entry("A", 1, 0, MESSAGE="\naction=inc", VARS='{"x":1}')]),
+        as_log([entry("A", 1, 0, MESSAGE="x\nvars.x=1", ACTION="inc")]),
         "node,action,x\na,inc,1\n,,7\n",
     ],
     ids=["omitted", "blank", "action", "row"],
@@ -285,4 +264,4 @@ def test_an_empty_cell_of_an_export_is_absent(message):
 
 
 def test_the_cursor_may_follow_indented_entries():
-    assert one(lines([entry("A", 1, 0)], indent=1) + "-- cursor: s=A;i=1\n").skipped == 1
+    assert one(as_log([entry("A", 1, 0)], indent=1) + "-- cursor: s=A;i=1\n").skipped == 1

@@ -1,15 +1,15 @@
 """The exports of journald and CloudWatch Logs."""
 
 import csv
-import io
 import json
 
 import pytest
 
 from dscheck.traces.checks import single_leader
+from tests.support.fixtures.export_records import START
+from tests.support.fixtures.log_files import as_log, table
 from tests.support.fixtures.log_reading import one, refused
 
-START = 1741946400_000  # 2025-03-14T10:00:00Z, in milliseconds
 MESSAGES = [
     ("a", 'level=info msg="role changed" role=leader term=2'),
     ("b", "starting\n\x1b[32mINFO\x1b[0m role=follower term=2"),
@@ -33,23 +33,11 @@ ROWS = [
 RESULTS = [[{"field": name, "value": value} for name, value in row.items()] for row in ROWS]
 
 
-def lines(records, prefix="", **options):
-    return "".join(f"{prefix}{json.dumps(record, **options)}\n" for record in records)
-
-
 def exported(entries):
     def field(name, data):
         return name + (b"\n" + len(data).to_bytes(8, "little") if b"\n" in data else b"=") + data + b"\n"
 
     return b"".join(b"".join(field(*map(str.encode, pair)) for pair in entry.items()) + b"\n" for entry in entries)
-
-
-def table(rows, names, **dialect):
-    text = io.StringIO()
-    writer = csv.DictWriter(text, names, extrasaction="ignore", **dialect)
-    writer.writeheader()
-    writer.writerows(rows)
-    return text.getvalue()
 
 
 def subscription(event):
@@ -58,21 +46,21 @@ def subscription(event):
 
 
 EXPORTS = {
-    "journald json": lines(JSON_ENTRIES),
-    "journald json-seq": lines(JSON_ENTRIES, "\x1e"),
-    "journald json-pretty": lines(JSON_ENTRIES, indent="\t", separators=(",", " : ")),
+    "journald json": as_log(JSON_ENTRIES),
+    "journald json-seq": as_log(JSON_ENTRIES, "\x1e"),
+    "journald json-pretty": as_log(JSON_ENTRIES, indent="\t", separators=(",", " : ")),
     "journald export": exported(ENTRIES),
     "cloudwatch filter-log-events": json.dumps({"events": EVENTS, "searchedLogStreams": []}, indent=4),
-    "cloudwatch overlapping pages": lines([{"events": EVENTS[:2], "nextToken": "x"}, {"events": EVENTS[1:]}]),
+    "cloudwatch overlapping pages": as_log([{"events": EVENTS[:2], "nextToken": "x"}, {"events": EVENTS[1:]}]),
     "cloudwatch array": json.dumps(EVENTS),
-    "cloudwatch lines": lines(EVENTS),
+    "cloudwatch lines": as_log(EVENTS),
     "cloudwatch subscription": "".join(map(subscription, EVENTS)),
     "cloudwatch get-query-results": json.dumps({"results": RESULTS, "status": "Complete"}),
     "cloudwatch insights json": json.dumps(ROWS, indent=4),
     "cloudwatch insights csv": table(ROWS, ["@timestamp", "@message", "@logStream"]),
     "cloudwatch csv": table(EVENTS, ["timestamp", "message", "logStreamName"]),
     "cloudwatch csv from a spreadsheet": table(EVENTS, list(EVENTS[0]), delimiter=";", quoting=csv.QUOTE_ALL),
-    "cloudwatch fluent bit": lines(
+    "cloudwatch fluent bit": as_log(
         event | {"message": json.dumps({"stream": "stdout", "log": event["message"]})} for event in EVENTS
     ),
 }
@@ -94,27 +82,27 @@ def test_every_export_gives_the_same_events(name):
 def test_batches_that_arrive_out_of_order_keep_the_order_within_a_millisecond():
     events = [(9, "role=follower"), (5, "role=candidate"), (5, "role=leader")]
     events = [EVENTS[0] | {"eventId": text, "timestamp": START + time, "message": text} for time, text in events]
-    trace = one(lines([*events, EVENTS[0] | {"timestamp": START + 7, "message": "role=resigned"}]))
+    trace = one(as_log([*events, EVENTS[0] | {"timestamp": START + 7, "message": "role=resigned"}]))
     assert [event.role for event in trace.events] == ["candidate", "leader", "resigned", "follower"]
 
 
 def test_services_of_one_host_are_different_nodes():
     entries = [ENTRIES[0] | {"_SYSTEMD_UNIT": f"db@{number}.service"} for number in (1, 2)]
-    assert one(lines(entries)).header.nodes == ("a/db@1", "a/db@2")
+    assert one(as_log(entries)).header.nodes == ("a/db@1", "a/db@2")
 
 
 def test_different_events_with_one_id_are_all_read():
-    assert single_leader.check(one(lines(event | {"eventId": "7"} for event in EVENTS))).outcome == "rejected"
+    assert single_leader.check(one(as_log(event | {"eventId": "7"} for event in EVENTS))).outcome == "rejected"
 
 
 def test_a_custom_field_that_contradicts_the_message_is_reported():
-    trace = one(lines([ENTRIES[0] | {"TERM": "3"}]))
+    trace = one(as_log([ENTRIES[0] | {"TERM": "3"}]))
     assert trace.events[0].term == 2
     assert "two values" in trace.unparsed[0]
 
 
 def test_custom_journal_fields_are_read():
-    (event,) = one(lines([ENTRIES[0] | {"MESSAGE": "elected", "NODE": "n1", "ROLE": "leader", "TERM": "7"}])).events
+    (event,) = one(as_log([ENTRIES[0] | {"MESSAGE": "elected", "NODE": "n1", "ROLE": "leader", "TERM": "7"}])).events
     assert (event.node, event.role, event.term) == ("n1", "leader", 7)
 
 
@@ -122,12 +110,12 @@ def test_custom_journal_fields_are_read():
 @pytest.mark.parametrize(
     ("text", "words"),
     [
-        (lines([ENTRIES[0], ENTRIES[1] | {"MESSAGE": None}]), "--all"),
-        (lines([ENTRIES[0] | {"ROLE": ["follower", "leader"]}]), "several values of 'ROLE'"),
-        (lines(ENTRIES[:1]) + '{"__CURSOR":"s\n' + lines(ENTRIES[1:]), "damaged"),
+        (as_log([ENTRIES[0], ENTRIES[1] | {"MESSAGE": None}]), "--all"),
+        (as_log([ENTRIES[0] | {"ROLE": ["follower", "leader"]}]), "several values of 'ROLE'"),
+        (as_log(ENTRIES[:1]) + '{"__CURSOR":"s\n' + as_log(ENTRIES[1:]), "damaged"),
         (json.dumps({"events": EVENTS, "nextToken": "x"}), "nextToken"),
-        (lines([{"events": EVENTS[1:], "nextToken": "x"}, {"events": EVENTS[:1]}]), "nextToken"),
-        (lines([{"events": EVENTS[:1], "nextToken": "x"}, EVENTS[1]]), "nextToken"),
+        (as_log([{"events": EVENTS[1:], "nextToken": "x"}, {"events": EVENTS[:1]}]), "nextToken"),
+        (as_log([{"events": EVENTS[:1], "nextToken": "x"}, EVENTS[1]]), "nextToken"),
         (
             json.dumps({"events": [EVENTS[0], *[EVENTS[1] | {"message": "x" * 9999}] * 99], "nextForwardToken": "f"}),
             "full",
@@ -145,7 +133,7 @@ def test_an_incomplete_export_cannot_be_accepted(text, words):
     ("text", "words"),
     [
         (exported(ENTRIES[:2])[:-9], "not a complete field"),
-        (lines([ENTRIES[0] | {"__REALTIME_TIMESTAMP": "soon"}]), "'soon'"),
+        (as_log([ENTRIES[0] | {"__REALTIME_TIMESTAMP": "soon"}]), "'soon'"),
         (json.dumps({"events": [EVENTS[0], {"message": "x"}]}), "lacks"),
         (json.dumps({"events": [EVENTS[0], 7]}), "expected a log event"),
         ("timestamp,message\n1,a,b\n", "columns"),
@@ -160,9 +148,9 @@ def test_a_malformed_export_is_an_error_with_a_line(text, words):
 @pytest.mark.parametrize(
     ("text", "mapping", "format_name"),
     [
-        (lines(ENTRIES), "node = _HOSTNAME\nrole = MESSAGE\n  /role=(\\w+)/ -> \\1", "ndjson"),
-        (lines(EVENTS), "node = logStreamName\nrole = message\n  /role=(\\w+)/ -> \\1", "ndjson"),
-        (lines(ENTRIES), "node = @container\nrole = role", "journald"),
+        (as_log(ENTRIES), "node = _HOSTNAME\nrole = MESSAGE\n  /role=(\\w+)/ -> \\1", "ndjson"),
+        (as_log(EVENTS), "node = logStreamName\nrole = message\n  /role=(\\w+)/ -> \\1", "ndjson"),
+        (as_log(ENTRIES), "node = @container\nrole = role", "journald"),
     ],
 )
 def test_a_mapping_describes_the_export_if_it_uses_its_fields(text, mapping, format_name):
@@ -171,7 +159,7 @@ def test_a_mapping_describes_the_export_if_it_uses_its_fields(text, mapping, for
 
 
 def of_processes(*processes):
-    return lines(ENTRIES[0] | {"_PID": pid, "_SYSTEMD_INVOCATION_ID": run} for pid, run in processes)
+    return as_log(ENTRIES[0] | {"_PID": pid, "_SYSTEMD_INVOCATION_ID": run} for pid, run in processes)
 
 
 @pytest.mark.second_tier

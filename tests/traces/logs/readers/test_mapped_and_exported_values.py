@@ -2,12 +2,9 @@
 
 import pytest
 
-from tests.traces.logs.readers import test_span_readings as readings
-from tests.traces.logs.readers.test_ambiguous_steps import ACQUIRE, OTHER, RELEASE, span
-from tests.traces.logs.readers.test_span_readings import HOLDS, lines, said
-from tests.traces.logs.readers.test_span_ties_and_parts import journal
-
-verify = readings.verify
+from tests.support.fixtures.export_records import journal
+from tests.support.fixtures.log_files import lines, said
+from tests.support.fixtures.spans import ACQUIRE, HOLDS, OTHER, RELEASE, span
 
 CLIENT = {"kind": 3, "traceId": "aa", "spanId": "01"}
 SERVER = {"kind": 2, "traceId": "aa", "spanId": "02", "parentSpanId": "01"}

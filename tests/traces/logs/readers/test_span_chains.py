@@ -5,12 +5,9 @@ from unittest.mock import Mock
 import pytest
 
 from dscheck.traces.logs.readers.spans import states as span_states
-from tests.traces.logs.readers import test_span_readings as readings
-from tests.traces.logs.readers.test_ambiguous_steps import span
+from tests.support.fixtures.spans import HOLDS, span
 
 pytestmark = pytest.mark.second_tier
-
-verify = readings.verify
 
 
 def child(number, parent, name, start, end):
@@ -32,4 +29,4 @@ def test_work_is_linear_in_the_depth_of_a_chain(verify, monkeypatch, name):
 @pytest.mark.parametrize(("parents", "outcome"), [((0, 1), "accepted"), ((2, 1), "accepted"), ((0, 0), "rejected")])
 def test_sections_in_a_cycle_of_parents_are_nested(verify, parents, outcome):
     spans = child(1, parents[0], "hold lock", 1, 9) + child(2, parents[1], "hold lock", 3, 5)
-    assert verify(spans + readings.HOLDS).outcome == outcome
+    assert verify(spans + HOLDS).outcome == outcome

@@ -4,12 +4,8 @@ import json
 
 import pytest
 
-from tests.traces.logs.readers import test_span_readings as readings
-from tests.traces.logs.readers.test_accounted_parts import CALL, jaeger, section
-from tests.traces.logs.readers.test_ambiguous_steps import ACQUIRE, JOBS, OTHER, RELEASE, span
-from tests.traces.logs.readers.test_span_readings import HOLDS, said
-
-verify = readings.verify
+from tests.support.fixtures.log_files import said
+from tests.support.fixtures.spans import ACQUIRE, CALL, HOLDS, JOBS, LEADS, OTHER, RELEASE, jaeger, section, span
 
 
 def acquire(start, end, **more):
@@ -149,7 +145,7 @@ SECOND_READINGS = {
     "two parents": (hold(1, 5, parentSpanId="01", parent_span_id="02"), "unknown"),
     "one end twice": (hold(1, 5, end_time_unix_nano="5"), "accepted"),
     "named leader ends first": (
-        FIRST + span("a", "lead", 1, 50, {"role": "leader"}) + span("a", "I am the leader", 50, 3, {}) + readings.LEADS,
+        FIRST + span("a", "lead", 1, 50, {"role": "leader"}) + span("a", "I am the leader", 50, 3, {}) + LEADS,
         "unknown",
     ),
     "two locks and a flag": (FIRST + hold(22, 25, values={"lock": "true", "a.lock": "k", "b.lock": "jobs"}), "unknown"),

@@ -5,43 +5,14 @@ from types import SimpleNamespace
 
 import pytest
 
-import dscheck
 from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning import guards
-from tests.traces.logs.readers.test_ambiguous_steps import ACQUIRE, JOBS, LEADER, OTHER, span
-
-CANDIDATE = {"role": "candidate"}
-LEADS = span("b", "lead", 20, 30, LEADER)
-HOLDS = span("b", "hold lock", 20, 30)
-EARLIER = span("a", "hold lock", 2, 5)
-
-
-@pytest.fixture
-def verify(tmp_path):
-    def verified(*texts, **options):
-        paths = [tmp_path / f"run{number}.log" for number in range(len(texts))]
-        for path, text in zip(paths, texts, strict=True):
-            path.write_text(text)
-        return dscheck.verify(paths, **options)
-
-    return verified
-
-
-def said(report):
-    assert report.outcome == "accepted"
-    return " ".join(str(report).split())
-
-
-def lines(*records):
-    return "".join(json.dumps(record) + "\n" for record in records)
+from tests.support.fixtures.log_files import lines, said
+from tests.support.fixtures.spans import ACQUIRE, CANDIDATE, EARLIER, HOLDS, JOBS, LEADER, LEADS, OTHER, leads, span
 
 
 def won(term):
     return span("a", "run", 1, 9, {}, [(5, "won election", CANDIDATE | {"term": term})])
-
-
-def leads(node, start, end, **more):
-    return span(node, "lead", start, end, LEADER | more)
 
 
 SPANS = {

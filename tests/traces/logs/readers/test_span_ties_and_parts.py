@@ -4,11 +4,9 @@ import json
 
 import pytest
 
-from tests.traces.logs.readers import test_span_readings as readings
-from tests.traces.logs.readers.test_ambiguous_steps import JOBS, LEADER, OTHER, span
-from tests.traces.logs.readers.test_span_readings import CANDIDATE, HOLDS, LEADS, leads, lines, said
-
-verify = readings.verify
+from tests.support.fixtures.export_records import NOW, journal
+from tests.support.fixtures.log_files import lines, said
+from tests.support.fixtures.spans import CANDIDATE, HOLDS, JOBS, LEADER, LEADS, OTHER, leads, span
 
 FOLLOWER = {"role": "follower"}
 PARENT = {"spanId": "01"}
@@ -16,7 +14,6 @@ CHILD = {"spanId": "02", "parentSpanId": "01"}
 TRAINS = span("c", "train", 1, 2, {"epoch": "1"})
 INTERRUPTED = leads("a", 10, 50) + span("a", "poll", 11, 12, FOLLOWER)
 INSTANT = span("a", "election", 10, 10, CANDIDATE)
-NOW = 1741946400 * 10**9
 
 SPANS = {
     "child at the same time": (
@@ -113,11 +110,6 @@ def test_merged_spans_keep_their_mapped_attributes(verify):
 
 FIRST = ("a", "role=leader term=1", {})
 LAST = ("c", "role=leader term=2", {})
-
-
-def journal(*entries):
-    time = {"__REALTIME_TIMESTAMP": str(NOW // 1000)}
-    return lines(*(time | {"_HOSTNAME": host, "MESSAGE": text} | more for host, text, more in entries))
 
 
 def events(*entries):

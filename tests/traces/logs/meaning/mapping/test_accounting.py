@@ -9,12 +9,9 @@ import pytest
 from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning.mapping.expressions import translation
 from dscheck.traces.logs.meaning.mapping.named_mappings import named_mapping_text
+from tests.support.fixtures.log_files import as_files, as_log, verify
 from tests.support.fixtures.log_reading import one
-from tests.traces.logs.meaning.mapping.test_named_mappings import as_files, patroni_leads, patroni_log, verify
-
-
-def as_log(records):
-    return "".join(f"{json.dumps(record)}\n" for record in records)
+from tests.support.fixtures.system_logs import klog, patroni_leads, patroni_log, renewals
 
 
 @pytest.mark.second_tier
@@ -55,14 +52,6 @@ def test_a_substitution_equals_that_of_the_standard_library(template):
     pattern = "(?P<n>a)(b)(c)?"
     translated = translation(f"/{pattern}/ -> {template}", Place("m", 1))
     assert translated("ab", "ab") == re.search(pattern, "ab").expand(template)
-
-
-def klog(minute, text):
-    return f"I0314 10:0{minute}:00.000000 1 a.go:1] {text}"
-
-
-def renewals(*minutes):
-    return [klog(minute, "successfully renewed lease ns/x") for minute in minutes]
 
 
 @pytest.mark.second_tier

@@ -3,9 +3,8 @@
 import pytest
 
 import dscheck
+from tests.support.fixtures.log_files import as_files, as_log, verify
 from tests.support.fixtures.log_reading import one
-from tests.traces.logs.meaning.mapping.test_accounting import as_log
-from tests.traces.logs.meaning.mapping.test_named_mappings import as_files, verify
 
 CELLS = 'pattern = (?<node>\\w) (?<a>\\S+) (?<b>\\S+)\nf = "write"\n'
 

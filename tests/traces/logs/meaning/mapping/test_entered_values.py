@@ -5,7 +5,7 @@ import json
 import pytest
 
 from tests.support.fixtures.log_reading import one
-from tests.traces.logs.meaning.mapping.test_plain_spellings import event
+from tests.support.fixtures.mapped_rows import event
 
 
 def with_state(state, rules):

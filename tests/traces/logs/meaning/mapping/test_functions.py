@@ -4,9 +4,9 @@ import json
 
 import pytest
 
+from tests.support.fixtures.log_files import verify
 from tests.support.fixtures.log_reading import one
-from tests.traces.logs.meaning.mapping.test_named_mappings import verify
-from tests.traces.logs.meaning.mapping.test_untyped_formats import written
+from tests.support.fixtures.mapped_rows import written
 
 DATED_CLOCKS = "kind = r\nmsg = t\nlc = date(u)\n"
 

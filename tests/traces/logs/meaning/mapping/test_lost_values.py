@@ -2,10 +2,10 @@
 
 import pytest
 
+from tests.support.fixtures.log_files import as_files, as_log, verify
 from tests.support.fixtures.log_reading import one
-from tests.traces.logs.meaning.mapping.test_accounting import as_log
-from tests.traces.logs.meaning.mapping.test_named_mappings import as_files, patroni_leads, patroni_log, verify
-from tests.traces.logs.meaning.mapping.test_one_meaning import ELECTION
+from tests.support.fixtures.mapped_rows import ELECTION
+from tests.support.fixtures.system_logs import patroni_leads, patroni_log
 
 OWNER = "Lock owner: a; I am a"
 

@@ -12,7 +12,9 @@ import dscheck
 from dscheck.cli.verify import verify as verify_command
 from dscheck.traces.logs.meaning.mapping.named_mappings import mapping_names
 from tests.support.fixtures import real_failovers
+from tests.support.fixtures.log_files import as_files, verify
 from tests.support.fixtures.log_reading import one, refused
+from tests.support.fixtures.system_logs import patroni_leads, patroni_log
 
 pytestmark = pytest.mark.second_tier
 
@@ -66,10 +68,6 @@ def with_second_patroni_leader(logs):
     return logs | {other: sorted([*(line for line in logs[other] if re.match(r"\d{4}-\S+ \S+ INFO: ", line)), forged])}
 
 
-def as_files(logs):
-    return {f"{node}.log": "".join(f"{line}\n" for line in lines) for node, lines in logs.items()}
-
-
 def as_compose(logs):
     return {"all.log": "".join(f"{node}  | {line}\n" for node, lines in logs.items() for line in lines)}
 
@@ -84,13 +82,6 @@ def as_journal(logs):
         {"__CURSOR": "s=1", "_HOSTNAME": node, "MESSAGE": line} for node, lines in logs.items() for line in lines
     )
     return {"journal.json": "".join(f"{json.dumps(entry)}\n" for entry in entries)}
-
-
-def verify(files, directory, **options):
-    directory.mkdir(exist_ok=True)
-    for name, text in files.items():
-        (directory / name).write_text(text, "utf-8")
-    return dscheck.verify([directory / name for name in files], **options)
 
 
 def assert_only_the_forgery_is_rejected(name, logs, layout, directory, **options):
@@ -375,14 +366,6 @@ def test_a_kubernetes_leader_is_alive_at_the_time_of_each_line(line, tmp_path):
     for digit, outcome in ((4 if "1741946" in line.replace(".", "") else 1, "accepted"), (6, "rejected")):
         logs = {"a": [*log(0, 1), line.format(digit)], "b": log(2, 9)}
         assert verify(as_files(logs), tmp_path, year=2025, time_zone="UTC").outcome == outcome
-
-
-def patroni_log(*messages):
-    return [f"2025-03-14 10:00:0{second},000 INFO: {message}" for second, message in messages]
-
-
-def patroni_leads(name, *seconds):
-    return patroni_log(*((second, f"no action. I am ({name}), the leader with the lock") for second in seconds))
 
 
 def test_the_name_of_a_patroni_member_may_have_spaces(tmp_path):

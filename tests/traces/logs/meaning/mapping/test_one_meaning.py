@@ -4,18 +4,11 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.fixtures.log_files import as_log, verify
 from tests.support.fixtures.log_reading import one
-from tests.traces.logs.meaning.mapping.test_accounting import as_log
-from tests.traces.logs.meaning.mapping.test_named_mappings import verify
-from tests.traces.logs.meaning.mapping.test_other_formats import SHIVIZ, span
-from tests.traces.logs.meaning.mapping.test_untyped_formats import written
+from tests.support.fixtures.mapped_rows import ELECTION, SHIVIZ, notes, span, written
 
 SHIPPED = Path(__file__).parents[5] / "traces" / "mappings"
-ELECTION = "node = n\nrole = r\n"
-
-
-def notes(log, mapping):
-    return " ".join(one(log, mapping=mapping).notes)
 
 
 @pytest.mark.second_tier

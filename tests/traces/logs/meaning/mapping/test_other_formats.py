@@ -4,12 +4,10 @@ import json
 
 import pytest
 
+from tests.support.fixtures.log_files import verify
 from tests.support.fixtures.log_reading import one
-from tests.traces.logs.meaning.mapping.test_accounting import as_log
-from tests.traces.logs.meaning.mapping.test_named_mappings import verify
+from tests.support.fixtures.mapped_rows import SHIVIZ, span
 
-SHIVIZ = "pattern = (?<host>\\w+) (?<clock>{.*?}) (?<event>\\S+) "
-SECOND = 10**9
 START = 1741946400  # 2025-03-14T10:00:00Z
 
 
@@ -26,18 +24,6 @@ def test_a_rule_replaces_the_shiviz_group_of_its_field():
 def test_an_error_in_seconds_gets_the_unit_of_a_shiviz_log():
     trace = one(f'a {{"a":1}} 0.002 {START}000\n', mapping=SHIVIZ + "(?<ts>.*)\nts_err = seconds(event)")
     assert (trace.header.unit, trace.events[0].time_error) == ("ms", 2)
-
-
-def span(node, start, attributes, event=None):
-    def listed(pairs):
-        return [{"key": key, "value": {"stringValue": value}} for key, value in pairs.items()]
-
-    events = [{"timeUnixNano": start * SECOND + 1, "name": "step", "attributes": listed(event)}] if event else []
-    times = {"startTimeUnixNano": start * SECOND, "endTimeUnixNano": (start + 1) * SECOND}
-    own = {"traceId": "1" * 32, "spanId": f"{start:016}", "name": "run", "attributes": listed(attributes)}
-    resource = {"attributes": listed({"service.name": node})}
-    spans = [own | times | {"events": events}]
-    return as_log([{"resourceSpans": [{"resource": resource, "scopeSpans": [{"spans": spans}]}]}])
 
 
 @pytest.mark.second_tier

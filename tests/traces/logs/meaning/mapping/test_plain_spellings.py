@@ -3,12 +3,7 @@
 import pytest
 
 from tests.support.fixtures.log_reading import one
-
-GROUPS = "pattern = (?<n>[^;]*);(?<r>.*)\nnode = n\n"
-
-
-def event(cell, rule):
-    return one(f"a;{cell}\n", mapping=f"{GROUPS}{rule}").events[0]
+from tests.support.fixtures.mapped_rows import GROUPS, event
 
 
 @pytest.mark.second_tier

@@ -2,9 +2,8 @@
 
 import pytest
 
+from tests.support.fixtures.log_files import as_log, verify
 from tests.support.fixtures.log_reading import one
-from tests.traces.logs.meaning.mapping.test_accounting import as_log
-from tests.traces.logs.meaning.mapping.test_named_mappings import verify
 
 MESSAGES = 'node = n\nkind = k\nmsg = "ping"\nts = t\nmessages = in-order\nheader.skew = 1ms\nheader.delay_max = 5s\n'
 

@@ -2,8 +2,7 @@
 
 import pytest
 
-from tests.traces.logs.meaning.mapping.test_accounting import as_log
-from tests.traces.logs.meaning.mapping.test_named_mappings import verify
+from tests.support.fixtures.log_files import as_log, verify
 
 WHOLE = "node = n\nf = f\nkey = k\nvalue = v\ncall = s\nreturn = e\n"
 ONE_WAY, OTHER_WAY = {"#set": [1, 2]}, {"#set": [2, 1]}

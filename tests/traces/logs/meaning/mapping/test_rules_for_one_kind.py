@@ -2,8 +2,7 @@
 
 import pytest
 
-from tests.traces.logs.meaning.mapping.test_accounting import as_log
-from tests.traces.logs.meaning.mapping.test_named_mappings import verify
+from tests.support.fixtures.log_files import as_log, verify
 
 pytestmark = pytest.mark.second_tier
 

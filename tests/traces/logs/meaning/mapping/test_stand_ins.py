@@ -2,9 +2,8 @@
 
 import pytest
 
-from tests.traces.logs.meaning.mapping.test_accounting import as_log
-from tests.traces.logs.meaning.mapping.test_named_mappings import verify
-from tests.traces.logs.meaning.mapping.test_one_meaning import notes
+from tests.support.fixtures.log_files import as_log, verify
+from tests.support.fixtures.mapped_rows import notes
 
 
 def test_a_key_that_was_read_in_another_case_is_not_listed_as_unread():

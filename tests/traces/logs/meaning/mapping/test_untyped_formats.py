@@ -1,32 +1,12 @@
 """A rule means the same in tables, patterns and ShiViz logs, which have no types, as in JSON."""
 
-import json
-
 import pytest
 
+from tests.support.fixtures.log_files import verify
 from tests.support.fixtures.log_reading import one
-from tests.traces.logs.meaning.mapping.test_named_mappings import verify
+from tests.support.fixtures.mapped_rows import SHIVIZ_PATTERN, written
 
-COLUMNS = ("n", "r", "t", "u")
-GROUPS = " ".join(f"(?<{name}>\\S+)" for name in COLUMNS[1:])
-SHIVIZ = "pattern = (?<host>\\w+) (?<clock>{.*?}) (?<event>\\S+)"
 each_format = pytest.mark.parametrize("form", ["json", "csv", "text", "shiviz"])
-
-
-def written(form, rows):
-    """Return a log of the rows, and the start of a mapping file that reads it."""
-    cells = [[cell if isinstance(cell, str) else json.dumps(cell) for cell in row] for row in rows]
-    if form == "json":
-        lines, start = [json.dumps(dict(zip(COLUMNS, row, strict=True))) for row in rows], ""
-    elif form == "csv":
-        lines, start = [",".join(row) for row in (COLUMNS, *cells)], "format = csv"
-    elif form == "text":
-        lines, start = [" ".join(row) for row in cells], f"pattern = (?<n>\\w+) {GROUPS}"
-    else:
-        clocks = [json.dumps({row[0]: [old[0] for old in rows[:at]].count(row[0])}) for at, row in enumerate(rows, 1)]
-        lines = [f"{row[0]} {clock} step {' '.join(row)}" for row, clock in zip(cells, clocks, strict=True)]
-        start = f"{SHIVIZ} (?<n>\\w+) {GROUPS}"
-    return "\n".join(lines) + "\n", f"{start}\nnode = n\n"
 
 
 @pytest.mark.second_tier
@@ -77,7 +57,7 @@ def test_the_order_of_a_mapping_does_not_reverse_a_log_against_the_option(tmp_pa
 
 
 def test_no_note_calls_a_shiviz_group_ignored_that_is_read():
-    trace = one('a {"a":1} leader 2\n', mapping=f"{SHIVIZ} (?<term>.*)\nnode = host\nrole = event")
+    trace = one('a {"a":1} leader 2\n', mapping=f"{SHIVIZ_PATTERN} (?<term>.*)\nnode = host\nrole = event")
     assert (trace.events[0].term, "ignores" in str(trace.notes)) == (2, False)
 
 

@@ -2,9 +2,9 @@
 
 import pytest
 
+from tests.support.fixtures.log_files import as_files, verify
 from tests.support.fixtures.log_reading import one, refused
-from tests.traces.logs.meaning.mapping.test_accounting import renewals
-from tests.traces.logs.meaning.mapping.test_named_mappings import as_files, verify
+from tests.support.fixtures.system_logs import renewals
 
 LEADS = {
     "patroni": " INFO: no action. I am ({}), the leader with the lock",

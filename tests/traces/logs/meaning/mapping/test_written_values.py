@@ -2,10 +2,9 @@
 
 import pytest
 
+from tests.support.fixtures.log_files import as_log, verify
 from tests.support.fixtures.log_reading import one
-from tests.traces.logs.meaning.mapping.test_accounting import as_log
-from tests.traces.logs.meaning.mapping.test_named_mappings import verify
-from tests.traces.logs.meaning.mapping.test_one_meaning import notes
+from tests.support.fixtures.mapped_rows import notes
 
 GROUPS = "pattern = (?<n>[^,]*),(?<r>[^,]*),(?<t>.*)\nnode = n\n"
 MESSAGE = GROUPS + 'kind = r\nmsg = "m"\nheader.skew = 1ms\nts = t\n'

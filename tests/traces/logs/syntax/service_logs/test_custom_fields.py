@@ -6,16 +6,16 @@ import random
 import pytest
 
 from dscheck.traces.logs.syntax.times.timestamps import TimeDefaults
+from tests.support.fixtures.export_records import COLUMNS, START, WITH_SPEC, WITHOUT_SPEC, entry, event, results
+from tests.support.fixtures.log_files import as_log, table
 from tests.support.fixtures.log_reading import one, refused
-from tests.traces.logs.readers.test_joined_exports import COLUMNS, WITH_SPEC, WITHOUT_SPEC, entry, event, results
-from tests.traces.logs.readers.test_log_exports import START, lines, table
 
 DOCKER = '{"log":"x","stream":"stdout","role":"leader","term":"2"}'
 PATTERN = r"(?<node>\w+) is (?<role>\w+)"
 
 
 def journal(**fields):
-    return lines([entry("A", 1, 0), entry("A", 2, 1, **fields)])
+    return as_log([entry("A", 1, 0), entry("A", 2, 1, **fields)])
 
 
 @pytest.mark.second_tier
@@ -56,7 +56,7 @@ def test_ordinary_messages_are_read(fields):
 
 @pytest.mark.parametrize(("role", "is_doubted"), [("leader", True), ("follower", False)])
 def test_a_custom_field_may_contradict_a_pattern(role, is_doubted):
-    text = lines([entry("A", 1, 0, MESSAGE="b is follower", ROLE=role)])
+    text = as_log([entry("A", 1, 0, MESSAGE="b is follower", ROLE=role)])
     assert bool(one(text, "journald", pattern=PATTERN).unparsed) == is_doubted
 
 
@@ -80,7 +80,7 @@ SPLIT = {"_LINE_BREAK": "line-max"}
 
 
 def messages(*entries):
-    return lines(entry("A", at + 1, at, MESSAGE=text, **fields) for at, (text, fields) in enumerate(entries))
+    return as_log(entry("A", at + 1, at, MESSAGE=text, **fields) for at, (text, fields) in enumerate(entries))
 
 
 @pytest.mark.parametrize(
@@ -127,7 +127,7 @@ def test_a_split_line_is_doubted_if_the_user_reads_it_as_an_event(options, start
 
 def test_a_wrapper_may_have_a_member_with_an_internal_name():
     wrapper = json.dumps({"log": "10:00:00 x", "stream": "stdout", "term": 2, "@assumptions": 3})
-    assert len(one(lines([event(1), event(2, message=wrapper)])).events) == 2
+    assert len(one(as_log([event(1), event(2, message=wrapper)])).events) == 2
 
 
 def test_the_group_event_is_an_action_on_further_lines_too():
@@ -146,13 +146,16 @@ WRITE = {"kind": "invoke", "f": "write"}
 
 def test_tagged_values_are_decoded_in_custom_fields_too():
     fields = WRITE | {"value": {"#set": [2, 1]}}
-    inside, beside = (one(lines([event(1, message=json.dumps(fields))])), one(lines([event(1, message="x", **fields)])))
+    inside, beside = (
+        one(as_log([event(1, message=json.dumps(fields))])),
+        one(as_log([event(1, message="x", **fields)])),
+    )
     assert inside.events[0].value == beside.events[0].value
 
 
 def test_a_response_with_a_message_of_its_own_is_still_a_page():
     response = {"events": [event(1)], "nextToken": "x", "message": "OK", "timestamp": START}
-    assert "nextToken" in "".join(one(lines([response])).unparsed)
+    assert "nextToken" in "".join(one(as_log([response])).unparsed)
 
 
 def test_the_stream_of_a_query_is_not_an_unread_member():
@@ -161,7 +164,7 @@ def test_the_stream_of_a_query_is_not_an_unread_member():
 
 def test_unordered_events_of_a_pattern_prevent_acceptance():
     times = [(0, "a true"), (1, "b true"), (0, "a false")]
-    text = lines(event(at, time, message=message) for at, (time, message) in enumerate(times))
+    text = as_log(event(at, time, message=message) for at, (time, message) in enumerate(times))
     trace = one(text, "cloudwatch", pattern=r"(?<node>\w+) (?<hold>true|false)")
     assert "order within" in "".join(trace.unparsed)
 
@@ -172,7 +175,7 @@ def test_a_long_message_is_read_from_csv():
 
 
 def forwarded(**marks):
-    return lines([event(1, message=json.dumps({"log": "role=leader term=1", "source": "stdout"} | marks))])
+    return as_log([event(1, message=json.dumps({"log": "role=leader term=1", "source": "stdout"} | marks))])
 
 
 @pytest.mark.second_tier
@@ -207,7 +210,7 @@ def test_colours_are_removed_from_custom_fields():
 
 def test_colours_do_not_hide_unordered_events():
     times = [(0, "true"), (1, "true"), (0, "false")]
-    text = lines(event(at, time, message=f"hold\x1b[0m={value}") for at, (time, value) in enumerate(times))
+    text = as_log(event(at, time, message=f"hold\x1b[0m={value}") for at, (time, value) in enumerate(times))
     assert "order within" in "".join(one(text).unparsed)
 
 
@@ -215,17 +218,17 @@ def test_colours_do_not_hide_unordered_events():
 def test_only_logs_insights_implies_utc(at, hour):
     row = {f"{at}timestamp": f"2025-03-14 {hour}:00:00.000", f"{at}message": "role=leader", "logStreamName": "a"}
     trace = one(table([row], list(row)), mapping="time_zone = +01:00\n")
-    same = one(lines([event(1, timestamp=1_741_946_400_000)]))
+    same = one(as_log([event(1, timestamp=1_741_946_400_000)]))
     assert trace.events[0].time == same.events[0].time
 
 
 def unordered(first, second):
     listed = [(0, first), (1, "node=z role=follower"), (0, second)]
-    return lines(event(at, time, message=message) for at, (time, message) in enumerate(listed))
+    return as_log(event(at, time, message=message) for at, (time, message) in enumerate(listed))
 
 
 def in_streams(*texts):
-    return lines(event(at, message=text, logStreamName=f"s{at}") for at, text in enumerate(texts))
+    return as_log(event(at, message=text, logStreamName=f"s{at}") for at, text in enumerate(texts))
 
 
 WON = {"pattern": r"(?<node>\w+) won (?<term>\d+)"}
@@ -239,13 +242,13 @@ HELD = {"pattern": r"(?<node>\w+) (?<hold>true|false)"}
         (unordered("node=a term=3", "node=a term=2"), {}, "order within"),
         (unordered("node=a State=Primary", "node=a LC=2"), {}, "order within"),
         (in_streams("a true", "a false"), HELD, "order within"),
-        (lines({"events": [event(at, message=f"a won {at}") for at in ats]} for ats in ([2], [3, 2])), WON, "within"),
-        (lines(event(at, message=f"a won {at}", ingestionTime=START - at) for at in (2, 3)), WON, "order within"),
+        (as_log({"events": [event(at, message=f"a won {at}") for at in ats]} for ats in ([2], [3, 2])), WON, "within"),
+        (as_log(event(at, message=f"a won {at}", ingestionTime=START - at) for at in (2, 3)), WON, "order within"),
         (messages(("node=a LC=1", SPLIT), ("2", {})), {}, "split"),
         (messages(("node=a lc=1", {}), ("node=a L", SPLIT), ("C=2", {})), {}, "split"),
         (messages(("node=a role=follower", {}), ("hold=", SPLIT), ("1 node=a", {})), {}, "split"),
         (journal(MESSAGE="x", ROLE="leader", _TERM="1"), {}, "outside its messages"),
-        (lines([event(1, message="a won 2", **{"@term": 1})]), WON, "outside its messages"),
+        (as_log([event(1, message="a won 2", **{"@term": 1})]), WON, "outside its messages"),
     ],
     ids=range(10),
 )
@@ -279,7 +282,7 @@ def test_a_split_line_with_an_event_is_doubted_wherever_it_is_cut():
     ids=["value", "clock", "wrapper", "longest", "no stream"],
 )
 def test_a_cut_cloudwatch_event_prevents_acceptance(texts, words):
-    text = lines(event(at, at, message=message) for at, message in enumerate(texts))
+    text = as_log(event(at, at, message=message) for at, message in enumerate(texts))
     assert words in "".join(one(text, "cloudwatch", **WITHOUT_SPEC).unparsed)
 
 
@@ -290,7 +293,7 @@ def stamped(*messages):
         {"logStreamName": "a", "timestamp": 1_700_000_040_000 + at, "message": text.replace("@", minute)}
         for at, text in messages
     )
-    return one(lines(records), "cloudwatch", **WITHOUT_SPEC)
+    return one(as_log(records), "cloudwatch", **WITHOUT_SPEC)
 
 
 @pytest.mark.parametrize(
@@ -347,7 +350,7 @@ def test_the_message_id_of_a_service_is_a_custom_field():
 def test_a_custom_time_does_not_date_further_lines_with_their_own(key):
     message = "2023-11-14T22:14:00.000Z lc=1\nlc=2\n2023-11-14T22:14:05.000Z lc=3\nlc=4"
     record = event(1, timestamp=1_700_000_040_000, message=message) | {key: "2023-11-14T22:14:00.000Z"}
-    first, *later = one(lines([record]), **WITHOUT_SPEC).events
+    first, *later = one(as_log([record]), **WITHOUT_SPEC).events
     assert [(each.time - first.time) // 10**9 for each in later] == [0, 5, 5]
 
 
@@ -364,7 +367,7 @@ IN_JSON = '{"ts":"2023-11-14T22:14:02.000Z","msg":"successfully acquired lease n
 def exported(*messages):
     """Return an export of pairs of a stream and a message, which were collected from 22:14:08 on."""
     start = 1_700_000_048_000
-    return lines(
+    return as_log(
         [event(at, timestamp=start + at, logStreamName=name, message=text) for at, (name, text) in enumerate(messages)]
     )
 
@@ -426,7 +429,7 @@ def collected(collector, messages):
     pairs = list(zip(times, messages, strict=True))
     return {
         "cloudwatch": exported(*(("a", text) for text in messages)),
-        "journald": lines(
+        "journald": as_log(
             [
                 {"__REALTIME_TIMESTAMP": f"1700000048{at:03}000", "_HOSTNAME": "a", "MESSAGE": text}
                 for at, text in enumerate(messages)
@@ -434,7 +437,7 @@ def collected(collector, messages):
         ),
         "cri": "".join(f"{time} stdout F {text}\n" for time, text in pairs),
         "timestamps": "".join(f"{time} {text}\n" for time, text in pairs),
-        "docker": lines([{"log": f"{text}\n", "stream": "stdout", "time": time} for time, text in pairs]),
+        "docker": as_log([{"log": f"{text}\n", "stream": "stdout", "time": time} for time, text in pairs]),
     }[collector]
 
 
@@ -447,4 +450,4 @@ def test_counting_the_collectors_times_applies_no_rule_of_another_kind(source):
 
 def test_a_quoted_number_of_matches_shows_an_incomplete_query():
     response = json.loads(results({"@message": "role=leader"})) | {"statistics": {"recordsMatched": "9.0"}}
-    assert "only 1 of the 9" in "".join(one(lines([response])).unparsed)
+    assert "only 1 of the 9" in "".join(one(as_log([response])).unparsed)
