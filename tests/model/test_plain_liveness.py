@@ -6,11 +6,11 @@ from dscheck.base.options import CheckOptions, NativeOptions
 from dscheck.cli import commands
 from dscheck.engines.strategy import restarts
 from dscheck.pipeline import check_text, timed_liveness
+from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.oracles.interpreter import verdicts
 from tests.support.oracles.unreduced_polls import with_automata
 from tests.support.oracles.unreduced_search import systems
 
-pytestmark = pytest.mark.second_tier
 
 # One of the nodes passes stage 1, and stays in stage 2.
 STAGES = """protocol Stages
@@ -63,6 +63,8 @@ GENERAL = {
     "eventually always eventually at(1)": False,
 }
 FORMULAS = PLAIN | GENERAL
+# The default suite has each formula that must not be rewritten, and conjuncts that symmetry must tell apart.
+GUARDS = {*GENERAL, "forall p in Node: ((p.stage == 1 ~> at(2)) and (at(2) ~> p.stage == 2))"}
 
 
 def checked(text, reduce):
@@ -71,7 +73,9 @@ def checked(text, reduce):
     return report.checks[0]
 
 
-@pytest.mark.parametrize(("formula", "holds"), FORMULAS.items())
+@pytest.mark.parametrize(
+    ("formula", "holds"), tiered(default(*row) if row[0] in GUARDS else row for row in FORMULAS.items())
+)
 def test_formula_has_its_verdict_and_allows_symmetry_if_plain(formula, holds):
     text = STAGES.format(formula)
     check = checked(text, "all")
@@ -80,6 +84,7 @@ def test_formula_has_its_verdict_and_allows_symmetry_if_plain(formula, holds):
     assert check.statistics.states == (3 if formula in PLAIN else 7)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("formula", PLAIN)
 def test_report_is_that_of_the_general_formula(formula):
     plain = checked(STAGES.format(formula), "none")
@@ -90,6 +95,7 @@ def test_report_is_that_of_the_general_formula(formula):
     assert [run.why[0].text for run in plain.counterexamples] == [run.why[0].text for run in general.counterexamples]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("values", ["1..0", "{k for k in 0..2 if k > 2}"])
 @pytest.mark.parametrize("goal", ["true", "false"])
 def test_premise_fails_before_an_empty_range(values, goal):
@@ -102,6 +108,7 @@ def test_premise_fails_before_an_empty_range(values, goal):
     assert plain.properties == general.properties
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("formula", "holds"),
     [
@@ -126,6 +133,7 @@ check c: expect holds
     assert any("proved `within" in note for note in check.notes) == holds
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("small", [10, 30, 1000])
 def test_checkpoint_of_a_search_with_an_automaton_restarts(small, tmp_path, capsys, monkeypatch):
     # Both lowerings have the same bytecode, but record the two sides of `f` in opposite orders.

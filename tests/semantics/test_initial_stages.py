@@ -56,6 +56,12 @@ def test_independent_choices_run_once_for_each_process(monkeypatch):
     assert len(executed) < 500
 
 
+def test_a_sample_does_not_replace_the_initial_states():
+    (system,) = systems(CHOICES)
+    assert not step.initial_sample(system, 2).is_complete
+    assert len(step.initial_states(system)[0]) == 4**3
+
+
 def test_many_initial_states_have_the_same_representatives(monkeypatch):
     (system,) = systems(CHOICES)
     expected = set(Symmetry(system, ["P"]).initial)

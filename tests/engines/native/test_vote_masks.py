@@ -12,15 +12,14 @@ from dscheck.engines.reductions.dead_messages import inboxes_of
 from dscheck.engines.reductions.message_removal import eliminate
 from dscheck.engines.strategy import explore_system
 from dscheck.model.constraints import constrained
-from dscheck.model.expressions import Apply, Bound
-from dscheck.model.lowering.context import BOOL, conjunction
+from dscheck.model.expressions import Apply, Bound, Read
+from dscheck.model.lowering.context import BOOL, conjunction, negation
 from dscheck.semantics.replay import replay
 from tests.support.fixtures.sweeps import seed_blocks
 from tests.support.generators.broadcast_votes import broadcast_votes
 from tests.support.oracles.unreduced_search import lengths, systems
 from tests.support.oracles.unreduced_votes import few_samples
 
-pytestmark = pytest.mark.second_tier
 
 # Every node votes for itself too. A vote gets its bit when it is first sent, by which time it may be dead.
 ROUNDS = """protocol Rounds
@@ -79,6 +78,7 @@ def assert_same_graph(system, reduce):
     assert searched(system, reduce, 2) == expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("reduce", ["none", "symmetry"])
 @pytest.mark.parametrize("variant", VARIANTS)
 def test_masks_keep_all_counts_on_one_and_two_workers(variant, reduce):
@@ -87,6 +87,7 @@ def test_masks_keep_all_counts_on_one_and_two_workers(variant, reduce):
     assert_same_graph(system, reduce)
 
 
+@pytest.mark.second_tier
 def test_votes_that_are_dead_only_from_some_senders_are_swept_by_sender():
     system = without_dead_votes(SMALL)
     (name,) = system.dead_vote_tests.values()
@@ -96,6 +97,18 @@ def test_votes_that_are_dead_only_from_some_senders_are_swept_by_sender():
     assert_same_graph(replace(system, definitions={**system.definitions, name: narrower}), "none")
 
 
+def test_a_vote_for_oneself_is_judged_after_the_step_that_sends_it():
+    system = without_dead_votes(SMALL.replace("N = 3", "N = 2").replace("on 2 Vote", "on 1 Vote"))
+    (name,) = system.dead_vote_tests.values()
+    test = system.definitions[name]
+    has_voted = Read("Node.voted", (Bound(*test.parameters[1]),), BOOL)
+    dead_until_voting = replace(test, body=negation(has_voted))
+    system = replace(system, definitions={**system.definitions, name: dead_until_voting})
+    assert is_masked(system)
+    assert searched(system, "none", 1) == searched(replace(system, dead_vote_tests={}), "none", 1)
+
+
+@pytest.mark.second_tier
 def test_a_set_without_cells_tests_each_send():
     system = without_dead_votes(SMALL.replace("Vote(r: 0..LAST)", "Vote(r: 0..70)"))
     assert system.dead_vote_tests
@@ -114,6 +127,7 @@ def compare_seed(seed):
     return True
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(7, 700, size=14))
 def test_masks_keep_all_counts_of_generated_protocols(seeds):
     assert sum(map(compare_seed, seeds)) > 0
