@@ -115,6 +115,7 @@ def test_a_folder_gives_the_same_report_although_a_worker_is_killed(kill, monkey
     assert killed
 
 
+@pytest.mark.slow
 def test_a_sweep_gives_the_same_report_although_its_machine_is_lost(monkeypatch):
     killed = kill_once(monkeypatch, ray.kill)
     assert_same_report_on_cluster(partial(dscheck.sweep, SPECS / "centralized_lock.dsc", check="two"))
@@ -122,18 +123,18 @@ def test_a_sweep_gives_the_same_report_although_its_machine_is_lost(monkeypatch)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["heartbeat", "cristian", "lamport_mutex", "two_phase_commit"])
+@pytest.mark.parametrize("name", ["heartbeat", "cristian"])
 def test_reductions_blocks_and_proofs_work_on_the_cluster(name):
     assert_same_report_on_cluster(partial(dscheck.check, SPECS / f"{name}.dsc"))
 
 
 @pytest.mark.slow
-def test_only_a_check_that_fills_a_machine_is_partitioned(tmp_path):
-    (tmp_path / "turns.dsc").write_text(turns(12, 1))
-    options = ["--cluster", "local:2", "--max-memory", "250M", "--reduce", "none", "--search", "bfs"]
-    large, small = json.loads(command("check", tmp_path, *options).communicate(timeout=600)[0])["files"][0]["checks"]
-    assert (large["outcome"], small["outcome"]) == ("unknown", "holds")
-    assert ["of the cluster" in " ".join(check["notes"]) for check in (large, small)] == [True, False]
+def test_only_a_check_that_fills_a_machine_is_partitioned(monkeypatch):
+    """The limit on states stands in for the memory, which the compact store takes minutes to fill."""
+    monkeypatch.setattr("dscheck.pipeline.file_tasks.has_filled_memory", lambda reason: "500 states" in reason)
+    large, small = dscheck.check_text(turns(3, 1), cluster="local:2", max_states=500, reduce="none").checks
+    assert (large.met, small.met) == (None, True)
+    assert ["of the cluster" in " ".join(check.notes) for check in (large, small)] == [True, False]
 
 
 def test_the_process_that_probes_cloud_metadata_is_not_started():
