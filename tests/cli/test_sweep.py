@@ -109,6 +109,7 @@ def test_a_timer_that_restarts_itself_needs_a_liveness_property(dscheck, claim, 
     assert ("Client.beat restarts itself" in out) is is_advised
 
 
+@pytest.mark.second_tier
 def test_json_has_its_schema_and_each_violation_replays(dscheck):
     report = json.loads(dscheck("sweep", "add.dsc::own", "behind.dsc", *GRID[:2], *GRID[4:], "--format", "json")[1])
     validate(report, SCHEMA)

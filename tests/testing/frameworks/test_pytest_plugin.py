@@ -348,6 +348,7 @@ def test_only_a_failing_check_is_compared_with_a_partner(pytester, run, monkeypa
     assert compared == ["failing"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("option", "passed"), [("--lf", 0), ("--sw", 0), ("--ff", 1)])
 def test_a_rerun_begins_with_the_failed_member_of_a_sweep(specs, pytester, monkeypatch, option, passed):
     monkeypatch.setattr("dscheck.pipeline.check_names", lambda path: (("sweep[N=2]", 40), ("sweep[N=3]", 40)))

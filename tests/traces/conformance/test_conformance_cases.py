@@ -7,6 +7,7 @@ from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.conformance_records import CRASH, PUTS, TOTAL, act, recv, send, steps_of, verdict
 from tests.support.fixtures.conformance_specs import SPECS
+from tests.support.fixtures.tiered_cases import default, tiered
 
 SKEW = {"format": "dscheck-trace/1", "clock": {"skew": 1}}
 
@@ -738,23 +739,24 @@ def test_acceptance_names_an_assignment_that_no_node_has():
 BOTH_VOTES = [TOTAL, VOTES[0], VOTES[2]]
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("spec", "before", "event", "name", "right", "wrong"),
-    [
-        ("signed poll", BOTH_VOTES[:2], act("on Vote", "Chair"), "q", "Voter[0]", "Voter[1]"),
-        ("signed poll", BOTH_VOTES[:2], recv(None, "Chair", message="Vote"), "q", "Voter[0]", "Voter[1]"),
-        ("counting poll", BOTH_VOTES, act("on Vote", "Chair"), "Q", ["Voter[1]", "Voter[0]"], ["Voter[0]"]),
-        ("choosy pipe", PUTS[:1], act("on Put", "Reader"), "w", 1, 2),
-        ("varied poll", BOTH_VOTES, act("on Vote", "Chair"), "round", {"0": 1, "1": 1}, {"0": 1, "1": 2}),
-        ("varied poll", BOTH_VOTES, act("on Vote", "Chair"), "round", 1, 2),
-        ("branching pipe", [], act("put"), "k", 1, 2),
-        ("branching pipe", [act("put")], act("put"), "k", 2, 1),
-        ("branching pipe", [act("put")], send("m"), "k", 1, 0),
-        ("looping pipe", [], send("m", action="put"), "k", 1, 0),
-        ("tossing tally", TALLIED[:-1], LAST_VOTE, "k", 1, 2),
-        ("tossing tally", TALLIED[:-1], LAST_VOTE, "j", 2, 1),
-    ],
+    tiered(
+        [
+            ("signed poll", BOTH_VOTES[:2], act("on Vote", "Chair"), "q", "Voter[0]", "Voter[1]"),
+            default("signed poll", BOTH_VOTES[:2], recv(None, "Chair", message="Vote"), "q", "Voter[0]", "Voter[1]"),
+            default("counting poll", BOTH_VOTES, act("on Vote", "Chair"), "Q", ["Voter[1]", "Voter[0]"], ["Voter[0]"]),
+            ("choosy pipe", PUTS[:1], act("on Put", "Reader"), "w", 1, 2),
+            default("varied poll", BOTH_VOTES, act("on Vote", "Chair"), "round", {"0": 1, "1": 1}, {"0": 1, "1": 2}),
+            ("varied poll", BOTH_VOTES, act("on Vote", "Chair"), "round", 1, 2),
+            ("branching pipe", [], act("put"), "k", 1, 2),
+            ("branching pipe", [act("put")], act("put"), "k", 2, 1),
+            ("branching pipe", [act("put")], send("m"), "k", 1, 0),
+            ("looping pipe", [], send("m", action="put"), "k", 1, 0),
+            default("tossing tally", TALLIED[:-1], LAST_VOTE, "k", 1, 2),
+            default("tossing tally", TALLIED[:-1], LAST_VOTE, "j", 2, 1),
+        ]
+    ),
 )
 def test_senders_and_choices_are_compared_under_their_names_in_the_spec(spec, before, event, name, right, wrong):
     outcomes = [verdict(spec, [*before, event | {"args": {name: value}}]).outcome for value in (right, wrong)]

@@ -40,11 +40,11 @@ UNREACHABLE = 'event gone = "{node} is unreachable" as "action=crash"\n'
     ("more", "lines", "expected"),
     tiered(
         [
-            ("", "9000 A is starting up", "unknown"),
+            default("", "9000 A is starting up", "unknown"),
             ("", "9000 A is starting up, 9010 A did arm, 11010 A did t", "unknown"),
             default("", "5000 A is alive, 9000 A is starting up, 9010 A did arm", "A.t long"),
-            ("", "1000 A is starting up, 1010 A did arm, 9000 A did t", "A.t long"),
-            ("", "20 B did rest, 1000 B is starting up, 9000 A did t", "A.t long"),
+            default("", "1000 A is starting up, 1010 A did arm, 9000 A did t", "A.t long"),
+            default("", "20 B did rest, 1000 B is starting up, 9000 A did t", "A.t long"),
             ("", "20 A did ping, 500 A did crash, 900 A did recover, 9000 B got", "network.delay long"),
             ("", "20 A did ping, 500 A did work, 500 A did crash, 900 A did recover, 9000 B got", "network.delay long"),
             (START_UP, "9000 A is starting up, 9010 A did arm, 11010 A did t", "accepted"),

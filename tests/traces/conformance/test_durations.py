@@ -125,10 +125,10 @@ DRIFT = {"constants": {"clock.drift.A": "0.2"}}
             default("", "0 A did arm, 1890 A did t", {}, "A.t short"),
             ("", "0 A did arm, 2200 A did t", {}, "accepted"),
             ("", "0 A did arm, 2210 A did t", {}, "A.t long"),
-            ("", "0 A did arm, 2010 A did t", {"slack": 0}, "A.t long"),
+            default("", "0 A did arm, 2010 A did t", {"slack": 0}, "A.t long"),
             ("", "0 A did arm, 1000 A did arm, 2000 A did t", {}, "A.t short"),
             ("", "0 A did brief, 500 A did t", {}, "accepted"),
-            ("", "0 A did brief, 2000 A did t", {}, "A.t long"),
+            default("", "0 A did brief, 2000 A did t", {}, "A.t long"),
             # A node has deadlines until its last line.
             ("", "0 A did arm, 9000 B did rest", {}, "accepted"),
             default("", "0 A did arm, 9000 A is alive", {}, "A.t long"),
@@ -140,19 +140,21 @@ DRIFT = {"constants": {"clock.drift.A": "0.2"}}
             # Each clock has one offset.
             ("", "0 A did ping, 500 B got", {}, "network.delay short"),
             ("", "0 A did ping, 3000 B got", {"skew": "500ms"}, "accepted"),
-            ("", "0 A did ping, 3000 B got, 5000 A did ping, 5500 B got", {"skew": "500ms"}, "network.delay long"),
+            default(
+                "", "0 A did ping, 3000 B got, 5000 A did ping, 5500 B got", {"skew": "500ms"}, "network.delay long"
+            ),
             ("", "0 A did arm, 2500 A did t", {"skew": "500ms"}, "A.t long"),
             (PAUSE, "0 A did arm, 4500 A did t", {}, "accepted"),
             default(PAUSE, "0 A did arm, 6000 A did t", {}, "A.t long"),
-            (PAUSE, "0 A did arm, 1900 A did work, 2500 A did t", {}, "A.t long"),
-            (PAUSE, "0 A did arm, 4000 A did t, 4000 A did arm, 8000 A did t", {}, "A.t long"),
+            default(PAUSE, "0 A did arm, 1900 A did work, 2500 A did t", {}, "A.t long"),
+            default(PAUSE, "0 A did arm, 4000 A did t, 4000 A did arm, 8000 A did t", {}, "A.t long"),
             default(PAUSE, "0 A did ping, 0 A did brief, 1500 A sent, 3000 A did t", {}, "A.t long"),
             (PAUSE, "0 A did pause, 2000 A did resume", {}, "accepted"),
-            (PAUSE, "0 A did pause, 4000 A did resume", {}, "faults.pause_for.A long"),
+            default(PAUSE, "0 A did pause, 4000 A did resume", {}, "faults.pause_for.A long"),
             (WITHIN, "0 A did arm, 900 A did work", {}, "accepted"),
             default(WITHIN, "0 A did arm, 900 A did arm, 1500 A did work", {}, "rings long"),
             ("", "0 A did arm, 2500 A did t", DRIFT, "accepted"),
-            ("", "0 A did arm, 2800 A did t", DRIFT, "A.t long"),
+            default("", "0 A did arm, 2800 A did t", DRIFT, "A.t long"),
             ("", "0 A did arm, 0 A did other, 2500 A did t, 2500 A did u", DRIFT, "accepted"),
             default("", "0 A did arm, 0 A did other, 1700 A did t, 2500 A did u", DRIFT, "unknown"),
             default(CRASH, "0 A did other, 9000 B did rest", {"finished": True}, "A.u long"),
@@ -371,7 +373,7 @@ LINKS = "    cut up to 1\n    heal\n"
             (CRASH, [step(0, "arm"), step(1000, "crash")], {}, "accepted"),
             default(CRASH, [step(0, "arm"), step(9000, "crash")], {}, "rejected"),
             (LINKS, [*OUTAGE, delivery(10_500, "a")], {}, "accepted"),
-            (LINKS, [*OUTAGE, delivery(9000, "a")], {}, "rejected"),
+            default(LINKS, [*OUTAGE, delivery(9000, "a")], {}, "rejected"),
         ]
     ),
 )
@@ -409,8 +411,9 @@ def test_timer_that_was_seen_to_expire_is_handled_without_delay(time, outcome, t
     assert of_trace(tmp_path, spec, [step(0, "arm"), step(1500, "work"), step(time, "t")]).outcome == outcome
 
 
-@pytest.mark.second_tier
-@pytest.mark.parametrize(("more", "outcome"), [("faults:\n    pause up to 1 of A\n", "accepted"), ("", "rejected")])
+@pytest.mark.parametrize(
+    ("more", "outcome"), tiered([("faults:\n    pause up to 1 of A\n", "accepted"), default("", "rejected")])
+)
 def test_undated_timer_may_expire_during_a_pause(more, outcome, tmp_path):
     spec = PING.replace("action work:", "on start:\n        start t\n    action work when not running(t):")
     assert of_trace(tmp_path, spec + more, [step(0, "work")]).outcome == outcome
@@ -461,3 +464,12 @@ def test_spec_without_usable_durations_is_an_error(spec, settings, text, tmp_pat
 
 def test_option_without_a_spec_is_unknown():
     assert dscheck.verify(ROOT / "traces" / "clocks.jsonl", durations=True).traces[0].outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "expected"),
+    [(1500, 2500, "accepted"), (2500, 2600, "network.delay long"), (1200, 1300, "network.delay short")],
+)
+def test_each_message_of_a_queue_has_its_own_delay(first, second, expected, tmp_path):
+    spec = PING.replace("order unordered", "order fifo")
+    assert verdict(of_log(tmp_path, spec, f"0 A sent, 1000 A sent, {first} B got, {second} B got")) == expected

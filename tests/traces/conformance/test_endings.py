@@ -202,7 +202,7 @@ STUCK = {
     "lower leader": ("notices wins hears", f"{ROUND_OF_2}; {ROUND_OF_1}", {"spec": BULLY}),
     "dead leader": ("dies out", "Node[2] dies", {"spec": BULLY}),
     "never enters": ("out got does", GRANTED, TWO),
-    "lock never released": ("out got holds", f"{GRANTED}; 0 holds true", TWO),
+    "lock never released": default("out got holds", f"{GRANTED}; 0 holds true", TWO),
     "lock never taken again": ("out got holds", f"{GRANTED}; 0 holds true; 0 holds false; {GRANTED}", TWO),
 }
 
@@ -226,6 +226,35 @@ def test_stuck_run_is_accepted_with_a_note_unless_finished(verify, events, log, 
     stopped = conformance(verify(events, log, finished=False, **options))
     assert stopped.outcome == "accepted", stopped.reason
     assert "--finished" in stopped.reason or "holds" in events
+
+
+WAITS = """
+protocol Waits
+process P:
+    var mode: idle | waiting = idle
+    action request: mode = waiting
+    action rest: pass
+final: P.mode == idle
+"""
+CLOSING = JOBS.replace(
+    "    on Done:", "    var shut: bool = false\n    fair action close when not shut: shut = true\n    on Done:"
+)
+UNSEEN_WAITS = {
+    "undeclared request": ("rests", "P rests", {"spec": WAITS}, "unknown"),
+    "declared request": ("rests wants", "P rests", {"spec": WAITS}, "accepted"),
+    "observed request": ("rests mode", "P rests", {"spec": WAITS}, "accepted"),
+    "hidden request": ("rests", "P rests", {"spec": WAITS, "hidden": ["request"]}, "accepted"),
+    "step left at the only log": ("asks", "Boss asks", {"spec": CLOSING}, "unknown"),
+    "step left beside the waiting node": ("asks job_in", "Boss asks; Worker takes", {"spec": CLOSING}, "accepted"),
+    "periodic step": ("asks", "Boss asks", {"spec": JOBS.replace("action rest", "fair action rest")}, "accepted"),
+}
+
+
+@pytest.mark.parametrize(("events", "log", "options", "outcome"), UNSEEN_WAITS.values(), ids=UNSEEN_WAITS)
+def test_wait_that_would_leave_no_line_is_unknown_if_strict(verify, events, log, options, outcome):
+    finding = conformance(verify(events, log, strict=True, **options))
+    assert finding.outcome == outcome, finding.reason
+    assert ("cannot see" in finding.reason) == (outcome == "unknown")
 
 
 ENDS = {
@@ -377,7 +406,6 @@ def test_trace_with_gaps_does_not_pass(verify):
     assert not verify("", log).ok
 
 
-@pytest.mark.second_tier
 def test_limit_is_unknown_and_prints_no_note(verify, monkeypatch):
     for name in ("_FOR_VERDICT", "_FOR_NOTE"):
         monkeypatch.setattr(check, name, check._Limits(settling=1, local=0))
@@ -456,8 +484,8 @@ def gossip(body):
             default("for q in waiting: send News(won) to q", "rejected"),
             ("if won: for q in others: send News(true) to q", "rejected"),
             ("for q in others: if q in waiting: send News(true) to q", "accepted"),
-            ("for q in others: if won: send News(true) to q", "rejected"),
-            ("for q in others: if q != self and won: send News(true) to q", "rejected"),
+            default("for q in others: if won: send News(true) to q", "rejected"),
+            default("for q in others: if q != self and won: send News(true) to q", "rejected"),
             ("for q in waiting: if 2 / len(waiting) > 0: send News(true) to q", "accepted"),
         ]
     ),

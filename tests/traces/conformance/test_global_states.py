@@ -8,6 +8,7 @@ import pytest
 
 import dscheck
 from dscheck.report.exports.itf import report_as_itf
+from tests.support.fixtures.tiered_cases import default, tiered
 
 COUNT = """protocol Count
 process Node[2]:
@@ -39,20 +40,21 @@ def state(first: int, second: int, time: int = 0, action: str = "", **picked: in
     return {"n": {"#map": [[0, first], [1, second]]}, "time": time, **metadata}
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("states", "outcome"),
-    [
-        ([state(0, 0), state(0, 1), state(0, 1, 1), state(1, 1, 1)], "accepted"),
-        ([state(0, 0), state(0, 1, action="increase", who=1), state(0, 1, 1, action="tick")], "accepted"),
-        ([state(0, 0), state(0, 1), state(0, 1), state(0, 1)], "accepted"),
-        ([state(0, 0), state(0, 1), state(0, 1), state(1, 1)], "rejected"),
-        ([state(0, 0), state(0, 1, action="increase", who=1), state(0, 1, action="increase", who=1)], "rejected"),
-        ([state(0, 0), state(1, 1)], "rejected"),
-        ([state(0, 0), state(0, 1, action="increase", who=0)], "rejected"),
-        ([state(0, 0), state(0, 1, action="grow")], "unknown"),
-        ([state(3, 0), state(4, 0)], "rejected"),
-    ],
+    tiered(
+        [
+            ([state(0, 0), state(0, 1), state(0, 1, 1), state(1, 1, 1)], "accepted"),
+            ([state(0, 0), state(0, 1, action="increase", who=1), state(0, 1, 1, action="tick")], "accepted"),
+            ([state(0, 0), state(0, 1), state(0, 1), state(0, 1)], "accepted"),
+            ([state(0, 0), state(0, 1), state(0, 1), state(1, 1)], "rejected"),
+            ([state(0, 0), state(0, 1, action="increase", who=1), state(0, 1, action="increase", who=1)], "rejected"),
+            default([state(0, 0), state(1, 1)], "rejected"),
+            default([state(0, 0), state(0, 1, action="increase", who=0)], "rejected"),
+            ([state(0, 0), state(0, 1, action="grow")], "unknown"),
+            default([state(3, 0), state(4, 0)], "rejected"),
+        ]
+    ),
 )
 def test_any_process_may_have_acted(states: list[dict[str, Any]], outcome: str, tmp_path: Path) -> None:
     (tmp_path / "count.dsc").write_text(COUNT, "utf-8")

@@ -111,6 +111,7 @@ def test_node_without_an_event_is_only_assumed_to_be_up(verify, log, expected):
     assert ("up is true" in reason) != expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("line", "expected"),
     [("0 failed to send it", True), ("0 resent Ask, peer 2", True), ("0 is idle", False), ("1 failed to send", False)],

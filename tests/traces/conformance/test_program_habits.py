@@ -186,8 +186,7 @@ def test_program_may_print_only_a_part_of_its_steps(tmp_path, rules, lines, outc
     assert report.outcome == outcome, str(report)
 
 
-@pytest.mark.second_tier
-@pytest.mark.parametrize(("then", "outcome"), [("", "unknown"), (", n0 send Reply n1", "accepted")])
+@pytest.mark.parametrize(("then", "outcome"), tiered([default("", "unknown"), (", n0 send Reply n1", "accepted")]))
 def test_log_may_not_end_before_a_deferred_reply(tmp_path, then, outcome):
     events = f"{call('n0', 'n1')}, n0 does enter, n1 send Request n0, n0 recv Request n1, n0 does leave{then}"
     report = verify(tmp_path, events, "ricart_agrawala", declared=True, constants={"N": 2})

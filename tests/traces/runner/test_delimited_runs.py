@@ -63,7 +63,7 @@ def test_runs_are_checked_separately_and_keep_their_line_numbers(tmp_path, layou
             default(
                 PAID + "rule big: forall p in pays: p.id > 9 implies p.id < 99\n", "RUN; pays 1; ships 1", "unknown"
             ),
-            (PAID, "RUN; ok; RUN; ok", "unknown"),
+            default(PAID, "RUN; ok; RUN; ok", "unknown"),
             (SHIPPED, "RUN; @1 pays 1; @2 done; RUN; @30 pays 2; @31 ships 2", "accepted accepted"),
             (SHIPPED, "RUN; @1 pays 1; @20 done; RUN; @1 pays 2; @2 ships 2", "rejected accepted"),
             (LEADS + APPLIES, "RUN; a leads 1; b leads 2; RUN; a applies x; b applies x", "accepted accepted"),

@@ -78,6 +78,7 @@ def run_log(*lines):
     return " ; ".join(f"2025-04-02T08:00:00.000000Z {one}" for one in chain([f"[dscheck] {EXACT_ORDER}"], *parts))
 
 
+@pytest.mark.second_tier
 def test_last_line_of_a_node_is_found_far_from_the_core_and_the_end(tmp_path):
     log = run_log("[2] node 2 asks", "[2] node 2 enters", "[1] node 1 asks", "[1] waits", 350, "[1] KeyError", 350)
     shown = excerpt(verified(tmp_path, SERVED, log))
@@ -149,6 +150,7 @@ def test_excerpt_stays_within_its_run(tmp_path):
     assert texts(verified(tmp_path, SERVED, log, delimiter="^===")) == ["=== B", "node 1 asks", "node 1 waits"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("context", "sizes"), [(0, [0, 0, 0, 0]), (8, [8, 4, 4, 0])])
 def test_context_limits_each_excerpt(tmp_path, context, sizes):
     steps = " ; ".join(f"node 1 does {letter * 3}" for letter in "ghijklmnopq")

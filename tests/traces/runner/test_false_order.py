@@ -84,6 +84,7 @@ def test_rejection_shows_a_violation_that_the_timestamps_confirm(tmp_path):
     assert finding.events[0].place.line == 3
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("log", "is_advised"),
     [

@@ -131,6 +131,7 @@ def test_proposed_mapping_separates_the_processes_of_syslog(tmp_path, rules):
     assert verified_files(tmp_path, log, rules, mapping=together).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 def test_proposed_fields_separate_captured_processes(tmp_path):
     rules = 'event e = "process {pid} leads {t}" as "role=leader term={t} %s"'
     log = "b.log: @0 process 5 leads 1 | a.log: @1 process 7 leads 2, @2 process 8 leads 2, @3 process 7 leads 3"

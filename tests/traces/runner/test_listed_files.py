@@ -137,7 +137,6 @@ def test_a_file_of_a_directory_is_never_standard_input() -> None:
     assert exit_code(".", standard_input=".input") == 1
 
 
-@pytest.mark.second_tier
 def test_a_spec_beside_the_log_does_not_replace_a_missing_one() -> None:
     write({"logs/other.dsc": SPEC, "shop.map": "header.spec = other.dsc\n", "logs/a.log": ADD})
     assert dscheck.verify("logs/a.log", mapping=Path("shop.map")).errors
