@@ -32,7 +32,7 @@ from dscheck.model.system import System
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.evaluate import EvaluationScope, scope_of
 from dscheck.semantics.explainer import Explainer
-from dscheck.semantics.explanation_lines import crashed_processes, expression_line
+from dscheck.semantics.explanation_lines import crashed_processes, expression_line, source_text
 from dscheck.semantics.explanation_trees import Node, Subject, all_nodes, finished, innermost_values
 
 
@@ -91,9 +91,10 @@ def _step_locals(formula: Expression, scope: EvaluationScope) -> Iterator[Node]:
     for part in parts_of(formula):
         match part:
             case Bound(name) | Apply("payload", (Bound(name), _)) if name in scope.bindings:
-                line = expression_line(part, scope)
-                if line.text in written and line.text != "self":  # An inlined argument has the text of its parameter.
-                    yield line
+                # The text is tested first, because a generated part may have no value in this scope.
+                text = source_text(part, scope)
+                if text in written and text != "self":  # An inlined argument has the text of its parameter.
+                    yield expression_line(part, scope)
             case _:
                 pass
 

@@ -4,11 +4,14 @@ import pytest
 
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
+from dscheck.model.domains import Bool, Int
+from dscheck.model.expressions import Apply, Bound, Connective, Literal
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.display_names import entry_text
-from dscheck.semantics.explain import explain_formula
+from dscheck.semantics.evaluate import scope_of
+from dscheck.semantics.explain import explain_formula, values_read
 from dscheck.semantics.step import initial_states
 
 SPEC = """
@@ -33,14 +36,19 @@ def both(x) = x and x
 """
 
 
-def explained(formula: str) -> tuple[Reason, ...]:
+def lowered(formula: str):
     text = f"{SPEC}\ninvariant asked: {formula}\ncheck it expect holds\n"
     checked = read_spec(SourceFile("<test>", text))
     (plan,) = plans_of(checked, {})
     system = lower(checked, plan.configuration)
     (state,), _ = initial_states(system)
     (declared,) = [prop for prop in system.properties if prop.name == "asked"]
-    return explain_formula(system, declared.condition, state, state)
+    return system, declared.condition, state
+
+
+def explained(formula: str) -> tuple[Reason, ...]:
+    system, condition, state = lowered(formula)
+    return explain_formula(system, condition, state, state)
 
 
 def lines(reasons: tuple[Reason, ...], depth: int = 0) -> list[str]:
@@ -138,3 +146,11 @@ def test_an_argument_may_bind_the_name_of_its_parameter() -> None:
 def test_a_constant_table_is_shown_once_under_its_name(table):
     reasons = explained(f"Node[0].mode not in COST\nconst COST = {table}")
     assert lines(reasons)[1:] == ["  Node[0].mode = idle", "  COST = {idle: 1}"]
+
+
+def test_a_generated_field_behind_a_false_condition_is_not_evaluated() -> None:
+    system, condition, state = lowered("Lock.holder != none")
+    absent_field = Apply("payload", (Bound("message", Bool()), Literal(0, Int(0, 0))), Bool())
+    scope = scope_of(system, state).bind("message", ("Ping",))
+    guarded = Connective("and", condition, absent_field, Bool())
+    assert values_read(guarded, scope) == values_read(condition, scope) == ["Lock.holder = none"]
