@@ -4,6 +4,9 @@ from collections.abc import Iterator
 
 import pytest
 
+from dscheck.model.analysis.traversal import effects_in
+from dscheck.model.effects import Choose
+from dscheck.model.system import CHOSEN_COPY
 from dscheck.traces.checks import causality, delivery
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
@@ -105,3 +108,16 @@ def test_event_locations_match_the_written_file() -> None:
     lines = "".join(writer.write([walk])).splitlines()
     for event in walk.events:
         assert f'"node":"{event.node}","seq":{event.seq}' in lines[event.place.line - 1]
+
+
+@pytest.mark.parametrize(("order", "expected"), [("unordered", {"loss", "duplicate"}), ("fifo", set())])
+def test_only_a_message_fault_chooses_among_equal_messages(order: str, expected: set[str]) -> None:
+    """The ids of a simulated trace assume that a delivery takes the oldest."""
+    (system,) = systems_of(FAULTY.replace("order fifo", f"order {order}\n    delay 1..3"))
+    choosing = {
+        rule.kind
+        for rule in system.rules
+        for effect in effects_in(rule.body)
+        if isinstance(effect, Choose) and effect.name.startswith(f"{CHOSEN_COPY} ")
+    }
+    assert choosing == expected
