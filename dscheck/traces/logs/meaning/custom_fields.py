@@ -31,13 +31,8 @@ from dscheck.traces.logs.meaning.detection.node_keys import IDENTIFYING_KEYS
 from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
 from dscheck.traces.logs.meaning.mapping.log_pattern import SYNONYMS
 from dscheck.traces.logs.syntax.fields import FIELDS
-from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
-    IS_SPLIT,
-    FurtherLine,
-    LoggedLine,
-    contradicted_keys,
-    has_own_fields,
-)
+from dscheck.traces.logs.syntax.service_logs.collected_messages import IS_SPLIT, FurtherLine
+from dscheck.traces.logs.syntax.service_logs.log_envelopes import LoggedLine, contradicted_keys, has_custom_fields
 from dscheck.traces.logs.syntax.service_logs.log_lines import LogRecord, TextRecord
 from dscheck.traces.logs.syntax.signals import may_hold_event, resembles_event
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
@@ -150,7 +145,7 @@ class CustomFields:
         """
         if not isinstance(envelope, FurtherLine):
             return envelope
-        is_event = has_own_fields(envelope) or bool(self.event_fields(record))
+        is_event = has_custom_fields(envelope) or bool(self.event_fields(record))
         if not is_event and not any(self.is_checked(key) or _field_named_like(key) == "node" for key in record):
             return envelope
         custom = {key: value for key, value in envelope.custom.items() if key not in self._groups}

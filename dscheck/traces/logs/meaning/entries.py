@@ -48,7 +48,7 @@ from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
     LineReader,
     LoggedLine,
     array_elements,
-    has_own_fields,
+    has_custom_fields,
     unwrapped_lines,
 )
 from dscheck.traces.logs.syntax.service_logs.log_lines import (
@@ -404,7 +404,7 @@ class EntryReader:
                 self.uncaught.add_frame(text, container)
                 # A frame quotes source code, which may be the very statement that logs an event.
                 self.skip_stack_trace(number, text, container)
-            if has_own_fields(envelope):  # `{"log": "", "stream": "stdout", "role": "leader"}`
+            if has_custom_fields(envelope):  # `{"log": "", "stream": "stdout", "role": "leader"}`
                 self._report_damage(is_last=False)
                 yield number, envelope, NO_MESSAGE, NO_MESSAGE, False
         self._report_damage(is_last=True)

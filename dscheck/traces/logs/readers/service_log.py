@@ -42,7 +42,7 @@ from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
     NO_MESSAGE,
     LineReader,
-    has_own_fields,
+    has_custom_fields,
 )
 from dscheck.traces.logs.syntax.service_logs.log_lines import (
     CONTAINER,
@@ -244,7 +244,7 @@ class _GuardedRecords:
             text = written
             if is_exception:  # `ValueError: bad role=leader` only quotes its pairs.
                 entries.skip_stack_trace(number, text, container)
-                if not has_own_fields(envelope):
+                if not has_custom_fields(envelope):
                     continue
                 text = NO_MESSAGE
             entry = entries.parse(number, envelope, text)
@@ -349,7 +349,7 @@ class _GuardedRecords:
         """Add the envelope to an entry, and doubt the custom fields that do not fit its message."""
         record = entry.record
         envelope = self._custom.envelope_of(entry.line, record, envelope)
-        if has_own_fields(envelope):
+        if has_custom_fields(envelope):
             record.plan = None  # The plan does not cover the custom fields.
             if self._mapping.is_partial and any(isinstance(value, dict | list) for value in envelope.values()):
                 envelope = _decoded(dict(envelope), Place(self._source.name, entry.line))

@@ -18,16 +18,16 @@ from dscheck.traces.logs.readers.exports.journald import IS_OMITTED, OMITTED
 from dscheck.traces.logs.readers.mapped.reader import MappedReader
 from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.service_logs.collected_messages import FurtherLine
 from dscheck.traces.logs.syntax.service_logs.collection_times import without_delay
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
     MAPPED_LABELS,
     NO_MESSAGE,
     STREAM,
-    FurtherLine,
     LineReader,
     LoggedLine,
     contradicted_keys,
-    has_own_fields,
+    has_custom_fields,
     unwrapped_lines,
 )
 from dscheck.traces.logs.syntax.service_logs.log_lines import (
@@ -130,7 +130,7 @@ def _records(
         lambda: stack_traces.is_open() or reader.needs_next_line(),
     )
     for number, prefix, line in _lines(source, exported, reader, prefilter):
-        has_custom = bool(prefix) and has_own_fields(prefix)
+        has_custom = bool(prefix) and has_custom_fields(prefix)
         if not line or line.isspace():
             custom.pass_over_line(number, prefix)
             continue

@@ -27,15 +27,9 @@ from dscheck.traces.logs.meaning.detection.log_fields import uninterpreted_text
 from dscheck.traces.logs.meaning.mapping.expressions import ABSENT
 from dscheck.traces.logs.syntax.files.sources import MAX_LINE_BYTES, Source, plain_text
 from dscheck.traces.logs.syntax.json_text import JsonCursor, conflicting_keys, object_or_none, repeated_keys
+from dscheck.traces.logs.syntax.service_logs.collected_messages import CHANNEL, IS_PART, message_lines, named_node
 from dscheck.traces.logs.syntax.service_logs.collection_times import runtime_time
-from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
-    CHANNEL,
-    IS_PART,
-    LoggedLine,
-    contradicted_keys,
-    message_lines,
-    named_node,
-)
+from dscheck.traces.logs.syntax.service_logs.log_envelopes import LoggedLine, contradicted_keys
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TIME, additions_to, fields_beside_line
 from dscheck.traces.logs.syntax.signals import has_event_detail, may_hold_event, resembles_event
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines, outcome_of

@@ -23,16 +23,9 @@ from dscheck.traces.logs.readers.exports.records import Record, RecordParser
 from dscheck.traces.logs.syntax.files.sources import Source, plain_text
 from dscheck.traces.logs.syntax.origins import Instant, Origin, in_export, writer_names
 from dscheck.traces.logs.syntax.read_options import NO_OPTIONS, ReadOptions
+from dscheck.traces.logs.syntax.service_logs.collected_messages import CHANNEL, IS_PART, message_lines
 from dscheck.traces.logs.syntax.service_logs.collection_times import time_of_writing
-from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
-    CHANNEL,
-    IS_PART,
-    MAPPED_LABELS,
-    STREAM,
-    WRAPPER,
-    LoggedLine,
-    message_lines,
-)
+from dscheck.traces.logs.syntax.service_logs.log_envelopes import MAPPED_LABELS, STREAM, WRAPPER, LoggedLine
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, PID, TIME
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 from dscheck.traces.logs.syntax.times.timestamps import parse_time

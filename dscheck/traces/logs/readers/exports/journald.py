@@ -17,13 +17,8 @@ from dscheck.traces.events.event import Fact, Place
 from dscheck.traces.logs.meaning.custom_fields import field_of_key, pass_over
 from dscheck.traces.logs.syntax.files.sources import Source, plain_text
 from dscheck.traces.logs.syntax.json_text import object_or_none, repeated_keys
-from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
-    CHANNEL,
-    IS_PART,
-    LoggedLine,
-    message_lines,
-    named_node,
-)
+from dscheck.traces.logs.syntax.service_logs.collected_messages import CHANNEL, IS_PART, message_lines, named_node
+from dscheck.traces.logs.syntax.service_logs.log_envelopes import LoggedLine
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, INVOCATION, PID, TIME
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 from dscheck.traces.logs.syntax.times.date_writing import date_of_unix_time
