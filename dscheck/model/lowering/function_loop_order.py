@@ -6,8 +6,20 @@ The type checker ensures that the value of such a loop is the same in any order.
         if 1 / load[p] > 0: return true
 
 With the loads 1 and 0 this returns, and with 0 and 1 it divides by zero. Symmetry reduction keeps only one of these two
-states, and may miss the failure. It allows for that in quantifiers and comprehensions, but does not recognise an
-unrolled loop. So the loop is marked with a construct that it does recognise, or the IDs are excluded from symmetry.
+states, and may miss the failure. `engines.reductions.symmetry` allows for that in two steps, but recognises only
+quantifiers and comprehensions in them, and no unrolled loop:
+
+1. It makes each quantifier over IDs evaluate all elements, so that the search fails if some order does.
+2. If the search has failed, and a quantifier or comprehension over IDs has a `Failure`, it rejects that result, since
+   the real order may fail differently or not at all. The search is then repeated without symmetry.
+
+So a loop is marked for these steps. The first case that applies decides how:
+
+    body                                its failure                             what is done
+    `n += 1`, always in range           There is none.                          Nothing.
+    `n += change[p]`, of either sign    Depends on the sum of the earlier ones. The IDs are excluded from symmetry.
+    a `return`, or `ok = ok and e`      An earlier iteration may prevent it.    An `exists` is added, for both steps.
+    `seen += {1 / load[p]}`             Occurs in all orders or in none.        Its list gets a `Failure`, for step 2.
 """
 
 from collections.abc import Iterator
@@ -44,7 +56,14 @@ def with_failures_of_any_order(lowering: Lowering, loop: Loop, unrolled: Let) ->
     if loop.frame.may_return or _short_circuiting_locals(loop):
         search = _search_for_short_circuit(loop, before, member, iteration)
         return let(loop.frame.new_name("stops", BOOL).name, search, unrolled)  # Only its failures matter.
-    # Every iteration runs, so the loop fails in all orders or in none. Only the first failure may differ.
+    return _with_failure_label(loop, unrolled)
+
+
+def _with_failure_label(loop: Loop, unrolled: Let) -> Let:
+    """Give a `Failure` to the comprehension that lists the elements. A list never raises it, so it is only a mark.
+
+    All iterations run, so the order decides only which of several failures comes first.
+    """
     elements = unrolled.value
     assert isinstance(elements, Collected)
     label = Failure("absent", "the order of this loop decides which failure comes first", loop.node.binder.span)
@@ -52,14 +71,18 @@ def with_failures_of_any_order(lowering: Lowering, loop: Loop, unrolled: Let) ->
 
 
 def _may_overflow_in_some_orders(frame: Frame, iteration: Expression) -> bool:
-    """Return whether a running total has a range check, and can fall or be cut short by a `return`."""
+    """Return whether a running total has a range check, and can fall or be cut short by a `return`.
+
+    Otherwise it moves in one direction until the loop ends, so it leaves its range in all orders or in none.
+    """
     if not frame.local_names:
         return False
     range_checks = (part for part in parts_of(iteration) if isinstance(part, Narrow))
     amounts = [as_interval(term.domain) for check in range_checks for term in _terms(check.value)]
     if not amounts:
         return False
-    return frame.may_return or any(amount.low < 0 for amount in amounts)
+    has_negative_term = any(amount.low < 0 for amount in amounts)
+    return frame.may_return or has_negative_term
 
 
 def _terms(total: Expression) -> Iterator[Expression]:

@@ -43,13 +43,14 @@ def verify_in_one_pass(
     context = PassContext(sources, options, observer, rules)
     inputs = context.inputs
     supervisor = context.supervisor
+    # The steps append to these lists, so that a limit or Ctrl-C loses nothing that is decided.
     results: list[TraceResult] = []
     other_splits: list[DecidedSplit] = []
     try:
         context.decider.load_named_spec()
         if not supervisor.errors:
             _decide_runs(context, results)
-        if inputs.parts:
+        if inputs.parts:  # A delimiter has split some log.
             decide_other_splits(context, other_splits)
         elif not supervisor.is_interrupted:
             results = with_related_logs_confirmed(context, results)

@@ -10,6 +10,15 @@ but handles these statements of `for s in Stage` itself:
     if BUG: last = s                A branch that the constants switch off does nothing.
 
 One rule is stricter. If the network keeps the order of messages, `send Run(s) to Worker` writes a channel.
+
+The terms are those of `commuting`:
+
+    `Write.how`     The kind of a write. Writes of one variable can commute only if all have the same kind.
+    accumulation    A write such as `x = x + e` or `x = max(x, e)`. It does not count as a read of `x`.
+    own entry       The `seen[s]` of the loop variable `s`, which no other iteration touches.
+    `Frame`         The names in scope. Its `invariant_value` is None for a value that may differ between iterations.
+
+To let another statement commute, give it a `WriteKind` in `_entry_update`.
 """
 
 from dataclasses import field
@@ -75,9 +84,10 @@ def loop_effects(
     """Collect the effects of a loop body. Unless the elements are distinct, no entry belongs to one iteration."""
     name = loop.binder.name.name
     elements = frozenset({name}) if is_distinct else frozenset()
-    frame = Frame(tables, elements, {name: None}, carried=assigned_outside(loop))
+    values = {name: None}  # The loop variable has no invariant value.
+    frame = Frame(tables, elements=elements, values=values, carried=assigned_outside(loop))
     collector = _Collector(settings)
-    effects = Effects(lambda node: checked.source.words(node.span), collector.collect)
+    effects = Effects(text=lambda node: checked.source.words(node.span), special_rule=collector.collect)
     collect_block(loop.body, frame, effects)
     _merge_single_iterations(effects, list(collector.single_iterations.values()))
     _widen_own_members(effects)
@@ -127,7 +137,8 @@ class _Collector:
     def _collect_branches(self, node: syntax.If, frame: Frame, effects: Effects) -> None:
         branches = live_branches(node, self._settings)
         update = accumulation_of(node, frame.tables)  # such as `if e > best: best = e`
-        if len(branches) > 1 and update and _outlives_iteration(update.assignment, frame):
+        is_decided_by_constants = len(branches) == 1
+        if not is_decided_by_constants and update and _outlives_iteration(update.assignment, frame):
             collect_accumulation(update, frame, effects)
             return
         for condition, block in branches:
@@ -167,7 +178,11 @@ def _required_element(condition: syntax.Expression, frame: Frame) -> object:
 
 
 def _merge_single_iterations(effects: Effects, single_iterations: list[Effects]) -> None:
-    """Add their effects to those of all iterations. A write is omitted if no other iteration uses its variable."""
+    """Add the effects of the branches under `if s == e` to those of all iterations.
+
+    `first_conflict` assumes that every iteration makes every write, so `last = s` would conflict with itself. A write
+    is therefore omitted unless another iteration uses its variable.
+    """
     used_by_each = [_variables_used(part) for part in (effects, *single_iterations)]
     for single in single_iterations:
         for variable, writes in single.writes.items():
@@ -206,7 +221,10 @@ def _collect_assignment(node: syntax.Assign, frame: Frame, effects: Effects) -> 
 
 
 def _collect_own_key(node: syntax.Assign, frame: Frame, effects: Effects) -> bool:
-    """Do so for `x += {s}`, `x = x - {s}` or `x += {s: e}`, which change only the key of the loop variable `s`."""
+    """Add the effects of an assignment if it changes only the key of the loop variable, and return whether it does.
+
+    The forms are `x += {s}`, `x = x - {s}` and `x += {s: e}`.
+    """
     sign, operand = node.operator[0], node.value
     if sign == "=" and isinstance(operand, syntax.Binary) and operand.left == node.target:
         sign, operand = operand.operator, operand.right
@@ -235,7 +253,7 @@ def _widen_own_members(effects: Effects) -> None:
 
 
 def _entry_update(node: syntax.Assign, frame: Frame) -> Accumulation | None:
-    """Recognise the three kinds of write that this module defines, and treat each as an accumulation."""
+    """Recognise `items += [0]`, `table[row][s] = …` and `seen[key(s)] = true`, and treat each as an accumulation."""
     target_type = plain(frame.tables.type_of.get(id(node.target), types.Unknown()))
     value = frame.invariant_value(node.value)
     is_loop_variable = tuple(map(frame.is_element, indices_of(node.target)))

@@ -43,7 +43,7 @@ def _conflict_of_sends(effects: LoopEffects, settings: Configuration) -> str | N
         if variable not in effects.channels:
             continue
         only_these_sends = replace(effects.accesses, writes={variable: writes})
-        if first_conflict(only_these_sends, reads=set()):
+        if first_conflict(only_these_sends, reads=set()):  # No statement reads a channel.
             if settings.order == "fifo":
                 return f"its {variable} arrive in that order"
             return f"its {variable} are dropped last when a channel is full"
@@ -53,7 +53,9 @@ def _conflict_of_sends(effects: LoopEffects, settings: Configuration) -> str | N
 def _conflict_of_variables(effects: LoopEffects) -> str | None:
     """Describe a statement that never commutes, or else a variable that one iteration writes and another uses."""
     accesses = effects.accesses
-    conflict = accesses.fault or first_conflict(accesses, accesses.reads | accesses.tolerated_reads)
+    never_commutes = accesses.fault
+    all_reads = accesses.reads | accesses.tolerated_reads  # The type checker only warns of the latter, and so do we.
+    conflict = never_commutes or first_conflict(accesses, all_reads)
     if conflict is None:
         return None
     _, reason = conflict
