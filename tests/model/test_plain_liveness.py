@@ -11,7 +11,6 @@ from tests.support.oracles.interpreter import verdicts
 from tests.support.oracles.unreduced_polls import with_automata
 from tests.support.oracles.unreduced_search import systems
 
-
 # One of the nodes passes stage 1, and stays in stage 2.
 STAGES = """protocol Stages
 shared var taken: bool = false

@@ -20,7 +20,6 @@ from tests.support.generators.broadcast_votes import broadcast_votes
 from tests.support.oracles.unreduced_search import lengths, systems
 from tests.support.oracles.unreduced_votes import few_samples
 
-
 # Every node votes for itself too. A vote gets its bit when it is first sent, by which time it may be dead.
 ROUNDS = """protocol Rounds
 const N = 3
