@@ -166,7 +166,6 @@ def test_matrix_clock_exposes_its_rows():
         clock.known_by_all("p", ())
 
 
-@pytest.mark.second_tier
 @given(
     runs(),
     st.lists(st.integers(0, 4), min_size=12, max_size=12),

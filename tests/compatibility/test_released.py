@@ -72,7 +72,8 @@ def test_reports_open_without_loss(folder, file_name, key, capsys):
     assert leaves(saved[key]) <= leaves(reopened[key])
 
 
-@pytest.mark.parametrize("name", ["checkpoint", pytest.param("compact_checkpoint", marks=pytest.mark.second_tier)])
+@pytest.mark.second_tier
+@pytest.mark.parametrize("name", ["checkpoint", "compact_checkpoint"])
 def test_checkpoints_resume(name, tmp_path):
     folder = shutil.copytree(RELEASED / name, tmp_path / name)
     process = run("resume", folder, "--workers", "1")

@@ -53,7 +53,6 @@ def test_waking_is_noted_only_between_nodes(wake, is_shared):
     assert bool(re.search(NOTE, str(result))) == is_shared
 
 
-@pytest.mark.second_tier
 def test_a_failure_has_the_note():
     with pytest.raises(SimulationFailure, match=NOTE):
         assert_explored(scenario_with(directly, fails=True), bound=0, samples=0)

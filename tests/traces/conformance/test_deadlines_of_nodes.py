@@ -114,7 +114,11 @@ JOB = 'optional event job = "job done" as "action=job"\n'
             ("", {"client": "10 asking, 4100 answered", "server1": "0 listening"}, "accepted"),
             default("", {"client": "10 asking, 9100 answered", "server1": "0 listening"}, "Server.job long"),
             ("", {"client": "10 asking, 20010 giving up", "server1": "0 listening, 30000 terminated"}, "accepted"),
-            ("", {"client": "10 asking, 9100 answered", "server1": "0 listening, 30000 terminated"}, "Server.job long"),
+            default(
+                "",
+                {"client": "10 asking, 9100 answered", "server1": "0 listening, 30000 terminated"},
+                "Server.job long",
+            ),
             (
                 "",
                 {"client": "10 asking, 11000 asking, 15100 answered", "server1": "9000 terminated, 9500 back again"},

@@ -144,6 +144,7 @@ DRIFT = {"constants": {"clock.drift.A": "0.2"}}
                 "", "0 A did ping, 3000 B got, 5000 A did ping, 5500 B got", {"skew": "500ms"}, "network.delay long"
             ),
             ("", "0 A did arm, 2500 A did t", {"skew": "500ms"}, "A.t long"),
+            default(PAUSE.replace("1s..3s", "9s..9s"), "0 A did arm, 3000 A is alive", {}, "A.t long"),
             (PAUSE, "0 A did arm, 4500 A did t", {}, "accepted"),
             default(PAUSE, "0 A did arm, 6000 A did t", {}, "A.t long"),
             default(PAUSE, "0 A did arm, 1900 A did work, 2500 A did t", {}, "A.t long"),

@@ -93,6 +93,8 @@ EVENTS = {
     "enters": '"{node} enters" as "action=enter"',
     "leaves": '"{node} leaves" as "action=leave"',
     "holds": '"{node} holds {it}" as "lock=L hold={it}"',
+    "locks": '"{node} locks" as "lock=L hold=true"',
+    "unlocks": '"{node} unlocks" as "lock=L hold=false"',
 }
 BULLY, RICART_AGRAWALA = ((SPECS / f"{name}.dsc").read_text("utf-8") for name in ("bully", "ricart_agrawala"))
 SPLIT = "1 notices; 1 wins; 1 follows 1; 0 follows 1; 2 notices; 2 wins; 0 follows %d; 1 follows %d; 2 follows 2"
@@ -151,6 +153,29 @@ TAKES_TURNS = (
     "client0 sends Request to Server; Server sends Grant to client0; client0 has it; client1 sends Request to Server; "
     "client0 sends Release to Server; Server sends Grant to client1; client1 has it; client1 sends Release to Server"
 )
+TORN = {
+    "spec": JOBS.replace("of Worker\n", "of Worker\n    torn\n").replace(
+        "= busy\n", "= busy\n        send Done to Boss\n"
+    ),
+    "hidden": ["on Job"],
+}
+ECHO = """
+protocol Echo
+message Job, Done
+process Boss:
+    var asked: 0..2 = 0
+    action ask when asked < 2:
+        asked += 1
+        send Job to Worker
+    on Done: pass
+process Worker:
+    var served: 0..2 = 0
+    on Job:
+        served += 1
+        send Done to Boss
+final: Worker.served == Boss.asked
+"""
+UNANSWERED = "node=Boss kind=send message=Job; node=Worker kind=send message=Done; node=Boss kind=send message=Job"
 SETTLED = {
     "live winner": ("out got dies", f"{ELECTED}; 0 dies", RING),
     "answered operations": ("out got", f"{WRITTEN}; {WRITTEN}", REPLICAS),
@@ -184,6 +209,9 @@ STUCK = {
     "send that is named after its step": default("asks finish_out", "Boss asks", {"hidden": ["finish"]}),
     "either direction": default("asks moves", "Boss asks", {}),
     "declared hold": default("asks holds", "Boss asks", {}),
+    "declared halves of a hold": default("asks locks unlocks", "Boss asks", {}),
+    "hidden crash within a step": default("asks finishes rests", "Boss asks; Boss rests", TORN),
+    "unlogged reply among sends": default("", UNANSWERED, {"spec": ECHO, "sends_only": True}),
     "any message": ("out", "Boss sends Job to Worker", {}),
     "message never sent": default("asks job_out", "Boss asks", {}),
     "unfair action": default("asks", "Boss asks", {"spec": JOBS.replace("fair ", "")}),
@@ -225,7 +253,7 @@ def test_stuck_run_is_rejected_if_finished(verify, events, log, options):
 def test_stuck_run_is_accepted_with_a_note_unless_finished(verify, events, log, options):
     stopped = conformance(verify(events, log, finished=False, **options))
     assert stopped.outcome == "accepted", stopped.reason
-    assert "--finished" in stopped.reason or "holds" in events
+    assert "--finished" in stopped.reason or "holds" in events or "locks" in events
 
 
 WAITS = """
@@ -239,7 +267,12 @@ final: P.mode == idle
 CLOSING = JOBS.replace(
     "    on Done:", "    var shut: bool = false\n    fair action close when not shut: shut = true\n    on Done:"
 )
+ASKS_BY_MESSAGE = WAITS.replace("process P:", "message Ask\nprocess Q:\n    on Ask: pass\nprocess P:").replace(
+    "request: mode = waiting", "request:\n        mode = waiting\n        send Ask to Q"
+)
 UNSEEN_WAITS = {
+    "undeclared message": ("rests", "P rests", {"spec": ASKS_BY_MESSAGE}, "unknown"),
+    "hold that cannot be the message": ("rests holds", "P rests", {"spec": ASKS_BY_MESSAGE}, "unknown"),
     "undeclared request": ("rests", "P rests", {"spec": WAITS}, "unknown"),
     "declared request": ("rests wants", "P rests", {"spec": WAITS}, "accepted"),
     "observed request": ("rests mode", "P rests", {"spec": WAITS}, "accepted"),

@@ -230,14 +230,15 @@ def test_wrong_step_among_heartbeats_is_not_blamed_on_time(tmp_path):
     assert "timeout watch" in finding.reason
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("events", "logs", "expected"),
-    [
-        (QUIET, {**KILLED, "follower1": "0 ready, 30000 idles"}, "unknown"),
-        (LOUD, {"follower1": "0 ready, 9000 suspects"}, "unknown"),
-        (LOUD, {"leader": "0 ready, 9000 beats, 10000 beats", "follower1": "9010 hears"}, "accepted"),
-    ],
+    tiered(
+        [
+            (QUIET, {**KILLED, "follower1": "0 ready, 30000 idles"}, "unknown"),
+            default(LOUD, {"follower1": "0 ready, 9000 suspects"}, "unknown"),
+            (LOUD, {"leader": "0 ready, 9000 beats, 10000 beats", "follower1": "9010 hears"}, "accepted"),
+        ]
+    ),
 )
 def test_undecided_probe_supports_a_slow_boot_only_if_the_timer_runs(events, logs, expected, tmp_path, monkeypatch):
     monkeypatch.setattr(readings, "is_measured", lambda *_: None)

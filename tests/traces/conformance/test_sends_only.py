@@ -3,7 +3,10 @@
 import pytest
 
 import dscheck
+from dscheck.traces.conformance.checker import conforms
+from tests.support.fixtures.conformance_inputs import systems_of
 from tests.support.fixtures.tiered_cases import default, tiered
+from tests.support.short_traces import trace_in
 
 SEAT = """protocol Seat
 message Want, Yours
@@ -79,6 +82,8 @@ process B:
 SPECS = {
     "reset": f"{SIGNAL}network:\n    reset\nfaults:\n    crash up to 1 of B\n    recover up to 1 of B\n",
     "events": f"{SIGNAL}invariant ordered: not (went -> used and used -> went)\n",
+    "torn": SIGNAL.replace("tick:\n", "tick:\n        send Tick to B\n").replace("Go\nprocess", "Go, Tick\nprocess")
+    + "    on Tick: pass\nfaults:\n    crash up to 1 of A\n    torn\n",
     "seat": SEAT,
     "echo": ECHO,
     "quorum": QUORUM,
@@ -138,3 +143,9 @@ def test_a_late_reply(tmp_path, cause, sends_only, ok):
     log.save(tmp_path / "log.jsonl")
     report = dscheck.verify(tmp_path / "log.jsonl", tmp_path / "seat.dsc", sends_only=sends_only)
     assert report.ok == ok, str(report)
+
+
+@pytest.mark.parametrize(("is_torn", "outcome"), [(False, "accepted"), (True, "rejected")])
+def test_a_crash_within_a_step_loses_the_sends_of_earlier_steps(is_torn, outcome):
+    trace = trace_in(f"A action=go; A action=tick torn={str(is_torn).lower()}; A kind=send message=Go")
+    assert conforms(trace, systems_of(SPECS["torn"])[0], sends_only=True).outcome == outcome
