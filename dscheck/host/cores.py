@@ -17,12 +17,14 @@ class Allotment:
     Attributes:
         threads: How many threads may work now, or None outside a worker.
         has_lacked_core: Whether the current task has put off some work because it had only one thread.
+        wants_core: Whether that work will probably end the task, so that it is worth starting again with two cores.
         helper_bytes: The memory of a process that works for this one.
     """
 
     def __init__(self) -> None:
         self.threads: int | None = None
         self.has_lacked_core = False
+        self.wants_core = False
         self.helper_bytes = 0
 
     def capped(self, threads: int) -> int:

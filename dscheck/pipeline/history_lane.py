@@ -90,6 +90,7 @@ class HistoryLane:
         if self._check.limits.timeout is None or allotment.threads != 1:
             return True
         allotment.has_lacked_core |= self._is_applicable
+        allotment.wants_core |= self._is_applicable and self._is_promising
         return False
 
     @cached_property

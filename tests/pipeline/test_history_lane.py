@@ -156,14 +156,17 @@ def test_proof_starts_early_only_with_several_byzantine_processes(
 
 
 @pytest.mark.second_tier
-def test_proof_waits_for_a_second_core_of_the_pool_under_a_timeout(tmp_path, monkeypatch):
+@pytest.mark.parametrize(("byzantine", "is_promising"), [(1, False), (2, True)])
+def test_proof_waits_for_a_second_core_of_the_pool_under_a_timeout(byzantine, is_promising, tmp_path, monkeypatch):
     monkeypatch.setattr(history_lane, "HISTORY_DELAY", 0.0)
     monkeypatch.setattr(history_lane, "usable_cores", lambda: 2)
     monkeypatch.setattr(history_lane.HistoryLane, "_start", lambda _: pytest.fail("it has started"))
     monkeypatch.setattr(history_lane.allotment, "threads", 1)
     monkeypatch.setattr(history_lane.allotment, "has_lacked_core", False)
-    assert checked(tmp_path, "small", limits=Limits(timeout=600)).statistics.complete
-    assert history_lane.allotment.has_lacked_core
+    monkeypatch.setattr(history_lane.allotment, "wants_core", False)
+    text = VOTES.replace("byzantine up to 1", f"byzantine up to {byzantine}")
+    assert checked(tmp_path, "small", text, limits=Limits(timeout=600)).met is not None
+    assert (history_lane.allotment.has_lacked_core, history_lane.allotment.wants_core) == (True, is_promising)
 
 
 def test_refusal_is_explained_and_the_search_decides(tmp_path):

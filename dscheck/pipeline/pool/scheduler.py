@@ -25,13 +25,12 @@ from dscheck.base.progress import Observer, Progress, quiet
 from dscheck.base.record import mutable
 from dscheck.engines.thresholds import SCOUT_DELAY
 from dscheck.host.cores import allotment
-from dscheck.host.memory import resident_bytes_without_files
 from dscheck.host.parallel import Ended
 from dscheck.pipeline.pool.interrupts import noting_interrupts
 from dscheck.pipeline.pool.machines import Machines
 from dscheck.pipeline.pool.task_queue import TaskQueue
 from dscheck.pipeline.pool.tasks import KEPT_REPORTS, MIN_WORKER_BYTES, Place, Task, Usage, worker_count
-from dscheck.pipeline.pool.worker import Done, Memory, Start, Stop, Threads
+from dscheck.pipeline.pool.worker import Done, Needs, Start, Stop, Threads, current_needs
 
 _POLL_SECONDS = 0.02
 _STOP_SECONDS = 5.0  # After Ctrl-C, the time that a worker has for its partial result.
@@ -61,6 +60,11 @@ class _Worker:
     running: _Running | None = None
     threads: int = 0
     used_bytes: int = 0
+
+    @property
+    def has_started(self) -> bool:
+        """Whether it has reported its memory, which it does before its first task."""
+        return self.used_bytes > 0
 
     def count_threads(self) -> None:
         assert self.running is not None
@@ -107,7 +111,7 @@ class Scheduler:
         try:
             while not has_ended.is_set() and not is_interrupted():
                 running.report_time = time.monotonic()  # It reports its own progress.
-                parent.used_bytes = resident_bytes_without_files() + allotment.helper_bytes
+                self._meet_needs(parent, current_needs())
                 self._start_tasks()
                 self._receive()
                 self._limit_memory()
@@ -115,10 +119,10 @@ class Scheduler:
             self._usage_of_parent = self._usage_of(parent, time.monotonic() - start_time, allotment.has_lacked_core)
             del self._workers[_PARENT]
             allotment.threads = None
+            allotment.has_lacked_core = allotment.wants_core = False
         for worker in list(self._workers.values()):
-            if worker.running and not worker.used_bytes:  # It is still starting, and a fork is sooner ready.
-                self._kill(worker)
-                self._queue.add([worker.running.task])
+            if worker.running and not worker.has_started:  # A fork is sooner ready.
+                self._put_back(worker)
 
     def take_usage_of_parent(self) -> Usage | None:
         """Return once how the task has fared that `accompany` was called for."""
@@ -220,6 +224,7 @@ class Scheduler:
 
     def _divide_threads(self, machine: int) -> None:
         busy = self._busy_on(machine)
+        busy.sort(key=lambda worker: not (worker.running and worker.running.task.needs_two_cores))
         for position, worker in enumerate(busy):
             each, rest = divmod(self._machines.sizes[machine][0], len(busy))
             threads = max(1, each + (position < rest))
@@ -230,6 +235,15 @@ class Scheduler:
                     allotment.threads = threads
                 else:
                     self._send(worker, Threads(threads))
+
+    def _meet_needs(self, worker: _Worker, needs: Needs) -> None:
+        """Give a second core to a task that asks for it. Waiting for one could use up its time, so it starts again."""
+        worker.used_bytes = needs.used_bytes
+        if not (needs.wants_core and worker.running) or self._is_stopped:
+            return
+        worker.running.task.needs_two_cores = self._has_large_tasks = True
+        if worker.number != _PARENT and worker.threads == 1 < self._machines.sizes[worker.machine][0]:
+            self._put_back(worker)
 
     def _share_of(self, machine: int) -> int:
         threads, memory = self._machines.sizes[machine]
@@ -245,10 +259,9 @@ class Scheduler:
         idle = [worker for worker in workers if not worker.running]
         children = [worker for worker in workers if worker.number != _PARENT]
         for worker in idle or [max(children, key=lambda one: one.used_bytes)]:
-            self._kill(worker)
             if worker.running:
                 worker.running.task.place = Place.ALONE
-                self._queue.add([worker.running.task])
+            self._put_back(worker)
 
     # --- messages from workers ---
 
@@ -260,8 +273,8 @@ class Scheduler:
             match event if isinstance(event, Ended) else pickle.loads(event):  # noqa: S301 - from our own worker
                 case Ended(status):
                     self._lose(worker, _end_text(status))
-                case Memory(used_bytes):
-                    worker.used_bytes = used_bytes
+                case Needs() as needs:
+                    self._meet_needs(worker, needs)
                 case Progress() as progress if worker.running:
                     self._show(worker.running, progress)
                 case Done() as done:
@@ -291,6 +304,10 @@ class Scheduler:
         return Usage(seconds, ratio, has_lacked_core, tuple(running.progress))
 
     def _lose(self, worker: _Worker, reason: str) -> None:
+        if not (worker.has_started or self._machines.is_remote):  # The system allows no more threads, for example.
+            self._can_start_workers = False
+            self._put_back(worker)
+            return
         self._kill(worker)
         if worker.running is None:
             return
@@ -338,6 +355,12 @@ class Scheduler:
 
     def _send(self, worker: _Worker, message: Start | Threads | Stop) -> None:
         self._machines.send(worker.number, pickle.dumps(message))
+
+    def _put_back(self, worker: _Worker) -> None:
+        """End a worker, and let its task wait again."""
+        self._kill(worker)
+        if worker.running:
+            self._queue.add([worker.running.task])
 
     def _kill(self, worker: _Worker) -> None:
         del self._workers[worker.number]

@@ -64,7 +64,7 @@ class Task(ABC, Generic[_Result]):
         work: Like the context and the result, it must be picklable.
         place: Where it may run.
         needs_progress: Whether `finish` reads the reports of its search, even if the user sees none.
-        needs_two_cores: Whether its guided search takes a second core, and the load would count against a timeout.
+        needs_two_cores: Whether a guided search or a proof takes a second core, which would count against a timeout.
     """
 
     def __init__(self, context: object, work: Work[_Result]) -> None:

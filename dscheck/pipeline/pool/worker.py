@@ -48,14 +48,15 @@ class Stop(NamedTuple):
     """Tells a worker that the user has pressed Ctrl-C."""
 
 
-class Memory(NamedTuple):
-    """Tells the parent how much memory a worker uses."""
+class Needs(NamedTuple):
+    """Tells the parent how much memory a worker uses, and whether its task waits for a second core."""
 
     used_bytes: int
+    wants_core: bool
 
 
 class Done(NamedTuple):
-    """Tells the parent the result of a task. It is None if the task has raised an exception."""
+    """Tells the parent the result of a task. It is None if the task has raised an exception, or it cannot be sent."""
 
     result: Any
     seconds: float
@@ -70,6 +71,11 @@ def load_engine(options: CheckOptions) -> None:
         import_module("dscheck.engines.native.explore")
         with suppress(Refused):
             runtime_library(options.limits.timeout)
+
+
+def current_needs() -> Needs:
+    """Return the needs of this process."""
+    return Needs(resident_bytes_without_files() + allotment.helper_bytes, allotment.wants_core)
 
 
 def serve_on_standard_streams() -> None:
@@ -102,6 +108,7 @@ class _Worker:
             threading.Thread(target=_until_parent_is_gone, args=(loop,), daemon=True).start()
         for number in STOP_SIGNALS:
             signal.signal(number, self._interrupt)
+        self._channel.send(pickle.dumps(current_needs()))  # A worker that ends before this has begun no task.
         signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)
         while True:
             start = self._tasks.get()
@@ -110,7 +117,6 @@ class _Worker:
 
     def _result_of(self, start: Start, context: object) -> bytes:
         start_time = time.monotonic()
-        allotment.has_lacked_core = False
         result = None
         with suppress(Exception, KeyboardInterrupt):  # The parent repeats the task, and so meets the same exception.
             try:
@@ -119,9 +125,10 @@ class _Worker:
             finally:
                 self._is_working = False
         done = Done(result, time.monotonic() - start_time, allotment.has_lacked_core)
+        allotment.has_lacked_core = allotment.wants_core = False
         try:
             return pickle.dumps(done)
-        except RecursionError:
+        except Exception:  # noqa: BLE001 - `pickle` raises many kinds, as for a value that is nested too deeply
             return pickle.dumps(done._replace(result=None))
 
     def _observe(self, progress: Progress) -> None:
@@ -148,13 +155,13 @@ class _Worker:
                         signal.pthread_kill(main_thread, signal.SIGINT)  # Only a signal ends a query of z3.
 
     def _report(self) -> None:
-        due = time.monotonic()
+        due = time.monotonic() + _REPORT_SECONDS
         while True:
             with suppress(Empty):
                 self._channel.send(self._outbox.get(timeout=max(0.0, due - time.monotonic())))
             if time.monotonic() >= due:
                 due = time.monotonic() + _REPORT_SECONDS
-                self._channel.send(pickle.dumps(Memory(resident_bytes_without_files() + allotment.helper_bytes)))
+                self._channel.send(pickle.dumps(current_needs()))
 
 
 def _until_parent_is_gone(loop: Callable[[], None]) -> None:

@@ -2,6 +2,7 @@
 
 import os
 import signal
+import threading
 import time
 from collections import deque
 from functools import partial
@@ -119,6 +120,38 @@ def test_the_parent_gets_all_tasks_if_it_cannot_fork(monkeypatch):
     monkeypatch.setattr(os, "fork", refuse)
     tasks = [Toy(give, 0), Toy(give, 1)]
     assert run(tasks) == (False, tasks)
+
+
+def test_the_parent_gets_all_tasks_if_workers_cannot_start_their_threads(monkeypatch):
+    def refuse(_thread):
+        raise RuntimeError
+
+    monkeypatch.setattr(threading.Thread, "start", refuse)
+    tasks = [Toy(give, 0), Toy(give, 1), Toy(give, 2)]
+    assert set(run(tasks)[1]) == set(tasks)
+    assert not any(task.failure for task in tasks)
+
+
+def give_lock(_):
+    return threading.Lock()
+
+
+def test_a_task_whose_result_cannot_be_sent_is_left_to_the_parent():
+    task = Toy(give_lock)
+    assert run([task]) == (False, [task])
+
+
+def wait_for_second_core(_):
+    allotment.wants_core = allotment.threads == 1
+    wait_until(lambda: allotment.threads > 1)
+    return "proved"
+
+
+@pytest.mark.parametrize("threads", [2, 3])
+def test_tasks_that_all_wait_for_a_second_core_take_turns(threads):
+    tasks = [Toy(wait_for_second_core) for _ in range(4)]
+    assert run(tasks, threads) == (False, [])
+    assert [task.value for task in tasks] == ["proved"] * 4
 
 
 def watch_threads(file, _):
