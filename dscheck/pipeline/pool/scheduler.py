@@ -32,7 +32,7 @@ from dscheck.pipeline.pool.task_queue import TaskQueue
 from dscheck.pipeline.pool.tasks import KEPT_REPORTS, MIN_WORKER_BYTES, Place, Task, Usage, worker_count
 from dscheck.pipeline.pool.worker import Done, Needs, Start, Stop, Threads, current_needs
 
-_POLL_SECONDS = 0.02
+_POLL_SECONDS = 0.05
 _STOP_SECONDS = 5.0  # After Ctrl-C, the time that a worker has for its partial result.
 _SILENCE_SECONDS = 1.0  # After so long without a report, the progress line shows another task.
 _FULL = 0.9  # Of the memory limit. The rest is for what the workers allocate between two reports.
