@@ -128,6 +128,7 @@ class Request:
         is_abstract: whether the search is an attempt at a proof, which only the native engine makes.
         has_guesses: whether the system rests on guesses, which are corrected from the step that refutes them.
         is_budget: whether the limit on states is the strategy's alone, which then decides how to continue.
+        keeps_cut_level: whether the findings of the level that a budget cuts count, although they depend on timing.
         is_strict: whether a warning of vacuity would make the check unknown.
         watch: a further limit, which is polled often, also during analyses. It may wait, or return a reason to stop.
         log: lists the search when it has ended; None if nobody reads that.
@@ -152,6 +153,7 @@ class Request:
     is_abstract: bool = False
     has_guesses: bool = False
     is_budget: bool = False
+    keeps_cut_level: bool = False
     is_strict: bool = False
     watch: Watch | None = None
     log: SearchLog | None = None
@@ -175,13 +177,14 @@ class Request:
 
         return saved_states(self.options.checkpoint)
 
-    def limited_to(self, states: int | None) -> "Request":
+    def limited_to(self, states: int | None, *, keeps_cut_level: bool = False) -> "Request":
         """Return the request with a further limit on states, if one is given. A checkpoint may already exceed it."""
         if states is None:
             return self
         states = max(states, self.saved_states())
         limits = replace(self.limits, max_states=min(states, self.limits.max_states or states))
-        return replace(self, limits=limits, is_budget=self.is_budget or self.limits.max_states is None)
+        is_budget = self.is_budget or self.limits.max_states is None
+        return replace(self, limits=limits, is_budget=is_budget, keeps_cut_level=keeps_cut_level)
 
     def for_purpose(self, purpose: str) -> "Request":
         """Return the request whose searches are listed under this purpose."""

@@ -287,7 +287,7 @@ def _repeatable(options: SearchOptions, request: Request) -> SearchOptions:
         options,
         solo_transitions=0 if request.only_proves else max(0, SOLO_TRANSITIONS - request.work.transitions),
         is_repeatable=request.has_guesses or not request.only_proves,
-        is_budget=request.is_budget,
+        is_budget=request.is_budget and not request.keeps_cut_level,
     )
 
 

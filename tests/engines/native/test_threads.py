@@ -12,7 +12,8 @@ from dscheck.engines.native import job
 from dscheck.engines.native.ffi import SearchOptions
 from dscheck.engines.registry import run_search
 from dscheck.engines.request import Request
-from dscheck.engines.strategy import explore_system
+from dscheck.engines.strategy import explore_system, restarts
+from dscheck.engines.strategy.pacing import AutoReductions
 from dscheck.engines.zone_merging import ZoneMerging
 from tests.support.fixtures.native import system_of
 from tests.support.fixtures.sweeps import slow_blocks
@@ -133,6 +134,18 @@ def test_a_budget_decides_from_complete_levels(properties, searches):
     for workers in (2, 3, 8):
         assert untimed(run_search(request_for(system, workers).limited_to(budget))) == untimed(alone)
     assert has_shared(searches)
+
+
+def test_the_search_for_safety_alone_keeps_a_violation_in_its_cut_level(searches, monkeypatch):
+    safety = grid(SAFETY)
+    budget = run_search(request_for(safety, 1, limits=Limits(max_depth=13))).statistics.states + 600
+    monkeypatch.setattr(restarts, "STATES_BEFORE_SAFETY", 100)
+    monkeypatch.setattr(restarts, "MAX_SAFETY_STATES", budget)
+    request = replace(request_for(grid(SAFETY + LIVENESS), 3), stop_at=lambda name: name == "low")
+    result = restarts._search_safety_early(request, safety, AutoReductions(request), None)
+    assert (result.end, result.violations["low"].length) == (SearchEnd.FOUND, 14)
+    last_options, _ = searches[-1]
+    assert (last_options.max_states, last_options.workers) == (budget, 3)
 
 
 def test_the_limit_of_the_user_keeps_one_worker_and_the_cut_level(searches):
