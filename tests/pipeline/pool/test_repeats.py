@@ -85,6 +85,15 @@ def test_a_lost_row_is_unknown():
     assert announced == [task.result().row]
 
 
+def test_ctrl_c_before_the_repetition_of_a_row_keeps_its_cells_and_is_reported():
+    table = plan_table(SOURCE, None, {}, {"N": "1,2"}, {})
+    task = RowTask(RowSearcher(table.origin), table.rows[0], TIMED, lambda _: None)
+    first = here(task)
+    task.finish(first, None)
+    task.finish(here(task, is_stopped=True), None)
+    assert task.result().row == replace(first.row, interrupted=True)
+
+
 def test_only_the_parent_writes_certificates():
     source = SourceFile("turns.dsc", turns("every", 1).replace(" ordered", ""))
     _, *checks = tasks_of(CheckOptions(certify=True), source)
