@@ -5,6 +5,9 @@ system it may be impossible in real time. So the scout confirms it, and then sho
 
     search | confirm | delete steps | search below that length | confirm | delete steps | ...
 
+A *run* here is a counterexample, a `Violation`. It is *decisive* if its property ends the check (`Request.stop_at`).
+To *confirm* a run is to show that its steps can be given real times.
+
 This module knows nothing of threads or of breadth-first search; see `two_lanes.py`.
 """
 
@@ -24,7 +27,9 @@ from dscheck.engines.thresholds import MIN_PERMUTATIONS, SCOUT_RETRY_STATES
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration, Violation
 
-_REDUCTIONS = ("values", "symmetry")  # The others search again after a violation, or only prove.
+# The reductions that the scout may use. Each of the others either repeats the search after a violation, or adds runs
+# and so can only prove a property.
+_REDUCTIONS = ("values", "symmetry")
 
 
 class RunEditor(Protocol):
@@ -45,18 +50,18 @@ class Scout:
 
     Attributes:
         runs: the best confirmed runs so far, with every other outcome unknown. None until the first search has ended.
-        has_found: whether one of them decides the check.
+        has_found: whether one of them is decisive.
         notes: for the report.
         progress: the latest report of a search.
         has_reached_limit: whether a limit ended the latest search.
-        guide: its link to the native engine.
+        guide: makes the native engine run guided search, and counts the CPU time of helper threads.
         analyses: the results of its reductions, which breadth-first search needs too.
     """
 
     def __init__(self, request: Request, mode: SearchMode, reduce: str, editor: RunEditor | None, pace: Watch) -> None:
         """Prepare the search. Without an `editor`, runs are neither confirmed nor shortened.
 
-        `pace` is called often. It may wait, or return a reason to stop.
+        `reduce` is the value of `--reduce`. `pace` is called often. It may wait, or return a reason to stop.
         """
         self.runs: Exploration | None = None
         self.has_found = False
@@ -87,6 +92,7 @@ class Scout:
         effort = f"{found.statistics.states:,} states, with seed {self._mode.seed}"
         self.notes.append(f"guided search found a counterexample to {names} after {effort}")
         self.has_found = True
+        # A check that expects a number of steps needs the shortest run, which only breadth-first search can establish.
         if self._editor is not None and not self._mode.needs_shortest:
             self._shorten(self._editor, found, limits)
 
@@ -104,15 +110,20 @@ class Scout:
         if self.runs is None:
             return result
         if self._editor is not None:
-            # Its own runs are not yet confirmed. An impossible one, like a cycle that stops time, must displace none.
-            rivals = result.violations.keys() & {run.property for run in self.decisive_runs(self.runs)}
-            impossible = {name for name in rivals if not self._editor.is_possible(result.violations[name])}
-            possible = {name: run for name, run in result.violations.items() if name not in impossible}
-            result = replace(result, violations=possible)
+            # The runs of `result` are not yet confirmed. One that may be impossible, like a cycle that stops time,
+            # must not displace the scout's confirmed run for the same property.
+            found_by_both = result.violations.keys() & {run.property for run in self.decisive_runs(self.runs)}
+            doubtful = {name for name in found_by_both if not self._editor.is_possible(result.violations[name])}
+            kept = {name: run for name, run in result.violations.items() if name not in doubtful}
+            result = replace(result, violations=kept)
         return with_findings(result, self.runs)
 
     def _shorten(self, editor: RunEditor, found: Exploration, limits: Limits) -> None:
-        """Delete steps from the run, search again for one with fewer steps than remain, and repeat."""
+        """Delete steps from the run, search again for one with fewer steps than remain, and repeat.
+
+        The further searches share one budget: `SCOUT_RETRY_STATES` times the states of the first. Lassos are left as
+        they are.
+        """
         states_left = SCOUT_RETRY_STATES * found.statistics.states
         while runs := self.decisive_runs(found):
             best = min(runs, key=lambda violation: (violation.length, violation.property))
@@ -137,17 +148,28 @@ class Scout:
         found = self._search(self._request.system, limits, purpose)
         if self._editor is None or not self.decisive_runs(found):
             return found
-        # z3 works in threads of its own, whose time counts for the scout. That account pauses during a search.
-        with ExitStack() as solver_time:
+        return self._confirm(self._editor, found, limits, f"{purpose}, in place of a run without real times")
+
+    def _confirm(self, editor: RunEditor, found: Exploration, limits: Limits, purpose: str) -> Exploration:
+        """Let the editor confirm the runs, and charge the time of its solver to the scout.
+
+        The scout gets only a share of the CPU time (see `shares.py`), but z3 works in threads of its own. So a
+        stopwatch adds their time to `guide.helper_seconds`. It is stopped whenever the editor calls back for a search,
+        which accounts for its own time.
+        """
+        with ExitStack() as stopwatch:
+
+            def start_stopwatch() -> None:
+                stopwatch.enter_context(self.guide.waiting_for_helper())
 
             def search_variant(variant: System) -> Exploration:
-                solver_time.close()
-                result = self._search(variant, limits, f"{purpose}, in place of a run without real times")
-                solver_time.enter_context(self.guide.waiting_for_helper())
+                stopwatch.close()
+                result = self._search(variant, limits, purpose)
+                start_stopwatch()
                 return result
 
-            solver_time.enter_context(self.guide.waiting_for_helper())
-            return self._editor.confirmed(found, search_variant)
+            start_stopwatch()
+            return editor.confirmed(found, search_variant)
 
     def _search(self, system: System, limits: Limits, purpose: str) -> Exploration:
         """Run one guided search on one thread, in the plain store and without a checkpoint."""

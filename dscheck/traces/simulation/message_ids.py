@@ -3,8 +3,12 @@
 A state says only that a channel holds `Ping, Ping`. A trace must say that these are `m1` and `m2`, and which of them is
 delivered or lost. So each channel is mirrored by a list with the ids, to which the effects of each step are applied.
 
-A persistent message outside a channel is an element of a set, and can be delivered any number of times. Its deliveries
-get the id of its latest send. A Byzantine message, or one that is in flight initially, has no send and thus no id.
+A *persistent* message can be delivered any number of times. It is stored in one of two ways:
+
+    in a set            This is a variable with the role `kept`. A delivery gets the id of the latest send.
+    in a FIFO channel   A redelivery leaves it at the head of the queue, with its id.
+
+A Byzantine message, or one that is in flight initially, has no send and thus no id.
 """
 
 from collections.abc import Iterator
@@ -36,7 +40,7 @@ class MessageIds:
             if initial is not None
         }
         self._kinds_in_sets = set(_kinds_in_sets(system))
-        self._repeatable_kinds = persistent_kinds(system)
+        self._persistent_in_fifo = persistent_kinds(system)
         self._latest_in_set: dict[tuple[Ends, Value], str] = {}
         self._sends = 0
 
@@ -62,7 +66,7 @@ class MessageIds:
         channel = self._in_flight[ends]
         content = self._channels[ends].content(observed.message)
         # A persistent message is not appended to a FIFO channel again if it is already last.
-        repeats_last = content[0] in self._repeatable_kinds and channel and channel[-1].content == content
+        repeats_last = content[0] in self._persistent_in_fifo and channel and channel[-1].content == content
         if not repeats_last:
             channel.append(_InFlight(content, message_id))
         return message_id
@@ -70,7 +74,7 @@ class MessageIds:
     def take(self, observed: EvaluatedNote, step: Transition) -> str | None:
         """Return the id of a message that is received, discarded or lost, and remove it unless it is persistent."""
         rule = self._system.rules[step.rule]
-        if rule.handles_persistent:
+        if rule.handles_persistent:  # The message is in a set.
             return self.of_latest_send(observed)
         channel = self._in_flight[ends_of(observed)]
         if rule.fault_variant:  # A redelivery leaves the message at the head of its queue.

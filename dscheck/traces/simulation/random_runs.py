@@ -7,6 +7,7 @@ from random import Random
 from dscheck.model.analysis.traversal import has_probabilistic_choice
 from dscheck.model.layout import State
 from dscheck.model.system import System
+from dscheck.search.stepper import Edge
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
 from dscheck.traces.conformance.steps import Actor, Steps
 from dscheck.traces.events.event import Trace
@@ -42,7 +43,7 @@ def simulate(
 
 
 def has_timestamps(system: System) -> bool:
-    """Return whether the runs of a system are written with timestamps."""
+    """Return whether the runs of a system are written with timestamps: it has time units, and no physical clocks."""
     return bool(system.timing and system.timing.durations.unit and not system.timing.durations.offsets)
 
 
@@ -50,7 +51,8 @@ def _walk(compiled: Steps, state: State | None, random: Random) -> Iterator[tupl
     """Choose uniformly among the steps that do not fail, for as long as there are any."""
     while state is not None:
         edges = ((actor, rule, edge) for actor in compiled.actors for rule, edge in compiled.edges(actor, state))
-        if not (possible := [(actor, rule, edge) for actor, rule, edge in edges if edge[1] is not None]):
+        possible = [(actor, rule, edge) for actor, rule, edge in edges if _has_successor(edge)]
+        if not possible:
             return
         actor, rule, edge = random.choice(possible)
         step = compiled.decoded(rule, edge)
@@ -60,14 +62,25 @@ def _walk(compiled: Steps, state: State | None, random: Random) -> Iterator[tupl
         state = step.successor
 
 
+def _has_successor(edge: Edge) -> bool:
+    _, successor, _, _ = edge
+    return successor is not None
+
+
 def _by_weight(system: System, step: Transition, state: State, random: Random) -> Transition:
-    """Make the probabilistic choices of a step again, by their weights."""
+    """Make the probabilistic choices of a step again, by their weights.
+
+    The bindings of a transition are the parameters of its rule, followed by its choices in order. So the transitions
+    with the parameters of `step` form a tree, which is descended one choice at a time. `depth` counts the bindings
+    that are settled. The outcomes of a choice without weights are equally likely.
+    """
     depth = len(system.rules[step.rule].parameters)
     choices = rule_transitions(system, step.rule, state)
     branches = [one for one in choices if one.bindings[:depth] == step.bindings[:depth] and not one.failed]
     while len(branches) > 1:
         outcomes = list(dict.fromkeys(choice.bindings[depth] for choice in branches))
-        (taken,) = random.choices(outcomes, [choice.odds[0] if choice.odds else 1 for choice in outcomes])
+        weights = [outcome.odds[0] if outcome.odds else 1 for outcome in outcomes]  # `odds` is (weight, total).
+        (taken,) = random.choices(outcomes, weights)
         branches = [choice for choice in branches if choice.bindings[depth] == taken]
         depth = depth + 1
     return branches[0]

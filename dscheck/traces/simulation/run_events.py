@@ -30,6 +30,7 @@ from dscheck.traces.simulation.message_ids import MessageIds
 
 _LOGGED_ROLES: frozenset[VariableRole] = frozenset({"variable", "timer", "clock", "up", "honest"})  # of one process
 _FIRST_LINE = 2  # Line 1 is the header.
+_UNNUMBERED = 0  # the `seq` of an event until `_add` sets it
 
 
 def recorded(system: System, name: str, initial: State, steps: Iterable[tuple[Actor, Transition]]) -> Trace:
@@ -103,7 +104,7 @@ class RunRecorder:
         self._step_number += 1
         node = NETWORK if actor is None else self._system.process_name(*actor)
         shared_fields = {"step": self._step_number, **({"torn": True} if rule.torn else {})}
-        of_step = Event(node, 0, action=rule.name, other=shared_fields)
+        of_step = Event(node, _UNNUMBERED, action=rule.name, other=shared_fields)
         variables = dict(self._variables(actor, before, after)) if actor else {}
         self._add_first_event(replace(of_step, arguments=self._arguments(step), variables=variables), step)
         for observed in step.notes:
@@ -130,7 +131,8 @@ class RunRecorder:
         """Yield the votes that a quorum step counts, and that are Byzantine or persistent."""
         for kind, observed in message_events(self._system, before, step):
             is_vote = observed.note.kind == "heard"
-            if is_vote and (kind == "lie" or self._ids.is_in_set(observed)):
+            is_byzantine = kind == "lie"
+            if is_vote and (is_byzantine or self._ids.is_in_set(observed)):
                 yield observed
 
     def _add_delivery_of_vote(self, vote: EvaluatedNote, quorum_action: str) -> None:
@@ -143,7 +145,10 @@ class RunRecorder:
         self._step_number += 1
         route = (vote.message[0], vote.note.sender.domain, vote.note.receiver.domain)
         action = self._tally_actions.get(route, quorum_action)
-        event = Event(self._system.process_name(*ends[1]), 0, action=action, other={"step": self._step_number})
+        _, receiver = ends
+        event = Event(
+            self._system.process_name(*receiver), _UNNUMBERED, action=action, other={"step": self._step_number}
+        )
         self._add(self._with_message(event, "recv", vote, message_id))
 
     def _with_message(self, event: Event, kind: EventKind, observed: EvaluatedNote, message_id: str | None) -> Event:

@@ -75,13 +75,13 @@ def _separates_votes(
     `effects` are all those of the handler, and `adding` is the one that makes the addition.
     """
     fixed = _lastingly_fixed_fields(checked, process, adding, addition.variable)
-    has_rounds = any(fixed.values())
+    has_rounds = any(fixed.values())  # Some field is fixed by a variable, such as `term`, and not by a constant.
     if other_assignments(process, addition) and not has_rounds:
         return False  # A quorum handler never forgets a vote, so the set may be emptied only when a round ends.
     keys = {field for key in keys_of(addition.place) if (field := adding.scope.parameter(key))}
     if any(_acts_on_another_vote(effect, addition.variable, fixed.keys() - keys) for effect in effects):
         return False
-    separated = {*fixed, *keys} - {"_"}
+    separated = {*fixed, *keys} - {"_"}  # A field that the handler ignores separates nothing.
     field_count = len(checked.messages[handler.message.name].fields)
     return sum(field.name in separated for field in handler.parameters) == field_count
 

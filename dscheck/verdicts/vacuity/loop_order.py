@@ -54,7 +54,7 @@ def _conflict_of_variables(effects: LoopEffects) -> str | None:
     """Describe a statement that never commutes, or else a variable that one iteration writes and another uses."""
     accesses = effects.accesses
     never_commutes = accesses.fault
-    all_reads = accesses.reads | accesses.tolerated_reads  # The type checker only warns of the latter, and so do we.
+    all_reads = accesses.reads | accesses.tolerated_reads  # The type checker tolerates some, but all merit a warning.
     conflict = never_commutes or first_conflict(accesses, all_reads)
     if conflict is None:
         return None

@@ -10,6 +10,8 @@ that has `@time`. The terms are:
     envelope        The prefix, and whatever a collector's record says about the line. The prefix overrides the record.
     custom field    A key of the envelope without `@`, which is the user's: the `role` of `{"log": "", "role": …}`.
     part            A piece of a line that the runtime has split, as the first line above is.
+    doubt           A report that a line may record something that no check will see. It prevents an acceptance.
+    `skipped`       The reader's account of one file: its lines without events, doubts, assumptions and waiting parts.
 
 `unwrapped_lines` reads the lines of a file. `collected_messages` reads the records of a collector's export, and passes
 each of their lines to `unwrapped_line`. `collection_times` corrects the time of an envelope.
@@ -45,9 +47,9 @@ STREAM = "@stream"  # the labels by which a collector groups its records, as pai
 
 SYSLOG_ESCAPE = "#033["  # how rsyslog writes the start of a colour code
 NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but the envelope alone may be an event
-_ERRORS = ("stderr P ", "stderr F ")  # CRI's marks of a partial and a full line on stderr
-_DOCKER_ERRORS = '"stream":"stderr"'
-_DOCKER_PART = 4096  # characters; Docker splits a line after 16 KiB
+_CRI_STDERR = ("stderr P ", "stderr F ")  # the marks of a partial and a full line
+_DOCKER_STDERR = '"stream":"stderr"'
+_MIN_DOCKER_PART = 4096  # characters; Docker splits a line after 16 KiB, and a character has at most 4 bytes
 
 
 def unwrapped_lines(lines: Iterable[tuple[int, str]], skipped: SkippedLines) -> Iterator[LoggedLine]:
@@ -55,7 +57,7 @@ def unwrapped_lines(lines: Iterable[tuple[int, str]], skipped: SkippedLines) -> 
 
     The parts into which CRI or Docker has split a line are joined, at the place of the last one.
     """
-    open_lines = skipped.open_lines
+    open_lines = skipped.open_lines  # for each stdout or stderr, the parts that wait for the end of their line
     for number, line in lines:
         prefix, text = split_prefix(line)
         if TIME in prefix:  # A container runtime has written the line.
@@ -65,13 +67,14 @@ def unwrapped_lines(lines: Iterable[tuple[int, str]], skipped: SkippedLines) -> 
                 continue
             earlier_text = ""
             if open_lines and (parts := open_lines.pop(_output_of({}, prefix, line, text), None)):
-                skipped.add(parts[0][0], len(parts))
+                first_number, _ = parts[0]
+                skipped.add(first_number, len(parts))  # Only the last part counts as the line of an event.
                 earlier_text = "".join(split_prefix(part)[1] for _, part in parts)
             _report_runtime_doubts(number, {}, line, prefix, text, skipped)
             yield _with_envelope(number, {}, prefix, earlier_text + text, skipped)
         elif prefix or _has_colours(text):
             yield _with_envelope(number, {}, prefix, text, skipped)
-        else:
+        else:  # A bare line, with nothing to remove.
             yield number, prefix, text
     for number, line in sorted(chain.from_iterable(open_lines.values())):  # Their ends are missing.
         yield unwrapped_line(number, {}, line, skipped)
@@ -93,23 +96,32 @@ def array_elements(source: Source) -> Iterator[LoggedLine]:
 def _with_envelope(
     number: int, envelope: dict[str, Any], prefix: dict[str, Any], text: str, skipped: SkippedLines
 ) -> LoggedLine:
-    """Return a text without colour codes, and its whole envelope with the time at which the text was written."""
-    if CONTAINER in prefix and may_have_second_prefix(text) and _has_prefix_like(prefix[CONTAINER], text):
+    """Return a text without colour codes, and its whole envelope with the time at which the text was written.
+
+    `envelope` is what a collector's record has said, or `{}`. `prefix` may be changed, and become the result.
+    """
+    if CONTAINER in prefix and may_have_second_prefix(text) and _hides_other_replica(prefix[CONTAINER], text):
         skipped.doubt(number, "names a second container, as if a line end was lost")
-    if _has_colours(text):  # The envelope had escaped them.
+    if _has_colours(text):  # Reading the file has removed the plain codes, but not those that were escaped.
         text = plain_text(text.replace(SYSLOG_ESCAPE, "\x1b["))
-    if TIME in prefix and prefix[TIME] in (None, ""):  # An envelope without a time must not hide that of its line.
+    has_empty_time = TIME in prefix and prefix[TIME] in (None, "")  # Docker's `{"log": …}` without a `time`
+    if has_empty_time:  # It must hide neither the collector's time, nor that of a second prefix inside the text.
         del prefix[TIME]
         has_inner_runtime_time = not text.startswith("{") and TIME in split_prefix(text)[0]
         if has_inner_runtime_time:
             return unwrapped_line(number, envelope | prefix, text, skipped)
     envelope = envelope | prefix if envelope else prefix
     if envelope.get(TIME) is not None:
-        own_time = written_time(text)
-        envelope = without_delay(envelope, own_time)
-        if own_time is None:
-            skipped.assume(COLLECTED)
+        envelope = _with_time_of_writing(envelope, text, skipped)
     return number, envelope, text
+
+
+def _with_time_of_writing(envelope: dict[str, Any], text: str, skipped: SkippedLines) -> dict[str, Any]:
+    """Correct the time of collection by the timestamp of the text. Without one, assume that there was no delay."""
+    own_time = written_time(text)
+    if own_time is None:
+        skipped.assume(COLLECTED)
+    return without_delay(envelope, own_time)
 
 
 def _has_colours(text: str) -> bool:
@@ -134,14 +146,14 @@ def _keys_with_two_values(line: str, envelope: dict[str, Any], prefix: dict[str,
 def is_part(line: str, text: str) -> bool:
     """Return whether the envelope of a CRI runtime or of Docker says that the next line continues its text."""
     if line.startswith("{"):
-        return len(line) > _DOCKER_PART and not (object_or_none(line) or {}).get("log", "").endswith("\n")
+        return len(line) > _MIN_DOCKER_PART and not (object_or_none(line) or {}).get("log", "").endswith("\n")
     return line.removesuffix(text).endswith(("stdout P ", "stderr P "))
 
 
 def _output_of(envelope: dict[str, Any], prefix: dict[str, Any], line: str, text: str) -> Hashable:
     """Identify the stdout or stderr of one container. The parts of a line come from the same one."""
-    is_error = line.removesuffix(text).endswith(_ERRORS) or _DOCKER_ERRORS in line
-    return envelope.get(CONTAINER), prefix.get(CONTAINER), is_error
+    is_stderr = line.removesuffix(text).endswith(_CRI_STDERR) or _DOCKER_STDERR in line
+    return envelope.get(CONTAINER), prefix.get(CONTAINER), is_stderr
 
 
 def text_in_plain_envelope(line: str) -> str | None:
@@ -172,8 +184,10 @@ def may_have_second_prefix(text: str) -> bool:
     return "| " in text or "[pod/" in text
 
 
-def _has_prefix_like(container: str, text: str) -> bool:
-    """Return whether a text has an event and the prefix of another replica of a container."""
+def _hides_other_replica(container: str, text: str) -> bool:
+    """Return whether a text may have an event, and has the prefix of another replica or pod than `container`."""
     stem = re.escape(container.rstrip("0123456789"))
-    names = re.findall(rf"({stem}\d++) ++\| |\[pod/([^/\]\s]++)/", text)
-    return any(container not in pair for pair in names) and may_hold_event(text)
+    compose_prefix = rf"({stem}\d++) ++\| "  # `db-2  | `, for the container `db-1`
+    kubectl_prefix = r"\[pod/([^/\]\s]++)/"  # `[pod/db-2/`, for any container
+    prefixes = re.findall(f"{compose_prefix}|{kubectl_prefix}", text)
+    return any(container not in (replica, pod) for replica, pod in prefixes) and may_hold_event(text)
