@@ -21,7 +21,7 @@ def _complete_name(_context: click.Context, _parameter: click.Parameter, prefix:
     return [page.name for page in manual.pages() if page.name.startswith(prefix)]
 
 
-@click.command()
+@click.command(context_settings={"ignore_unknown_options": True})  # A word may be an option, such as `--finished`.
 @click.argument("words", metavar="[PAGE | WORD...]", nargs=-1, shell_complete=_complete_name)
 def docs(words: tuple[str, ...]) -> int:
     """List the pages of the manual, print PAGE as Markdown, or list the sections that mention a WORD.

@@ -80,6 +80,11 @@ def test_search_finds_a_phrase_in_the_text(capsys):
     assert "  language#expressions\n" in capsys.readouterr().out
 
 
+def test_search_finds_an_option(capsys):
+    assert run(["docs", "--finished"]) == 0
+    assert "  log-verdicts#" in capsys.readouterr().out
+
+
 def test_section_is_printed_with_its_subsections(capsys):
     assert run(["docs", "language#expressions"]) == 0
     assert re.findall(r"^#+ .*", capsys.readouterr().out, re.MULTILINE) == ["## Expressions", "### Sorting"]
