@@ -9,7 +9,7 @@ from dscheck.traces.conformance.timed import ending, strategy
 from dscheck.traces.runner import program_logs
 from tests.support.fixtures.native import ROOT
 from tests.support.fixtures.tiered_cases import default, tiered
-from tests.support.fixtures.timed_conformance import CRASH, PING, conformance, of_log, verdict
+from tests.support.fixtures.timed_conformance import CRASH, EVENTS, PING, conformance, of_log, verdict
 from tests.support.generators.lease_logs import write_lease_logs
 
 CASES = ROOT / "tests" / "cases" / "durations"
@@ -169,6 +169,13 @@ DRIFT = {"constants": {"clock.drift.A": "0.2"}}
 def test_bounds(more, lines, options, expected, tmp_path):
     finding = of_log(tmp_path, PING + more, lines, **options)
     assert verdict(finding) == expected, finding.reason
+
+
+@pytest.mark.parametrize(("time", "expected"), [(1000, "accepted"), (1900, "A.t long")])
+def test_a_declared_line_ends_an_assumed_pause(time, expected, tmp_path):
+    events = EVENTS + 'event alive = "{node} is alive" as "observes=true"\n'
+    finding = of_log(tmp_path, PING + PAUSE, f"0 A did arm, {time} A is alive, 2500 A did t", events)
+    assert verdict(finding) == expected
 
 
 ACTIONS = "".join(f'optional event {name} = "{{node}} did {name}" as "action={name}"\n' for name in ("arm", "work"))

@@ -57,7 +57,7 @@ class Host:
 
 @mutable
 class _Machine:
-    """A machine, with the orders that have yet to be sent, and the call of `Host.exchange` that is under way."""
+    """A machine, with the orders that have yet to be sent, and the call of `Host.exchange` that is in flight."""
 
     node: str
     actor: Any
