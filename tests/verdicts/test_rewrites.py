@@ -160,6 +160,10 @@ COUNT = "votes += {q}\n        if len(votes) >= QUORUM:\n            leads = tru
 ADD_IF_DUE = "if t == term: votes += {q}\n        if len(votes) >= QUORUM: "
 
 
+def announcing(keyword):
+    return f"\n            {keyword} p in Voter: send Ask(t) to p"
+
+
 def with_member(text):
     return {"    on Vote": f"    {text}\n    on Vote"}
 
@@ -222,6 +226,9 @@ SETS = {
     "count outside the test of the term": (COLLECTING, NO_GUARD | {COUNT: f"{ADD_IF_DUE}leads = true"}, True),
     "win with another term": (COLLECTING, NO_GUARD | {COUNT: f"{ADD_IF_DUE}leads = t > 1"}, False),
     "announcement of another term": (COLLECTING, NO_GUARD | {COUNT: f"{ADD_IF_DUE}send Ask(t) to Voter"}, False),
+    "announcement of another term in a loop": (COLLECTING, NO_GUARD | {COUNT: ADD_IF_DUE + announcing("for")}, False),
+    "announcement of another term to any": (COLLECTING, NO_GUARD | {COUNT: ADD_IF_DUE + announcing("choose")}, False),
+    "announcement of the term in a loop": (COLLECTING, {"\n            leads = true": announcing("for")}, True),
     "announcement of the term": (COLLECTING, {"    leads = true": "    send Ask(t) to Voter"}, True),
     "newer term is adopted": (
         COLLECTING,

@@ -78,7 +78,7 @@ class FixedField:
 
 
 def guarded_effects(handler: syntax.Handler, sender: syntax.Identifier, tables: Tables) -> list[GuardedEffect]:
-    """Return the assignments and sends of a handler and its helpers, except those in loops."""
+    """Return the assignments and sends of a handler and its helpers."""
     scope = Scope(tables, {name.name: name.name for name in (*handler.parameters, sender)})
     guard = () if handler.when is None else (Condition(handler.when, scope),)
     return list(_effects_of(handler.body, scope, guard))
@@ -99,6 +99,10 @@ def _effects_of(block: syntax.Block, scope: Scope, guard: Guard) -> Iterator[Gua
                     yield from _effects_of(body, scope, (*none_taken, Condition(test, scope)))
                     none_taken = (*none_taken, Condition(negation(test), scope))
                 yield from _effects_of(otherwise or (), scope, none_taken)
+            case syntax.For(_, body):  # An earlier iteration may have made any assignment of the body.
+                yield from _effects_of(body, scope, _after(statement, scope, guard))
+            case syntax.Choose(_, body):
+                yield from _effects_of(body, scope, guard)
             case syntax.CallHelper() if isinstance(callee := scope.tables.call.get(id(statement)), Expansion):
                 assert isinstance(callee.declaration, syntax.Helper)
                 yield from _effects_of(callee.declaration.body, scope.entered(statement, callee), guard)
