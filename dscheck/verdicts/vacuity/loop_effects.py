@@ -16,6 +16,7 @@ The terms are those of `commuting`:
     `Write.how`     The kind of a write. Writes of one variable can commute only if all have the same kind.
     accumulation    A write such as `x = x + e` or `x = max(x, e)`. It does not count as a read of `x`.
     own entry       The `seen[s]` of the loop variable `s`, which no other iteration touches.
+    `Effects.fault` A statement that commutes with nothing, such as `return s`. It is not a fault such as a crash.
     `Frame`         The names in scope. Its `invariant_value` is None for a value that may differ between iterations.
 
 To let another statement commute, give it a `WriteKind` in `_entry_update`.

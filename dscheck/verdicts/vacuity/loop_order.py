@@ -28,6 +28,7 @@ def order_dependence(
 ) -> str | None:
     """Return why the order of a loop may matter, or None. `is_distinct` says that no element repeats."""
     effects = loop_effects(checked, settings, loop, tables, is_distinct=is_distinct)
+    # Two branches that one iteration each can take may return different values. Any other such `return` is a `fault`.
     if len(effects.accesses.returned) > 1:
         return "the first iteration that returns decides the value"
     if reason := _conflict_of_sends(effects, settings) or _conflict_of_variables(effects):
