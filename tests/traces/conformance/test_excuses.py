@@ -3,7 +3,8 @@
 import pytest
 
 from tests.support.fixtures.tiered_cases import default, tiered
-from tests.support.fixtures.timed_conformance import of_files
+from tests.support.fixtures.timed_conformance import CRASH, PING, conformance, of_files, of_log, verdict
+from tests.support.short_traces import records_in
 
 PULSE = """
 protocol Pulse
@@ -150,3 +151,33 @@ def test_deadline_in_one_phase_of_a_cycle_limits_its_rounds(tmp_path, time, expe
 def test_outer_cycle_keeps_the_deadlines_of_an_inner_one(tmp_path, time, expected):
     finding = of_files(tmp_path, NAPS, STEPS, {"desk": f"0 begins, {time} reports"}, slack="0ms")
     assert finding.outcome == expected, finding.reason
+
+
+SUSPICION = PING.replace(
+    "    action rest:", "    var suspects: bool = false\n    action suspect:\n        suspects = true\n    action rest:"
+)
+SUSPICION += CRASH + "invariant accurate: B.suspects implies crashed(A)\n"
+
+
+@pytest.mark.parametrize(
+    ("spec", "lines", "options", "expected"),
+    [
+        (PING, "0 A did ping, 9000 B did rest", {"complete": True}, "network.delay long"),
+        (PING + CRASH, "0 A did arm, 5000 A is alive, 9000 A did crash", {}, "A.t long"),
+        (SUSPICION, "0 A did arm, 1000 B did suspect, 9000 A did crash", {"skew": 0}, "invariant"),
+    ],
+    ids=["whole log", "line before a crash", "suspicion before the deadline"],
+)
+def test_excuse_needs_support(tmp_path, spec, lines, options, expected):
+    assert verdict(of_log(tmp_path, spec, lines, **options)) == expected
+
+
+def test_hidden_timeouts_alone_measure_nothing(tmp_path):
+    events = "".join(f'event {name} = "{{node}} did {name}" as "action={name}"\n' for name in ("other", "work"))
+    assert result(of_log(tmp_path, PING, "0 A did other, 5000 A did work", events)) == "nothing measured"
+
+
+def test_slack_does_not_excuse_a_delivery_before_its_send(tmp_path):
+    (tmp_path / "spec.dsc").write_text(PING.replace("1s..2s", "0s..2s"))
+    records = records_in("A send m ts=50; B recv m ts=10", clock={"unit": "ms", "skew": 1})
+    assert verdict(conformance(records, spec=tmp_path / "spec.dsc")) == "no order"

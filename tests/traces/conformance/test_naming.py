@@ -3,8 +3,9 @@
 import pytest
 
 from dscheck.traces.conformance.independence import shared_variables
-from dscheck.traces.conformance.name_matching import UnknownName, match_nodes
+from dscheck.traces.conformance.name_matching import UnknownName, match_nodes, numbered_nodes
 from tests.support.fixtures.conformance_inputs import system_of
+from tests.support.fixtures.conformance_records import steps_of
 
 
 @pytest.mark.second_tier
@@ -59,3 +60,15 @@ def test_dependency_between_steps_is_named() -> None:
     assert shared_variables(system_of("ewd998", "three")) == ()
     assert "value" in shared_variables(system_of("lost_update"))
     assert "up Coordinator" in shared_variables(system_of("two_phase_commit", "blocking"))
+
+
+def test_a_number_is_no_index_if_the_nodes_are_numbered_from_one():
+    system = steps_of("free").system
+    assert not match_nodes(system, ["1", "2"]).is_process(0, "Node", 0)
+    with pytest.raises(UnknownName):
+        match_nodes(system, ["1"]).is_process(0, "Node", 0)
+
+
+def test_more_numbered_nodes_than_processes_are_refused():
+    with pytest.raises(UnknownName):
+        numbered_nodes(steps_of("free").system, ["p1", "p2", "p3"], {})

@@ -39,6 +39,32 @@ network:
     cut up to 2 drop
     heal up to 2
 """,
+    "values": """protocol Values
+shared var total: 0..1 = 0
+process P:
+    var n: 0..2 = 0
+    var last: 0..1 = 0
+    action set(v in 0..1): last = v
+    action toss:
+        for i in [0, 1]:
+            choose k in {0, 1}:
+                total = k
+    action goUp when n == 1: pass
+    action go_up: pass
+""",
+    "torn": """protocol Torn
+message Ask, Reply
+process A:
+    action ask: send Ask to B
+    on Reply: pass
+process B:
+    action tell: send Reply to A
+    on Ask: send Reply to A
+faults:
+    crash up to 2 of B
+    recover up to 2 of B
+    torn
+""",
     "pair": """protocol Pair
 process P[2]:
     var x: 0..1 = 0
@@ -65,6 +91,23 @@ CASES = {
     "unrecorded cut": ("cuts", f"{PINGS}; B recv 2", TOTAL, {}, "accepted"),
     "cut beside recorded ones": ("cuts", f"{CUT}; {HEAL}; {PINGS}; B recv 2", TOTAL, {}, "rejected"),
     "value of each process": ("pair", 'system vars={"x":{"P[0]":1,"P[1]":0}}', TOTAL, {}, "accepted"),
+    "shared variable": ("values", 'P action=go_up vars={"total":0}', {}, {}, "accepted"),
+    "wrong shared variable": ("values", 'P action=go_up vars={"total":1}', {}, {}, "rejected"),
+    "large value of a variable": ("values", 'P action=go_up vars={"last":500}', {}, {}, "rejected"),
+    "id in a variable of no argument's type": ("values", 'P action=go_up vars={"n":"ord_8f3a"}', {}, {}, "rejected"),
+    "repeated choice": ("values", 'P action=toss args={"k":[0,1]}', {}, {}, "accepted"),
+    "one of two choices": ("values", 'P action=toss args={"k":[0]}', {}, {}, "rejected"),
+    "exact name beside a similar one": ("values", "P action=goUp", {}, {}, "rejected"),
+    "ignored message of an action": (
+        "count",
+        "A action=up; A send m action=up message=Add",
+        {},
+        {"ignored": ["Add"]},
+        "rejected",
+    ),
+    "crash in a hidden handler": ("torn", "A action=ask; B action=recover", {}, {"sends_only": True}, "rejected"),
+    "torn send after a recovery": ("torn", "B action=crash; B action=recover; B send m torn=true", {}, {}, "accepted"),
+    "crash in an earlier step": ("torn", "B action=tell; B action=recover; B send m torn=true", {}, {}, "rejected"),
     "wrong value of another": ("pair", 'system vars={"x":{"P[0]":1,"P[1]":1}}', TOTAL, {}, "rejected"),
 }
 

@@ -141,6 +141,12 @@ def test_crash_excuses_nothing_if_later_lines_are_hidden(tmp_path, options):
     assert verified_files(tmp_path, f"{TAKEOVER}, @7 a works", **options).outcome == "rejected"
 
 
+def test_pattern_of_a_mapping_hides_later_lines_too(tmp_path):
+    pattern = r"(?<ts>\S+) node=(?<node>\w) (?:role=(?<role>\w+)|action=(?<action>\w+))"
+    mapping = f"pattern = {pattern}\nunmatched = skip"
+    assert verified_files(tmp_path, f"{TAKEOVER}, @7 a works", mapping=mapping).outcome == "rejected"
+
+
 @pytest.mark.parametrize(
     ("line", "outcome"),
     tiered(

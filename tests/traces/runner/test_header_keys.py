@@ -9,8 +9,11 @@ import dscheck
 EVENTS = [{"node": "a", "kind": "send", "msg": "m"}, {"node": "b", "kind": "recv", "msg": "m"}]
 OWN = [("release", "1.4"), ("release", 14), ("workflow", "ci"), ("checksum", "9f"), ("session_id", 7), ("lock", "db")]
 OWN += [("block", 3), ("notes", ["flaky"]), ("initiator", "cron"), ("content", "x"), ("formatter", "json")]
+OWN += [("mode", "fast")]
 MISSPELT = [("leese", "5s"), ("laese", 5), ("lease_ms", 5), ("leaseMs", 5), ("klock", {"skew": 1}), ("node", ["a"])]
 MISSPELT += [("ordering", "total"), ("sendsOnly", True), ("delivry", ["fifo"]), ("isolaton", "causal")]
+MISSPELT += [("deliv", ["fifo"]), ("modle", "queue.dsc"), ("clocks", 5), ("skw", 5), ("initial", {}), ("checks", 1)]
+MISSPELT += [("constant", {}), ("mode", "register")]
 
 
 @pytest.mark.parametrize(("key", "value"), OWN + MISSPELT)

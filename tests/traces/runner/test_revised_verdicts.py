@@ -1,23 +1,31 @@
 """When a second reading of a run, another split of its log or an option may change its verdict."""
 
 from dataclasses import replace
+from itertools import chain, repeat
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
+import dscheck
+from dscheck.base.limits import OutOfTime
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import CONFORMANCE, replicated_log
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.checks.replayed_times import CACHED_TEST
 from dscheck.traces.finding import EXAMINES_END, MISSING_FIELD
 from dscheck.traces.options import VerifyOptions
+from dscheck.traces.runner import cases, declared_runs, false_order, separate_runs, verification
 from dscheck.traces.runner.cached_tests import with_true_times
 from dscheck.traces.runner.delimited_runs import IDLE, among_several_files, with_possible_runs, without_idle_checks
+from dscheck.traces.runner.limits import VerificationLimits
 from dscheck.traces.runner.stacks import result_of_stack
+from dscheck.traces.runner.trial_merge import SeparateRun
 from dscheck.traces.runner.two_times import confirmed_by_logger
 from dscheck.traces.runner.unexamined_options import unless_end_is_unexamined, unless_time_is_unexamined
 from dscheck.traces.verdict import TraceReport, Unreadable
 from tests.support.fixtures.bare_results import ACCEPTED, REJECTED, UNKNOWN, finding, result, skipped
+from tests.support.short_traces import records_in, trace_in
 
 OTHER = finding("accepted", "causality")
 CACHED = finding("unknown", kind=CACHED_TEST)
@@ -41,6 +49,7 @@ def report(*results, **fields):
         (CACHED, result(ACCEPTED, name="another run"), "unknown"),
         (CACHED, result(skipped()), "unknown"),
         (CACHED, result(OTHER), "unknown"),
+        (CACHED, result(finding("accepted", data={"event_counts": {}})), "unknown"),
         (UNKNOWN, result(ACCEPTED), "unknown"),
     ],
 )
@@ -143,3 +152,69 @@ def test_only_a_known_system_without_elections_is_omitted_from_a_stack(system, u
     edges = SimpleNamespace(reading="")
     traces = [SimpleNamespace(system=name, unparsed=unparsed, edges=edges) for name in ("", system)]
     assert result_of_stack(traces, [result(ACCEPTED), own]).outcome == outcome
+
+
+@pytest.mark.parametrize("fields", [{"errors": (Unreadable("run.log", 0, "damaged"),)}, {"interrupted": True}])
+def test_the_other_checks_do_not_hide_that_the_rules_have_not_finished(tmp_path, monkeypatch, fields):
+    passes = iter([report(result(ACCEPTED), **fields), report(result(OTHER))])
+    monkeypatch.setattr(verification, "verify_in_one_pass", lambda *_: next(passes))
+    (tmp_path / "rules.dsc").write_text("rule some: count(e in events) > 0\n")
+    options = VerifyOptions(rules=str(tmp_path / "rules.dsc"), checks=("delivery",))
+    assert not verification.verify([trace_in("a")], options).ok
+
+
+def test_nothing_begins_after_the_deadline():
+    with pytest.raises(OutOfTime), VerificationLimits(1e-9, None).enforced():
+        pass
+
+
+@pytest.mark.parametrize("repeated", [ACCEPTED, UNKNOWN])
+def test_the_causal_order_only_picks_the_culprit(monkeypatch, repeated):
+    monkeypatch.setattr(cases, "in_causal_order", lambda _: "reordered")
+    case = SimpleNamespace(trace="as logged", repeat=lambda _: repeated)
+    assert cases.blamed_in_causal_order(REJECTED, case) == REJECTED
+
+
+@pytest.mark.parametrize(
+    ("by_lines", "by_timestamps", "outcome"),
+    [(REJECTED, REJECTED, "rejected"), (REJECTED, None, "unknown"), (ACCEPTED, ACCEPTED, "accepted")],
+)
+def test_a_false_order_concerns_only_rejections(by_lines, by_timestamps, outcome):
+    assert false_order._reviewed(by_lines, by_timestamps, UNREADABLE).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("runs", "combined", "outcome"),
+    [([["a"]], ACCEPTED, "accepted"), ([["a"]], REJECTED, "unknown"), ("too many", ACCEPTED, "unknown")],
+)
+def test_each_combination_of_listed_executions_must_pass(monkeypatch, runs, combined, outcome):
+    logs = [[SeparateRun(0, (), None), SeparateRun(1, (), None)], [SeparateRun(2, (), None)]]
+    context = Mock(**{"inputs.separate_logs.return_value": logs, "rereader.runs_in.return_value": []})
+    context.supervisor = SimpleNamespace(errors=[], is_interrupted=False)
+    decided = chain([result(ACCEPTED)], repeat(result(combined)))
+    monkeypatch.setattr(separate_runs, "_decide_merged", lambda *_: next(decided))
+    monkeypatch.setattr(separate_runs, "combinations", lambda _: runs)
+    confirmed = separate_runs.with_listed_logs_confirmed(context, [result(ACCEPTED)] * 3)
+    assert {one.outcome for one in confirmed} == {outcome}
+
+
+@pytest.mark.parametrize(
+    ("first", "outcome"), [(finding("unknown", cause=Cause.ORDER), "accepted"), (REJECTED, None), (UNFINISHED, None)]
+)
+def test_counted_messages_supply_only_a_missing_order(monkeypatch, first, outcome):
+    monkeypatch.setattr(declared_runs, "with_counted_messages", lambda trace: trace)
+    monkeypatch.setattr(declared_runs, "require_evidence", lambda _trace, findings, _asked: findings)
+    case = SimpleNamespace(_check_of=lambda _: lambda _trace: ACCEPTED)
+    counted = declared_runs.DeclaredCase._accepted_by_counting(case, first, trace_in("a"))
+    assert getattr(counted, "outcome", None) == outcome
+
+
+@pytest.mark.parametrize(("check", "outcome"), [(CONFORMANCE, "unknown"), ("delivery", "accepted")])
+def test_durations_depend_on_the_times_of_a_cached_test(monkeypatch, check, outcome):
+    monkeypatch.setattr(cases, "unless_check_is_replayed", lambda found, _, durations: CACHED if durations else found)
+    case = SimpleNamespace(trace=None, options=VerifyOptions(check_durations=True))
+    assert cases.unless_test_is_cached(finding("accepted", check), case).outcome == outcome
+
+
+def test_only_a_service_log_may_lack_half_of_an_operation():
+    assert not dscheck.verify(records_in("a write 1; b ok read value=1")).ok

@@ -64,6 +64,7 @@ CONTINUATIONS = {
     "a pause within a minute": ({}, {"times": (MINUTE, MINUTE)}, True),
     "a pause after a longer log": ({"times": (0, 40 * MINUTE)}, LATER, True),
     "a pause before a longer log": ({}, {"times": (HOUR, 3 * HOUR)}, True),
+    "a year that lacks a leap day": ({"period": 366 * DAY}, {"times": (365 * DAY - 2, 365 * DAY - 1)}, True),
     "midnight": ({"period": DAY}, {"times": (DAY - 2, DAY - 1)}, True),
 }
 
@@ -134,6 +135,7 @@ def test_executions_are_combined_in_order_or_else_in_every_way():
         ("a acquire; a release", LOCK, set()),
         ("a lock=L. hold=true", LOCK, LOCK),
         ("a lock=L,x=1 hold=true", LOCK, LOCK),
+        (r"a lock=\\u004c hold=true", LOCK, LOCK),
         ("a lock=True hold=true", {("lock", "true")}, {("lock", "true")}),
         ('a read 7 key="1"', {("key", 1)}, set()),
         ('a key=k vv={"a":1}', {("key", "k")}, set()),
@@ -144,3 +146,31 @@ def test_executions_are_combined_in_order_or_else_in_every_way():
 def test_an_outline_has_the_locks_keys_and_terms(events, subjects, held):
     outline = outline_of(trace_in(events), {})
     assert (outline.subjects, outline.held) == (subjects, held)
+
+
+@pytest.mark.parametrize(("events", "times"), [("a ts=5; a ts=7", (5, 7)), ("a ts=5; a", None)])
+def test_an_outline_has_times_only_if_every_event_has_one(events, times):
+    assert outline_of(trace_in(events), {}).times == times
+
+
+def test_a_conflict_beside_a_pair_that_passes_together_is_found():
+    outlines = [OF_A, OF_B, replace(OF_A, nodes=frozenset("c"), subjects=OTHER_LOCK)]
+    logs = [[SeparateRun(at, (), outline)] for at, outline in enumerate(outlines)]
+    revised = revised_results(logs, [result(ACCEPTED)] * 3, lambda group: result(REJECTED if group[2:] else ACCEPTED))
+    assert {one.outcome for one in revised} == {"unknown"}
+
+
+def test_an_execution_without_subjects_does_not_prolong_its_log():
+    idle = replace(OF_A, subjects=frozenset(), **LATER)
+    assert outcomes([OF_A, idle], [replace(OF_B, **LATER)], UNKNOWN) == {"accepted"}
+
+
+def test_an_outline_covers_the_lines_that_are_no_events():
+    trace = trace_in("a ts=5; a ts=7")
+    assert outline_of(replace(trace, edges=replace(trace.edges, times=((1, ""), (9, "")))), {}).times == (1, 9)
+
+
+def test_times_on_two_scales_have_no_range():
+    trace = trace_in("a ts=2025-01-01T00:00:00Z; b ts=2025-01-01T00:00:01Z")
+    bases = {**trace.time_bases, "b": replace(trace.time_bases["b"], scale=LOCAL)}
+    assert outline_of(replace(trace, time_bases=bases), {}).times is None

@@ -61,6 +61,16 @@ def test_acceptance_by_a_counter_needs_the_logger(files, layout, steps, outcome,
     assert outcome_of(tmp_path, layout, steps, files) == outcome
 
 
+def test_all_files_get_the_logger_if_one_needs_it(tmp_path):
+    assert outcome_of(tmp_path, TEXT, "0a+1 3b+2 3b-2 6a-1", ("a", "b")) == "rejected"
+
+
+def test_each_run_of_a_delimited_log_needs_the_logger(tmp_path):
+    runs = (f"--- run\n{text_of(TEXT, steps)}" for steps in (COUNTERS["turns by both"][0], HIDDEN_OVERLAP))
+    (tmp_path / "all.log").write_text("".join(runs), "utf-8")
+    assert [one.outcome for one in dscheck.verify(tmp_path, delimiter="^--- run").traces] == ["accepted", "unknown"]
+
+
 def test_recorded_unix_time_wins_over_a_delayed_logger(tmp_path):
     assert outcome_of(tmp_path, UNIX, HIDDEN_OVERLAP) == "accepted"
 
