@@ -40,11 +40,13 @@ faults:
     recover up to 1 of B
 """,
     "fan": """protocol Fan
-message Job, Bid(to_whom: Worker)
+message Job, Note(level: 0..1), Bid(to_whom: Worker)
 process Boss:
     var is_idle: bool = false
     action ask: send Job to Worker
     action rest: is_idle = true
+    action hint(w in Worker): send Note(0) to w
+    action warn(w in Worker): send Note(1) to w
     action offer:
         for w in Worker:
             if is_idle:
@@ -53,6 +55,7 @@ process Boss:
                 send Bid(w) to w
 process Worker[2]:
     on Job: pass
+    on Note(level): pass
     on Bid(w): pass
 final: not Boss.is_idle
 """,
@@ -91,6 +94,12 @@ CASES = {
     "whole last multicast": ("fan", f"{TO_FIRST}; {TO_SECOND}", FINISHED, "accepted"),
     "only sends of a whole multicast": ("fan", f"{TO_FIRST}; {TO_SECOND}", SENDS_ONLY, "accepted"),
     "only sends of half a multicast": ("fan", TO_FIRST, SENDS_ONLY, "rejected"),
+    "different messages of two steps as one broadcast": (
+        "fan",
+        "Boss action=hint; Boss action=warn; Boss kind=send message=Note peer=*",
+        {"sends_only": True},
+        "rejected",
+    ),
     "loop that sends": ("fan", "Boss kind=send message=Bid peer=*", PROGRAM, "accepted"),
     "loop that skips its send": ("fan", "Boss action=rest; Boss kind=send message=Bid peer=*", PROGRAM, "rejected"),
     "timestamp above a received clock": ("clocks", ASKS % 10, OWN_CLOCKS, "accepted"),

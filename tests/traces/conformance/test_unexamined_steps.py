@@ -105,7 +105,7 @@ CASES = {
         {"ignored": ["Add"]},
         "rejected",
     ),
-    "crash in a hidden handler": ("torn", "A action=ask; B action=recover", {}, {"sends_only": True}, "rejected"),
+    "crash within a hidden handler": ("torn", "A send m; B action=recover", {}, {"sends_only": True}, "rejected"),
     "torn send after a recovery": ("torn", "B action=crash; B action=recover; B send m torn=true", {}, {}, "accepted"),
     "crash in an earlier step": ("torn", "B action=tell; B action=recover; B send m torn=true", {}, {}, "rejected"),
     "wrong value of another": ("pair", 'system vars={"x":{"P[0]":1,"P[1]":1}}', TOTAL, {}, "rejected"),

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
@@ -12,6 +13,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
+from dscheck.traces.runner.inputs import Inputs
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.traces.runner.program_logs import validate_with_habits
 from dscheck.traces.runner.specs import TraceSpecs
@@ -159,13 +161,14 @@ def test_settings_of_a_spec(tmp_path, name):
     assert (report.outcome, report.errors) == (outcome, ())
 
 
-def test_a_log_is_read_again_for_the_spec_that_a_later_file_names(tmp_path):
+@pytest.mark.parametrize(("prose", "outcome"), [("waits", "accepted"), ('tries "action": "enter"', "unknown")])
+def test_a_log_is_read_again_for_the_spec_that_a_later_file_names(tmp_path, prose, outcome):
     (tmp_path / "door.dsc").write_text(SPEC)
     files = {
-        "a.log": "node=A action=open vars.is_open=false\n",
+        "a.log": "".join(f"2025-03-14 10:00:00 INFO {text}\n" for text in ("node=A action=open", prose)),
         "b.jsonl": as_log([{"format": "dscheck-trace/1", "spec": "door.dsc"}]),
     }
-    assert verify(files, tmp_path, merge=True).outcome == "rejected"
+    assert verify(files, tmp_path, merge=True).outcome == outcome
 
 
 def test_a_mapping_that_names_the_spec_has_chosen_its_settings(tmp_path):
@@ -247,3 +250,17 @@ def test_a_declaration_must_match_some_line(tmp_path, optional, outcome):
 def test_recorders_are_presumed_to_be_of_one_run():
     _, reading = trace_sources([dscheck.TraceRecorder(), trace_in("a")], ReadOptions())
     assert reading.run.presumes_one_run
+
+
+def test_a_class_replaces_the_model_of_the_header():
+    class Constant:
+        def read(self):
+            return 0
+
+    report = dscheck.verify(records_in("a read 1", model="missing.dsc"), model=Constant)
+    assert (report.outcome, report.errors) == ("rejected", ())
+
+
+@pytest.mark.parametrize("options", [{"checks": ("conformance",)}, {"spec": "door.dsc"}, {"rules": "rules.dsc"}])
+def test_specs_and_rules_get_every_field(options):
+    assert not Inputs([], VerifyOptions(**options), None, Mock()).reading.needs.unread

@@ -12,7 +12,14 @@ OWN += [("block", 3), ("notes", ["flaky"]), ("initiator", "cron"), ("content", "
 OWN += [("mode", "fast")]
 MISSPELT = [("leese", "5s"), ("laese", 5), ("lease_ms", 5), ("leaseMs", 5), ("klock", {"skew": 1}), ("node", ["a"])]
 MISSPELT += [("ordering", "total"), ("sendsOnly", True), ("delivry", ["fifo"]), ("isolaton", "causal")]
-MISSPELT += [("deliv", ["fifo"]), ("modle", "queue.dsc"), ("clocks", 5), ("skw", 5), ("initial", {}), ("checks", 1)]
+MISSPELT += [
+    ("deliv", ["fifo"]),
+    ("modle", "atomic_commit.dsc"),
+    ("clocks", 5),
+    ("skw", 5),
+    ("initial", {}),
+    ("checks", 1),
+]
 MISSPELT += [("constant", {}), ("mode", "register")]
 
 

@@ -7,25 +7,26 @@ from unittest.mock import Mock
 
 import pytest
 
-import dscheck
 from dscheck.base.limits import OutOfTime
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import CONFORMANCE, replicated_log
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.checks.replayed_times import CACHED_TEST
-from dscheck.traces.finding import EXAMINES_END, MISSING_FIELD
+from dscheck.traces.finding import DURATIONS, EXAMINES_END, MISSING_FIELD
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.runner import cases, declared_runs, false_order, separate_runs, verification
+from dscheck.traces.runner import cases, declared_runs, false_order, logged_fields, separate_runs, verification
 from dscheck.traces.runner.cached_tests import with_true_times
 from dscheck.traces.runner.delimited_runs import IDLE, among_several_files, with_possible_runs, without_idle_checks
 from dscheck.traces.runner.limits import VerificationLimits
+from dscheck.traces.runner.rereading import Rereader
 from dscheck.traces.runner.stacks import result_of_stack
 from dscheck.traces.runner.trial_merge import SeparateRun
 from dscheck.traces.runner.two_times import confirmed_by_logger
 from dscheck.traces.runner.unexamined_options import unless_end_is_unexamined, unless_time_is_unexamined
 from dscheck.traces.verdict import TraceReport, Unreadable
 from tests.support.fixtures.bare_results import ACCEPTED, REJECTED, UNKNOWN, finding, result, skipped
-from tests.support.short_traces import records_in, trace_in
+from tests.support.short_traces import trace_in
 
 OTHER = finding("accepted", "causality")
 CACHED = finding("unknown", kind=CACHED_TEST)
@@ -216,5 +217,37 @@ def test_durations_depend_on_the_times_of_a_cached_test(monkeypatch, check, outc
     assert cases.unless_test_is_cached(finding("accepted", check), case).outcome == outcome
 
 
-def test_only_a_service_log_may_lack_half_of_an_operation():
-    assert not dscheck.verify(records_in("a write 1; b ok read value=1")).ok
+def test_only_the_operations_of_a_service_log_are_completed(monkeypatch):
+    monkeypatch.setattr(cases, "with_missing_halves", lambda *_: ACCEPTED)
+    assert cases.with_cut_operations(REJECTED, Mock(trace=trace_in("a write 1"))) == REJECTED
+
+
+@pytest.mark.parametrize(
+    ("kind", "files", "outcome"), [(DURATIONS, "ab", "accepted"), (DURATIONS, "a", "unknown"), ("", "ab", "unknown")]
+)
+def test_only_durations_concern_the_files_without_events(monkeypatch, kind, files, outcome):
+    monkeypatch.setattr(declared_runs, "unless_one_file_node", lambda *_: UNKNOWN)
+    case = Mock(trace=SimpleNamespace(files=files))
+    assert declared_runs.DeclaredCase.unless_one_node(case, finding("accepted", kind=kind)).outcome == outcome
+
+
+@pytest.mark.parametrize(("time_keys", "is_read"), [(["time"], True), ([""], False), (["time", "time"], False)])
+def test_a_reading_by_the_logger_has_its_times_and_the_whole_run(monkeypatch, time_keys, is_read):
+    runs = [Mock(**{"trace.edges.time_key": key}) for key in time_keys]
+    monkeypatch.setattr(Rereader, "runs_in", lambda *_, **__: runs)
+    assert (Rereader(None, None).by_line_times(trace_in("a"), [], ReadOptions()) is not None) == is_read
+
+
+@pytest.mark.parametrize(
+    ("system", "name", "text"), [("etcd", "a.log", "node=a role=leader"), ("", "a.csv", "node,role\na,leader")]
+)
+def test_a_crash_excuses_nothing_if_the_other_lines_cannot_be_read(tmp_path, monkeypatch, system, name, text):
+    def acquitting(_finding, run, _without_crashes):
+        run.output.names()
+        return ACCEPTED
+
+    monkeypatch.setattr(logged_fields, "reviewed_exclusion", acquitting)
+    file = tmp_path / name
+    file.write_text(f"{text}\n")
+    fields = logged_fields.LoggedFields((str(file),), None, ReadOptions())
+    assert fields.reviewed(REJECTED, None, [str(file)], replace(trace_in("a leader"), system=system)) == REJECTED
