@@ -490,6 +490,7 @@ CASES = {
     "wrong field by its position": ("pipe", [send("m1", action="put", args={"0": 2})], "rejected"),
     "wrong variable of a module": ("pipe", [act("put", vars={"pipe::n": 2})], "rejected"),
     "variable as the only field of a step": ("pipe", [{"node": "Writer", "n": 1}], "accepted"),
+    "observation of nothing": ("pipe", [act("put", observes=True)], "unknown"),
     "observation with a send": ("pipe", [act("stop", step=1, observes=True), send("m", step=1)], "rejected"),
     "two different kept messages": ("kept pipe", [*PUTS, recv("m1"), recv("m2")], "accepted"),
     "one unsent id for two votes of one voter": (

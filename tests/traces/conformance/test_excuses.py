@@ -157,6 +157,9 @@ SUSPICION = PING.replace(
     "    action rest:", "    var suspects: bool = false\n    action suspect:\n        suspects = true\n    action rest:"
 )
 SUSPICION += CRASH + "invariant accurate: B.suspects implies crashed(A)\n"
+LOSSY = PING.replace("message Ping", "message Ping, Pong").replace("unordered", "fifo\n    loss up to 1")
+LOSSY = LOSSY.replace("process B:", "    action pong:\n        send Pong to B\nprocess B:\n    on Pong:\n        pass")
+GREETING = PING.replace("    action arm:", "    on start:\n        send Ping to B\n    action arm:")
 
 
 @pytest.mark.parametrize(
@@ -165,8 +168,16 @@ SUSPICION += CRASH + "invariant accurate: B.suspects implies crashed(A)\n"
         (PING, "0 A did ping, 9000 B did rest", {"complete": True}, "network.delay long"),
         (PING + CRASH, "0 A did arm, 5000 A is alive, 9000 A did crash", {}, "A.t long"),
         (SUSPICION, "0 A did arm, 1000 B did suspect, 9000 A did crash", {"skew": 0}, "invariant"),
+        (LOSSY, "0 A did ping, 1900 A did pong, 3800 B got", {"complete": True}, "network.delay long"),
+        (GREETING, "0 A did ping, 100 B got", {}, "accepted"),
     ],
-    ids=["whole log", "line before a crash", "suspicion before the deadline"],
+    ids=[
+        "whole log",
+        "line before a crash",
+        "suspicion before the deadline",
+        "loss of a later message",
+        "message of on start",
+    ],
 )
 def test_excuse_needs_support(tmp_path, spec, lines, options, expected):
     assert verdict(of_log(tmp_path, spec, lines, **options)) == expected
@@ -181,3 +192,13 @@ def test_slack_does_not_excuse_a_delivery_before_its_send(tmp_path):
     (tmp_path / "spec.dsc").write_text(PING.replace("1s..2s", "0s..2s"))
     records = records_in("A send m ts=50; B recv m ts=10", clock={"unit": "ms", "skew": 1})
     assert verdict(conformance(records, spec=tmp_path / "spec.dsc")) == "no order"
+
+
+def test_timer_within_the_slack_is_not_measured(tmp_path):
+    assert result(of_log(tmp_path, PING, "0 A did arm, 2000 A did t", slack="5s")) == "nothing measured"
+
+
+def test_plain_timestamps_without_a_header_have_no_unit(tmp_path):
+    (tmp_path / "spec.dsc").write_text(PING)
+    _, *records = records_in("A action=brief ts=0; A action=t ts=500000000")
+    assert conformance(records, spec=tmp_path / "spec.dsc").outcome == "unknown"
