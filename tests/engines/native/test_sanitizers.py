@@ -59,20 +59,23 @@ SELECTED = (
 )
 # ThreadSanitizer makes Python many times slower, and finds nothing in a test with one thread.
 THREADED = (
-    "threads or workers or widened or all_reductions or layout_grows or checkpoint"
+    "threads or workers or widened or all_reductions or checkpoint"
     " or interrupted or halted or progress or several_keys or reaches_a_limit"
 )
+# Larger cases of functions that also have a small one. They take as long as all the others, so `.ci/run` omits them.
+LARGE = "(test_combinations and slow) or (layout_grows and neighbours) or cache_grants or many_comparisons"
 
 
 @pytest.mark.slow
 @pytest.mark.skipif(shutil.which("gcc") is None, reason="there is no gcc")
+@pytest.mark.parametrize("size", [f"not ({LARGE})", LARGE], ids=["small", "large"])
 @pytest.mark.parametrize(
     ("sanitizers", "preloaded", "selected"),
     [("address,undefined", "libasan.so", SELECTED), ("thread", "libtsan.so", f"({SELECTED}) and ({THREADED})")],
     ids=["memory", "threads"],
 )
 @pytest.mark.unsampled  # takes minutes
-def test_the_runtime_is_clean(sanitizers, preloaded, selected, tmp_path):
+def test_the_runtime_is_clean(sanitizers, preloaded, selected, size, tmp_path):
     library = tmp_path / "runtime.so"
     flags = [
         "-O1",
@@ -96,6 +99,7 @@ def test_the_runtime_is_clean(sanitizers, preloaded, selected, tmp_path):
     files.append(Path(__file__).parents[1] / "strategy" / "test_scout.py")
     files.append(Path(__file__).parents[2] / "model" / "test_real_time.py")
     files += [Path(__file__).parents[1] / "reductions" / name for name in REDUCTION_TESTS]
-    command = [sys.executable, "-c", RUN_WITH_LIBRARY, library, "-qxs", "-m", "", "-k", selected, *files]
+    keywords = f"({selected}) and ({size})"
+    command = [sys.executable, "-c", RUN_WITH_LIBRARY, library, "-qxs", "-m", "", "-k", keywords, *files]
     ran = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=1800, check=False)
     assert ran.returncode == 0, ran.stdout + ran.stderr
