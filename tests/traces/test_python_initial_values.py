@@ -9,6 +9,7 @@ from uuid import UUID
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 
 def membership_test(element, result, path):
@@ -80,20 +81,23 @@ def test_a_sentinel_keeps_its_identity(tmp_path, model, is_saved):
 
 @pytest.mark.parametrize(
     ("initial", "element", "test", "outcome"),
-    [
-        (Decimal(100), Decimal(20), lambda limit, amount: amount <= limit, "unknown"),
-        (Decimal(100), Decimal(20), lambda limit, amount: limit + amount == 120, "unknown"),
-        (date(2020, 9, 1), date(2020, 10, 1), lambda first, day: day > first, "unknown"),
-        (date(2020, 9, 1), date(2020, 8, 1), lambda first, day: day > first, "accepted"),
-        (UUID(int=5), UUID(int=16), lambda first, other: not other or other < first, "accepted"),
-        (None, {True}, lambda _, flags: True in flags, "rejected"),
-    ],
+    one_healthy(
+        [
+            (Decimal(100), Decimal(20), lambda limit, amount: amount <= limit, "unknown"),
+            (Decimal(100), Decimal(20), lambda limit, amount: limit + amount == 120, "unknown"),
+            (date(2020, 9, 1), date(2020, 10, 1), lambda first, day: day > first, "unknown"),
+            (date(2020, 9, 1), date(2020, 8, 1), lambda first, day: day > first, "accepted"),
+            (UUID(int=5), UUID(int=16), lambda first, other: not other or other < first, "accepted"),
+            (None, {True}, lambda _, flags: True in flags, "rejected"),
+        ]
+    ),
 )
 def test_a_model_class_does_not_compute_with_the_text_of_an_object(tmp_path, initial, element, test, outcome):
     recorder = membership_test(element, False, tmp_path / "history.jsonl")
     assert dscheck.verify(recorder, model=judge(test), initial=initial).outcome == outcome
 
 
+@pytest.mark.second_tier
 def test_an_object_that_a_model_class_returns_matches_its_text(tmp_path):
     recorder = membership_test(1, Decimal(2), tmp_path / "history.jsonl")
     assert dscheck.verify(recorder, model=judge(lambda *_: Decimal(2))).outcome == "accepted"
@@ -177,6 +181,7 @@ def test_an_object_whose_equality_needs_an_identity_is_unknown():
     assert report.outcome == "unknown"
 
 
+@pytest.mark.second_tier
 def test_the_mark_of_a_lossy_value_is_not_an_unread_field(tmp_path):
     (result,) = dscheck.verify(membership_test(Colour.R, False, tmp_path / "history.jsonl")).traces
     assert not result.notes

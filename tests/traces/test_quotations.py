@@ -52,12 +52,14 @@ def test_time_is_quoted_and_assumed_only_where_the_rule_uses_it(tmp_path):
     assert not verified(tmp_path, RULES, log).traces[0].assumptions
 
 
+@pytest.mark.second_tier
 def test_long_message_keeps_its_captured_value(tmp_path):
     (quote,) = quotes(verified(tmp_path, RULES, f"try 7 {'word ' * 500}job 7 done{' word' * 500}"))
     assert "job 7 done" in quote
     assert len(quote) < 160
 
 
+@pytest.mark.second_tier
 def test_compressed_standard_input_is_quoted(tmp_path, monkeypatch):
     (tmp_path / "rules.dsc").write_text(RULES, "utf-8")
     (tmp_path / "input").write_bytes(gzip.compress(b"job 1 done\njob 7 done\n"))
@@ -66,6 +68,7 @@ def test_compressed_standard_input_is_quoted(tmp_path, monkeypatch):
         assert quotes(dscheck.verify("-", rules=tmp_path / "rules.dsc")) == ["job 7 done"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("limit", [0, 1 << 20])
 def test_record_of_a_long_or_short_document_is_quoted(tmp_path, monkeypatch, limit):
     monkeypatch.setattr("dscheck.traces.logs.readers.excerpts._MAX_DOCUMENT_BYTES", limit)
@@ -87,6 +90,7 @@ def test_format_has_the_rule_the_line_and_the_run_as_text(tmp_path, render):
     assert ("<blink>" in output) == (render not in (report_as_junit, report_as_html))
 
 
+@pytest.mark.second_tier
 def test_note_of_several_runs_is_printed_once(tmp_path):
     log = "=== RUN A ; job 7 done ; === RUN B ; job 8 done ; === RUN C ; job 1 done"
     report = verified(tmp_path, RULES + 'event done = "link lost {id}"', log, delimiter="^=== RUN")
@@ -115,6 +119,7 @@ def test_unsent_message_gets_the_branch_of_its_sender(tmp_path):
     assert text.count("client2 got Grant") == 1
 
 
+@pytest.mark.second_tier
 def test_unsent_message_gets_the_guard_of_its_sender(tmp_path):
     (tmp_path / "spec.dsc").write_text(GUARDED, "utf-8")
     rules = GOT + 'event offer = "{node} offers" as "action=offer"'

@@ -17,6 +17,7 @@ from types import SimpleNamespace
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 
 @pytest.fixture(params=["memory", "stream"])
@@ -445,7 +446,9 @@ def test_values_in_different_fields_are_confused_by_a_model_class(tmp_path):
 
 
 @pytest.mark.parametrize("check", ["linearizability", "sequential-consistency"])
-@pytest.mark.parametrize(("result", "outcome"), [(Ok(1), "accepted"), ({"n": 1}, "accepted"), (Err(1), "unknown")])
+@pytest.mark.parametrize(
+    ("result", "outcome"), one_healthy([(Ok(1), "accepted"), ({"n": 1}, "accepted"), (Err(1), "unknown")])
+)
 def test_a_result_is_not_confused_with_that_of_a_model_class(check, result, outcome):
     recorder = dscheck.TraceRecorder()
     recorder.call(0, "take").ok(result)
@@ -482,6 +485,7 @@ def test_a_value_is_not_confused_with_one_that_a_stream_has_forgotten(tmp_path, 
     assert outcomes_of(record, tmp_path) == {outcome}
 
 
+@pytest.mark.second_tier
 def test_a_stream_accepts_many_maps_whose_entries_have_no_hash(tmp_path, monkeypatch):
     monkeypatch.setattr("dscheck.traces.events.confused_values._MAX_SAME_HASH", 2)
     with dscheck.TraceRecorder(stream_to=tmp_path / "a") as recorder:

@@ -6,6 +6,7 @@ from itertools import pairwise, product
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 
 def records(script):
@@ -24,34 +25,37 @@ def delivery(script, words="", header=None):
 
 @pytest.mark.parametrize(
     ("script", "words", "outcome", "kind"),
-    [
-        ("a>b:m c<a:m b>a:n", "", "rejected", "wrong peer"),
-        ("a>b:m b<c:m c>a:n", "", "rejected", "wrong peer"),
-        ("a>b:m c<a:m", "", "unknown", "wrong peer"),
-        ("a>b:m a>c:m c<a:m", "", "accepted", ""),
-        ("a>*:m b<a:m c<:m", "lossless", "accepted", ""),
-        ("a>b:m b<a:m b<:m", "", "rejected", "received twice"),
-        ("a>b:m b<:m b<a:m", "", "rejected", "received twice"),
-        ("a>c:m b>c:m c<:m c<:m", "lossless", "accepted", ""),
-        ("a>c:m b>c:m c<:m c<a:m c<:m", "", "rejected", "received twice"),
-        ("a>c:m b>c:m c<:m", "lossless", "rejected", "sent but not received"),
-        ("a>c:m b>c:m c<:m c<:m", "fifo", "unknown", "not ordered"),
-        ("c<:m c>:n a<c:n b<c:n a>c:m b>c:m", "", "rejected", "received before sent"),
-        ("a>:m a>:m b<:m c<:m", "", "accepted", ""),
-        ("a>:m a>:m b<:m", "", "rejected", "sent twice"),
-        ("a>b:m b<a:m a>b:", "lossless", "unknown", "unidentified messages"),
-        ("a>b:m b<a:", "lossless", "unknown", "unidentified messages"),
-        ("a>b:m c<a: b>a:n a<b:n", "lossless", "rejected", "sent but not received"),
-        ("a>b: b<a:m", "", "unknown", "unidentified messages"),
-        ("c>b: b<a:m a>c:n", "", "rejected", "received but not sent"),
-        ("a>b:m a>b: b<a: b<a:m", "fifo", "unknown", "unidentified messages"),
-        ("a>b:m a>b:m a>b:n b<a:n b<a:m", "fifo duplicates", "rejected", "not in FIFO order"),
-        ("a>b:m a>b:n a>b:m b<a:n b<a:m", "fifo duplicates", "accepted", ""),
-        ("a>b:m a>b:n a>b:m b<a:n b<a:m", "causal duplicates", "accepted", ""),
-        ("a>b:m a>b:n b<a:n b<a:m b>a:k a<b:k a>b:m", "fifo duplicates", "rejected", "not in FIFO order"),
-        ("a>c:m a>c:m a>b:n b<a:n b>c:k c<b:k c<a:m", "causal duplicates", "rejected", "not in causal order"),
-        ("a>c:m a>b:n a>c:m b<a:n b>c:k c<b:k c<a:m", "causal duplicates", "unknown", "not ordered"),
-    ],
+    one_healthy(
+        [
+            ("a>b:m c<a:m b>a:n", "", "rejected", "wrong peer"),
+            ("a>b:m b<c:m c>a:n", "", "rejected", "wrong peer"),
+            ("a>b:m c<a:m", "", "unknown", "wrong peer"),
+            ("a>b:m a>c:m c<a:m", "", "accepted", ""),
+            ("a>*:m b<a:m c<:m", "lossless", "accepted", ""),
+            ("a>b:m b<a:m b<:m", "", "rejected", "received twice"),
+            ("a>b:m b<:m b<a:m", "", "rejected", "received twice"),
+            ("a>c:m b>c:m c<:m c<:m", "lossless", "accepted", ""),
+            ("a>c:m b>c:m c<:m c<a:m c<:m", "", "rejected", "received twice"),
+            ("a>c:m b>c:m c<:m", "lossless", "rejected", "sent but not received"),
+            ("a>c:m b>c:m c<:m c<:m", "fifo", "unknown", "not ordered"),
+            ("c<:m c>:n a<c:n b<c:n a>c:m b>c:m", "", "rejected", "received before sent"),
+            ("a>:m a>:m b<:m c<:m", "", "accepted", ""),
+            ("a>:m a>:m b<:m", "", "rejected", "sent twice"),
+            ("a>b:m b<a:m a>b:", "lossless", "unknown", "unidentified messages"),
+            ("a>b:m b<a:", "lossless", "unknown", "unidentified messages"),
+            ("a>b:m c<a: b>a:n a<b:n", "lossless", "rejected", "sent but not received"),
+            ("a>b: b<a:m", "", "unknown", "unidentified messages"),
+            ("c>b: b<a:m a>c:n", "", "rejected", "received but not sent"),
+            ("a>b:m a>b: b<a: b<a:m", "fifo", "unknown", "unidentified messages"),
+            ("a>b:m a>b:m a>b:n b<a:n b<a:m", "fifo duplicates", "rejected", "not in FIFO order"),
+            ("a>b:m a>b:n a>b:m b<a:n b<a:m", "fifo duplicates", "accepted", ""),
+            ("a>b:m a>b:n a>b:m b<a:n b<a:m", "causal duplicates", "accepted", ""),
+            ("a>b:m a>b:n b<a:n b<a:m b>a:k a<b:k a>b:m", "fifo duplicates", "rejected", "not in FIFO order"),
+            ("a>c:m a>c:m a>b:n b<a:n b>c:k c<b:k c<a:m", "causal duplicates", "rejected", "not in causal order"),
+            ("a>c:m a>b:n a>c:m b<a:n b>c:k c<b:k c<a:m", "causal duplicates", "unknown", "not ordered"),
+        ],
+        column=2,
+    ),
 )
 def test_delivery_verdict(script, words, outcome, kind):
     finding = delivery(script, words)

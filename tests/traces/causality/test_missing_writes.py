@@ -6,6 +6,7 @@ from itertools import permutations, product
 import pytest
 
 from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.fixtures.versioned_writes import (
     A1,
     A2,
@@ -196,7 +197,7 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize(("events", "outcome"), CASES.values(), ids=CASES)
+@pytest.mark.parametrize(("events", "outcome"), one_healthy(CASES.values()), ids=CASES)
 def test_a_dot_has_the_context_of_its_write(events, outcome):
     assert result_of(events, gaps=False).outcome == outcome
 

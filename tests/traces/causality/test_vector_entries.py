@@ -44,6 +44,7 @@ def test_misnamed_keys_are_reported_in_every_order(order, tmp_path):
     assert causality(tmp_path, events, ["east", "west"], order=order).kind == "no own entry"
 
 
+@pytest.mark.second_tier
 def test_unclosed_clock_cites_the_first_wrong_merge(tmp_path):
     events = [
         ("2 send a", (0, 0, 1)),

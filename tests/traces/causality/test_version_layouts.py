@@ -122,6 +122,7 @@ def test_a_write_that_began_early_hides_no_later_one(header, is_invoked):
     assert result.outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "events",
     [

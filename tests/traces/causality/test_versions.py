@@ -15,6 +15,7 @@ from dscheck.traces.causality.versions.comparison import Version, at_most, super
 from dscheck.traces.checks import causality
 from dscheck.traces.events.event import Dot, Event, OrderKind
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.generators.executions import causes, renumbered, trace_of
 
 ACCEPTED, REJECTED, NOT_ASKED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.NOT_ASKED
@@ -347,19 +348,22 @@ def relayed(context: dict[str, int], *siblings: list[Any]) -> list[dict[str, Any
 
 @pytest.mark.parametrize(
     ("events", "exit_code"),
-    [
-        ([{**OWN, "siblings": [["a", 1]]}], 1),
-        ([OWN, {"node": "a", "siblings": [["b", 2]]}], 1),
-        ([OWN, {"node": "a", "siblings": [["b", 3]]}], 0),
-        ([OWN, {"node": "a", "siblings": [["a", 6]]}], 0),
-        ([{"node": "a", "f": "get", "vv": {"b": 2}}, {"node": "a", "siblings": [["b", 1]]}], 1),
-        ([{"node": "a", "f": "get", "vv": {"b": 2, "c": 1}}, {"node": "a", "siblings": [["b", 2]]}], 0),
-        (relayed({"a": 5, "b": 2}, ["a", 5], ["c", 1]), 1),
-        (relayed({"a": 5, "b": 2}, ["c", 1]), 0),
-        (relayed({}, ["c", 1]), 1),
-        (relayed({}, ["a", 5], ["c", 1]), 0),
-        ([*relayed({})[:2], {"node": "e", "kind": "send", "msg": "n", "dot": ["c", 1], "vv_context": {"a": 5}}], 1),
-    ],
+    one_healthy(
+        [
+            ([{**OWN, "siblings": [["a", 1]]}], 1),
+            ([OWN, {"node": "a", "siblings": [["b", 2]]}], 1),
+            ([OWN, {"node": "a", "siblings": [["b", 3]]}], 0),
+            ([OWN, {"node": "a", "siblings": [["a", 6]]}], 0),
+            ([{"node": "a", "f": "get", "vv": {"b": 2}}, {"node": "a", "siblings": [["b", 1]]}], 1),
+            ([{"node": "a", "f": "get", "vv": {"b": 2, "c": 1}}, {"node": "a", "siblings": [["b", 2]]}], 0),
+            (relayed({"a": 5, "b": 2}, ["a", 5], ["c", 1]), 1),
+            (relayed({"a": 5, "b": 2}, ["c", 1]), 0),
+            (relayed({}, ["c", 1]), 1),
+            (relayed({}, ["a", 5], ["c", 1]), 0),
+            ([*relayed({})[:2], {"node": "e", "kind": "send", "msg": "n", "dot": ["c", 1], "vv_context": {"a": 5}}], 1),
+        ],
+        0,
+    ),
 )
 def test_gaps_excuse_only_what_a_missing_write_can_explain(events: list[dict[str, Any]], exit_code: int) -> None:
     assert dscheck.verify([{"format": "dscheck-trace/1", "gaps": True}, *events]).exit_code() == exit_code

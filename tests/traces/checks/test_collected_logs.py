@@ -244,6 +244,7 @@ def test_report_lists_what_was_not_checked(tmp_path):
     assert (result.lines.events, result.lines.irrelevant) == (5, 1)
 
 
+@pytest.mark.second_tier
 def test_hold_without_release_names_the_lease(tmp_path):
     (path := tmp_path / "all.log").write_text(compose([("a", TAKE), *hold("b")]))
     assert "--lease" in str(dscheck.verify(path))

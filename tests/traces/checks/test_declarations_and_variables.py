@@ -5,7 +5,7 @@ import json
 import pytest
 
 import dscheck
-from tests.support.fixtures.tiered_cases import default, tiered
+from tests.support.fixtures.tiered_cases import default, one_healthy, tiered
 
 
 def event(node, **fields):
@@ -254,7 +254,7 @@ VERDICTS = {
 }
 
 
-@pytest.mark.parametrize(("header", "events", "exit_code"), VERDICTS.values(), ids=VERDICTS)
+@pytest.mark.parametrize(("header", "events", "exit_code"), one_healthy(VERDICTS.values(), 0), ids=VERDICTS)
 def test_verdict(verify, header, events, exit_code):
     report = verify(header, events)
     assert report.exit_code() == exit_code, str(report)
@@ -509,6 +509,7 @@ def test_lease_is_not_handed_over_by_a_message_that_contradicts_a_total_order(ve
     assert verify(LEASE | TOTAL, events, checks=check).outcome == "unknown"
 
 
+@pytest.mark.second_tier
 def test_reported_leader_of_a_service_log_is_not_called_unread(tmp_path):
     path = tmp_path / "run.log"
     path.write_text("node=a role=leader term=2\nnode=b role=follower term=2 reported_leader=a\n")

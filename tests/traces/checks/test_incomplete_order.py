@@ -123,5 +123,6 @@ def test_a_value_that_is_its_own_copy_is_named():
     assert any("Shared" in text for text in dscheck.verify(recorder).traces[0].assumptions)
 
 
+@pytest.mark.second_tier
 def test_overlapping_files_may_fit_the_clock_bounds(tmp_path):
     assert verify_files(tmp_path, write("c", 10, end=40), write("c", 20, end=30), checks=["clock-bounds"], skew=50).ok

@@ -7,6 +7,7 @@ import pytest
 
 import dscheck
 from dscheck.traces.finding import TraceOutcome
+from tests.support.fixtures.tiered_cases import one_healthy
 
 ACCEPTED, REJECTED, UNKNOWN, NOT_ASKED = TraceOutcome
 MAPPING = "node = node\nts = ts\nlock = lock\nhold = hold\nmsg = msg\nkind = kind\nrole = role\n"
@@ -124,6 +125,7 @@ def test_newest_first_log_equals_its_reversal(text, check, outcome, tmp_path):
     assert outcomes(dscheck.verify(native))[check] is outcome
 
 
+@pytest.mark.second_tier
 def test_concatenated_logs_may_each_be_newest_first(tmp_path):
     (tmp_path / "t.csv").write_text("node,lock,hold,ts\na,L,false,2\na,L,true,1\nb,L,false,4\nb,L,true,3\n")
     assert dscheck.verify(tmp_path / "t.csv").ok
@@ -161,20 +163,26 @@ WRITE, TWICE = ("w", 100, 110, "write", 1, None), ("w", 300, 310, "write", 2, No
 
 @pytest.mark.parametrize(
     ("rows", "facts", "outcome"),
-    [
-        ([WRITE, TWICE, ("r", 200, 210, "read", None, 1)], {}, ACCEPTED),
-        ([("r", 200, 210, "read", None, 1), WRITE, TWICE], {}, ACCEPTED),
-        ([("r", 200, 210, "read", None, 2), WRITE, TWICE], {}, REJECTED),
-        ([("r", 200, 210, "read", None, 2), WRITE, TWICE], {"skew": 10}, REJECTED),
-        ([("r", 200, 210, "read", None, 2), WRITE, TWICE], {"skew": 80}, UNKNOWN),
-        ([("r", 200, 210, "read", None, 7), WRITE, TWICE], {"skew": 80, "initial": None}, REJECTED),
-        ([("r", 110, 120, "read", None, None), WRITE], {}, ACCEPTED),  # at the same time: nothing says which came first
-        (
-            [WRITE, ("r", 110, 120, "read", None, None), ("w", 90, 95, "read", None, None)],
-            {},
-            REJECTED,
-        ),  # times of one process run backwards
-    ],
+    one_healthy(
+        [
+            ([WRITE, TWICE, ("r", 200, 210, "read", None, 1)], {}, ACCEPTED),
+            ([("r", 200, 210, "read", None, 1), WRITE, TWICE], {}, ACCEPTED),
+            ([("r", 200, 210, "read", None, 2), WRITE, TWICE], {}, REJECTED),
+            ([("r", 200, 210, "read", None, 2), WRITE, TWICE], {"skew": 10}, REJECTED),
+            ([("r", 200, 210, "read", None, 2), WRITE, TWICE], {"skew": 80}, UNKNOWN),
+            ([("r", 200, 210, "read", None, 7), WRITE, TWICE], {"skew": 80, "initial": None}, REJECTED),
+            (
+                [("r", 110, 120, "read", None, None), WRITE],
+                {},
+                ACCEPTED,
+            ),  # at the same time: nothing says which came first
+            (
+                [WRITE, ("r", 110, 120, "read", None, None), ("w", 90, 95, "read", None, None)],
+                {},
+                REJECTED,
+            ),  # times of one process run backwards
+        ]
+    ),
 )
 def test_client_logs_are_merged_by_timestamp(rows, facts, outcome, tmp_path):
     path = tmp_path / "h.jsonl"

@@ -5,6 +5,7 @@ import json
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 
 def event(node, **fields):
@@ -83,7 +84,7 @@ VERDICTS = {
 }
 
 
-@pytest.mark.parametrize("name", VERDICTS)
+@pytest.mark.parametrize("name", one_healthy(VERDICTS, 0))
 def test_verdict(verify, name):
     lines, exit_code = VERDICTS[name]
     report = verify(lines, checks=["causality"] if "operation" in name else [])
@@ -190,7 +191,7 @@ TOGETHER = {
 }
 
 
-@pytest.mark.parametrize("name", TOGETHER)
+@pytest.mark.parametrize("name", one_healthy(TOGETHER, 0))
 def test_choices_must_hold_together(verify, name):
     lines, exit_code = TOGETHER[name]
     report = verify(lines)

@@ -4,6 +4,7 @@ import pytest
 
 import dscheck
 from tests.support.fixtures.message_records import event, header, recv, send
+from tests.support.fixtures.tiered_cases import one_healthy
 
 
 def version(**entries):
@@ -182,7 +183,7 @@ VERDICTS = {
 }
 
 
-@pytest.mark.parametrize(("records", "exit_code"), VERDICTS.values(), ids=VERDICTS)
+@pytest.mark.parametrize(("records", "exit_code"), one_healthy(VERDICTS.values(), 0), ids=VERDICTS)
 def test_verdict(records, exit_code):
     report = dscheck.verify(records)
     assert report.exit_code() == exit_code, report

@@ -6,6 +6,7 @@ import random
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 MS = {"clock": {"unit": "ms"}}
 SECONDS = {"clock": {"unit": "s"}}
@@ -117,14 +118,16 @@ def test_truncated_timestamps_of_a_valid_run_satisfy_the_bounds(verify, seed):
 
 @pytest.mark.parametrize(
     ("sends", "outcome"),
-    [
-        ([("a", 0), ("a", 10)], "rejected"),
-        ([("a", 0), ("a", 2000)], "unknown"),
-        ([("a", 0), ("a", 990), ("a", 2000)], "accepted"),
-        ([("a", 0), ("a", 1001)], "accepted"),
-        ([("a", 0), ("c", 10)], "unknown"),
-        ([("a", 0), ("c", 990)], "accepted"),
-    ],
+    one_healthy(
+        [
+            ([("a", 0), ("a", 10)], "rejected"),
+            ([("a", 0), ("a", 2000)], "unknown"),
+            ([("a", 0), ("a", 990), ("a", 2000)], "accepted"),
+            ([("a", 0), ("a", 1001)], "accepted"),
+            ([("a", 0), ("c", 10)], "unknown"),
+            ([("a", 0), ("c", 990)], "accepted"),
+        ]
+    ),
 )
 def test_some_send_of_a_message_must_fit_the_maximum_delay(verify, sends, outcome):
     events = [*(send(node, "m", ts) for node, ts in sends), receive("b", "m", 1000)]
@@ -139,12 +142,14 @@ def test_clock_bounds_reports_what_lacks_the_data(verify):
 
 @pytest.mark.parametrize(
     ("kind", "skew", "outcome"),
-    [
-        ("internal", "1ms", "rejected"),
-        ("internal", None, "unknown"),
-        ("internal", "1s", "accepted"),
-        ("ok", "0", "accepted"),
-    ],
+    one_healthy(
+        [
+            ("internal", "1ms", "rejected"),
+            ("internal", None, "unknown"),
+            ("internal", "1s", "accepted"),
+            ("ok", "0", "accepted"),
+        ]
+    ),
 )
 def test_a_version_cannot_include_a_write_with_a_later_timestamp(verify, kind, skew, outcome):
     events = [event("b", 0, f="get", key="x", vv={"a": 1}), event("a", 1000, kind=kind, f="put", key="x", vv={"a": 1})]
@@ -153,11 +158,13 @@ def test_a_version_cannot_include_a_write_with_a_later_timestamp(verify, kind, s
 
 @pytest.mark.parametrize(
     ("clock", "outcome"),
-    [
-        ({"a": 1, "b": 1, "c": 1}, "rejected"),
-        ({"a": 1, "b": 2, "c": 1}, "accepted"),  # b may have missed a delivery
-        ({"a": 3, "b": 1, "c": 1}, "accepted"),  # a may have sent the message again
-    ],
+    one_healthy(
+        [
+            ({"a": 1, "b": 1, "c": 1}, "rejected"),
+            ({"a": 1, "b": 2, "c": 1}, "accepted"),  # b may have missed a delivery
+            ({"a": 3, "b": 1, "c": 1}, "accepted"),  # a may have sent the message again
+        ]
+    ),
 )
 def test_gaps_excuse_only_knowledge_that_a_missing_event_explains(verify, clock, outcome):
     events = [send("a", "m", vc={"a": 1}), event("c", vc={"c": 1}), receive("b", "m", vc=clock)]
@@ -211,11 +218,13 @@ def transaction(node, *steps):
 @pytest.mark.parametrize("long_from", [0, 5000])
 @pytest.mark.parametrize(
     ("events", "outcome"),
-    [
-        (transaction("b", ["r", 1, None]), "rejected"),
-        (transaction("b", ["r", 1, "old"]), "accepted"),
-        ([*transaction("b", ["r", 1, "old"]), event("c", kind="invoke", f="txn")], "accepted"),
-    ],
+    one_healthy(
+        [
+            (transaction("b", ["r", 1, None]), "rejected"),
+            (transaction("b", ["r", 1, "old"]), "accepted"),
+            ([*transaction("b", ["r", 1, "old"]), event("c", kind="invoke", f="txn")], "accepted"),
+        ]
+    ),
     ids=["lost initial value of an integer key", "initial value of an integer key", "open transaction without steps"],
 )
 def test_both_algorithms_for_transactions_agree(verify, monkeypatch, long_from, events, outcome):
@@ -224,6 +233,7 @@ def test_both_algorithms_for_transactions_agree(verify, monkeypatch, long_from, 
     assert verify("linearizability", {}, history, initial={"1": "old"}).outcome.value == outcome
 
 
+@pytest.mark.second_tier
 def test_a_short_history_may_record_its_transactions_only_at_their_ends(verify):
     events = [*transaction("a", ["w", "x", 7]), *transaction("b", ["r", "y", None])]
     events = [line | {"value": None} if line["kind"] == "invoke" else line for line in events]
@@ -243,7 +253,9 @@ EARLY_BY_NEIGHBOURS = [event("a", 200), send("a", "m"), receive("b", "m"), event
 @pytest.mark.parametrize("events", [EARLY_DELIVERY, EARLY_BY_NEIGHBOURS], ids=["own timestamps", "neighbours"])
 @pytest.mark.parametrize(
     ("options", "outcome"),
-    [({}, "unknown"), ({"skew": 97}, "rejected"), ({"skew": 98}, "accepted"), ({"drift_ppm": 100}, "accepted")],
+    one_healthy(
+        [({}, "unknown"), ({"skew": 97}, "rejected"), ({"skew": 98}, "accepted"), ({"drift_ppm": 100}, "accepted")]
+    ),
 )
 def test_delivery_timestamped_before_its_send_needs_a_clock_bound(verify, check, events, options, outcome):
     assert verify(check, MS, events, **options).outcome == outcome
@@ -341,7 +353,9 @@ VERDICTS = {
 }
 
 
-@pytest.mark.parametrize(("check", "header", "events", "options", "outcome"), VERDICTS.values(), ids=VERDICTS)
+@pytest.mark.parametrize(
+    ("check", "header", "events", "options", "outcome"), one_healthy(VERDICTS.values()), ids=VERDICTS
+)
 def test_rule_applies_to_each_event_with_the_data(verify, check, header, events, options, outcome):
     assert verify(check, header, events, **options).outcome == outcome
 

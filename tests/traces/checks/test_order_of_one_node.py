@@ -23,6 +23,7 @@ from dscheck.traces.logs.runs.grouping import Runs
 from dscheck.traces.logs.syntax.files.input_files import group_rotations
 from dscheck.traces.logs.syntax.files.sources import source_of
 from dscheck.traces.logs.syntax.read_options import ReadOptions
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.oracles.file_layouts import Layout, possible_orders, random_layout, term_falls
 
 Events = tuple[int, ...]
@@ -192,12 +193,15 @@ def test_only_recorded_numbers_keep_a_log_from_being_reversed(layout: str, gaps:
 
 @pytest.mark.parametrize(
     ("layout", "exit_code"),
-    [
-        ("-@12:2 -@11:1 / -@13:3 4@13:4", 3),
-        ("-@12:2 -@11:1 / 4@13:4 3@13:3", 0),
-        ("2@12:2 1@11:1 / -@14:4 -@13:3", 0),
-        ("1@12:1 2@11:2 / -@13:3 -@13:4", 0),
-    ],
+    one_healthy(
+        [
+            ("-@12:2 -@11:1 / -@13:3 4@13:4", 3),
+            ("-@12:2 -@11:1 / 4@13:4 3@13:3", 0),
+            ("2@12:2 1@11:1 / -@14:4 -@13:3", 0),
+            ("1@12:1 2@11:2 / -@13:3 -@13:4", 0),
+        ],
+        0,
+    ),
 )
 def test_rotations_in_both_directions_are_unknown_unless_seq_orders_them(layout: str, exit_code: int) -> None:
     assert dscheck.verify(laid_out(layout, gaps=True), merge=True).exit_code() == exit_code
@@ -333,12 +337,15 @@ def test_a_lost_event_is_found_without_a_search(monkeypatch: pytest.MonkeyPatch)
 
 @pytest.mark.parametrize(
     ("layout", "exit_code"),
-    [
-        ("1@1:1 -@2:1 1@3:1 2@5:1 | 2@4:1", 3),
-        ("1@1:1 -@2:1 1@3:1 2@4:1 | 3@5:1", 0),
-        ("-@16:1 -@15:1 3@14:1 -@13:1 2@12:1 -@11:1", 1),
-        ("-@15:1 -@14:1 3@13:1 2@12:1 -@11:1", 0),
-    ],
+    one_healthy(
+        [
+            ("1@1:1 -@2:1 1@3:1 2@5:1 | 2@4:1", 3),
+            ("1@1:1 -@2:1 1@3:1 2@4:1 | 3@5:1", 0),
+            ("-@16:1 -@15:1 3@14:1 -@13:1 2@12:1 -@11:1", 1),
+            ("-@15:1 -@14:1 3@13:1 2@12:1 -@11:1", 0),
+        ],
+        0,
+    ),
 )
 def test_a_recorded_number_is_not_taken_for_an_equal_default(layout: str, exit_code: int) -> None:
     assert dscheck.verify(laid_out(layout), merge=True).exit_code() == exit_code

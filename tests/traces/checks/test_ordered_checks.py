@@ -11,6 +11,7 @@ from dscheck.traces.checks import causality
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.logs.readers.json_lines import read_records
 from dscheck.traces.logs.syntax.read_options import ReadOptions
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.generators.executions import trace_of
 from tests.support.generators.partly_recorded_runs import partly_recorded, random_run
 
@@ -100,6 +101,7 @@ def test_causality_rejects_wrong_clock_beside_events_without_one(name, unrelated
     assert (finding.outcome, finding.kind) == (REJECTED, kind), finding.reason
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("copy", ["a1 b1", "a3 b1"])
 def test_causality_accepts_either_copy_of_a_message(copy):
     records = [send("a", "m", "a1"), event("a", "a2"), send("a", "m", "a3"), recv("b", "m", copy)]
@@ -163,7 +165,7 @@ LOCKS = {
 }
 
 
-@pytest.mark.parametrize("name", LOCKS)
+@pytest.mark.parametrize("name", one_healthy(LOCKS))
 def test_mutual_exclusion_uses_each_source_of_order(name):
     records, options, outcome = LOCKS[name]
     finding = finding_of("mutual-exclusion", records, **options)

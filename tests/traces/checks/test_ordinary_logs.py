@@ -3,6 +3,7 @@
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 
 def log(*lines):
@@ -94,7 +95,7 @@ CASES = {
 }  # fmt: skip
 
 
-@pytest.mark.parametrize(("text", "options", "outcome"), CASES.values(), ids=CASES)
+@pytest.mark.parametrize(("text", "options", "outcome"), one_healthy(CASES.values()), ids=CASES)
 def test_verdict(tmp_path, text, options, outcome):
     (path := tmp_path / "app.log").write_text(text)
     report = dscheck.verify(path, **options)
@@ -102,6 +103,7 @@ def test_verdict(tmp_path, text, options, outcome):
     assert report.outcome == outcome
 
 
+@pytest.mark.second_tier
 def test_falling_term_does_not_hide_two_leaders(tmp_path):
     (path := tmp_path / "app.log").write_text(log(*TERMS, (2, "b", "term=1"), (3, "b", "role=leader term=2")))
     (finding,) = dscheck.verify(path).traces[0].answered

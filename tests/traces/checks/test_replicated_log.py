@@ -14,6 +14,7 @@ from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.logs.readers.json_lines import read_records
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
+from tests.support.fixtures.tiered_cases import one_healthy
 
 CHECK = replicated_log.CHECK
 
@@ -63,14 +64,17 @@ def test_verdict_and_first_wrong_index(replicas: str, outcome: str, index: int |
 @pytest.mark.parametrize("option", ["finished", "complete", None])
 @pytest.mark.parametrize(
     ("replicas", "missed"),
-    [
-        ("1a 2b 3c | 3c", "indices 1, 2,"),
-        ("1a 2b 3c 5d 6e | 6e", "indices 1 to 3, 5,"),
-        ("1a 2b 3c | 2b ! 3c", "index 1,"),
-        ("1a 2b 3c | ! 3c", None),
-        ("1a 2b 3c | 3c ! 1a 2b 3c", None),
-        ("2b 3c | 2b 3c", None),
-    ],
+    one_healthy(
+        [
+            ("1a 2b 3c | 3c", "indices 1, 2,"),
+            ("1a 2b 3c 5d 6e | 6e", "indices 1 to 3, 5,"),
+            ("1a 2b 3c | 2b ! 3c", "index 1,"),
+            ("1a 2b 3c | ! 3c", None),
+            ("1a 2b 3c | 3c ! 1a 2b 3c", None),
+            ("2b 3c | 2b 3c", None),
+        ],
+        None,
+    ),
 )
 def test_late_start_in_a_whole_log_is_a_warning(tmp_path, replicas, missed, option) -> None:
     records = [{"format": "dscheck-trace/1", "replicated_log": True}, *records_of(replicas)]
@@ -189,6 +193,7 @@ def test_starts_from_a_mapping_or_by_name(tmp_path, name, heading, line, mapping
     assert outcome_in(dscheck.verify(converted)) == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("logged", [{}, {"level": "info", "message": "role changed"}])
 def test_a_key_named_entry_does_not_start_it(tmp_path, logged: dict) -> None:
     lines = [{"node": role, "role": role, "term": 1, "entry": role, **logged} for role in ("leader", "follower")]

@@ -3,6 +3,7 @@
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 SKEW = {"clock": {"skew": 0}}
 TOTAL = {"order": "total"}
@@ -119,7 +120,7 @@ VERDICTS = {
 }
 
 
-@pytest.mark.parametrize(("check", "header", "events", "outcome"), VERDICTS.values(), ids=VERDICTS)
+@pytest.mark.parametrize(("check", "header", "events", "outcome"), one_healthy(VERDICTS.values()), ids=VERDICTS)
 def test_verdict(check, header, events, outcome):
     assert verify(check, header, events).outcome == outcome
 

@@ -5,6 +5,7 @@ import json
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 SKEW = {"clock": {"skew": 0}}
 COPIES = {"delivery": ["duplicates"]}
@@ -57,7 +58,9 @@ COPY_EVIDENCE = {
 
 
 @pytest.mark.parametrize("guarantee", ["fifo", "causal"])
-@pytest.mark.parametrize(("header", "field", "values", "outcome"), COPY_EVIDENCE.values(), ids=COPY_EVIDENCE)
+@pytest.mark.parametrize(
+    ("header", "field", "values", "outcome"), one_healthy(COPY_EVIDENCE.values()), ids=COPY_EVIDENCE
+)
 def test_copy_restores_the_order_only_if_it_can_have_arrived(guarantee, header, field, values, outcome):
     events = [line | {field: value} for line, value in zip([*SWAPPED, event("b")], values, strict=False)]
     assert verify("delivery", header | {"delivery": [guarantee, "duplicates"]}, events).outcome == outcome
@@ -201,7 +204,7 @@ VERDICTS = {
 }
 
 
-@pytest.mark.parametrize(("check", "header", "events", "outcome"), VERDICTS.values(), ids=VERDICTS)
+@pytest.mark.parametrize(("check", "header", "events", "outcome"), one_healthy(VERDICTS.values()), ids=VERDICTS)
 def test_verdict(check, header, events, outcome):
     assert verify(check, header, events).outcome == outcome
 

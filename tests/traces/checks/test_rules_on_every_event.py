@@ -5,6 +5,7 @@ import json
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 GAPS = {"gaps": True}
 DUPLICATES = {"delivery": ["duplicates"]}
@@ -116,7 +117,7 @@ VERDICTS = {
 }
 
 
-@pytest.mark.parametrize(("check", "header", "events", "outcome"), VERDICTS.values(), ids=VERDICTS)
+@pytest.mark.parametrize(("check", "header", "events", "outcome"), one_healthy(VERDICTS.values()), ids=VERDICTS)
 def test_verdict(check, header, events, outcome):
     assert verify(check, header, events).outcome == outcome
 

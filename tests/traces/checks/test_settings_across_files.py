@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 Line = dict[str, Any]
 
@@ -115,7 +116,7 @@ def verify(folder: Path, files: dict[str, list[Line]], **options: Any) -> Any:
     return dscheck.verify(paths, **options)
 
 
-@pytest.mark.parametrize(("files", "options", "code"), CASES.values(), ids=CASES)
+@pytest.mark.parametrize(("files", "options", "code"), one_healthy(CASES.values(), 0), ids=CASES)
 def test_exit_code(tmp_path: Path, files: dict[str, list[Line]], options: dict[str, Any], code: int) -> None:
     report = verify(tmp_path, files, **options)
     assert report.exit_code() == code, str(report)

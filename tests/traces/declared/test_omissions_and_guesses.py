@@ -113,6 +113,7 @@ def test_multicast_does_not_cover_copies_that_differ_in_a_recorded_field(tmp_pat
     assert finding_of(tmp_path, rules, log, FAN_OUT).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 def test_multicast_does_not_cover_messages_of_another_kind(tmp_path):
     spec = FAN_OUT.replace("q > self", "q < self").replace("to others", "to {q for q in others if q > self}")
     rules = 'event ships = "{node} ships" as "kind=send peer=*"\n'
@@ -136,6 +137,7 @@ def test_multicast_does_not_cover_messages_of_another_step(tmp_path):
     assert finding_of(tmp_path, rules, log, TWO_ROUNDS).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 def test_only_a_rejection_for_overtaking_mentions_fifo(tmp_path):
     log = "0 ships Update; 0 ships Done; 2 gets Update; 1 gets Done"
     assert "FIFO" in finding_of(tmp_path, SHIPS, log, FAN_OUT).reason
@@ -182,6 +184,7 @@ def test_step_that_another_node_prints_is_not_hidden(tmp_path):
     assert finding_of(tmp_path, rules, "0 loads; 0 sorts; 1 sorts", spec).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 def test_remedy_names_all_hidden_steps(tmp_path):
     finding = finding_of(tmp_path, 'event does = "does {a}" as "action={a}"\n', "does save", STAGES)
     assert "--hidden load --hidden sort" in finding.remedy

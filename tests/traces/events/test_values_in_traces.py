@@ -12,6 +12,7 @@ import dscheck
 from dscheck.report.exports.itf import report_as_itf
 from dscheck.traces.finding import TraceOutcome
 from tests.support.fixtures.history_traces import check, sequential_trace
+from tests.support.fixtures.tiered_cases import one_healthy
 
 FERRY = """protocol Ferry
 enum Person = ann | bob
@@ -118,6 +119,7 @@ def test_adapter_sets_and_records_are_converted(ferry: Path, tmp_path: Path) -> 
     assert dscheck.verify(saved, spec=ferry).ok
 
 
+@pytest.mark.second_tier
 def test_itf_export_has_no_null_and_round_trips(ferry: Path, tmp_path: Path) -> None:
     """As Quint reads it: a variable that is none once has options throughout."""
     ferry.with_name("found.dsc").write_text(
@@ -200,7 +202,7 @@ HELD = [
 
 
 @pytest.mark.parametrize("shortcuts", [True, False])
-@pytest.mark.parametrize(("written", "read", "same"), HELD)
+@pytest.mark.parametrize(("written", "read", "same"), one_healthy(HELD, True))
 def test_register_distinguishes_values(written: Any, read: Any, same: bool, shortcuts: bool) -> None:
     calls = [("p", "write", written, None), ("p", "read", None, read)]
     expected = TraceOutcome.ACCEPTED if same else TraceOutcome.REJECTED

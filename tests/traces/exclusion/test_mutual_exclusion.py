@@ -156,6 +156,7 @@ def test_a_section_that_does_not_end_keeps_the_lock_unless_its_end_may_be_missin
     assert mutual_exclusion.check(trace_of(events, "total", gaps=True)).outcome is UNKNOWN
 
 
+@pytest.mark.second_tier
 def test_a_total_order_is_enough_where_no_causes_are_recorded() -> None:
     events = [
         Event("a", 1, lock="L", holds=True, vector={"a": 1}),
@@ -207,6 +208,7 @@ def test_role_without_a_term_uses_the_last_term_of_its_node() -> None:
     assert single_leader.check(trace_of(elected)).kind == "two leaders of a term"
 
 
+@pytest.mark.second_tier
 def test_leader_violations_use_leader_wording() -> None:
     both = roles(("a", "leader", None), ("b", "leader", None), ("a", "follower", None))
     finding = single_leader.check(trace_of(both, "total"))
@@ -238,6 +240,7 @@ def test_gaps_excuse_missing_order_but_not_a_proven_overlap() -> None:
     assert (finding.outcome, finding.kind) == (REJECTED, "overlap seen")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("unit", "skew", "names_skew"), [("ms", "50ms", True), ("s", "5ms", False), ("s", None, False)]
 )

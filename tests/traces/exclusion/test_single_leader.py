@@ -11,6 +11,7 @@ from dscheck.traces.checks import single_leader
 from dscheck.traces.logs.readers.writers.json_lines import event_record
 from dscheck.traces.logs.syntax import bulk_reading
 from tests.support.fixtures.log_reading import one
+from tests.support.fixtures.tiered_cases import default, one_healthy
 
 
 def trace_text(lines, **header):
@@ -52,7 +53,8 @@ CASES = [
     ("a leader term=1; b follower term=1", "accepted", "1 term"),
     ("a leader ts=1; a follower ts=2; b leader ts=9", "accepted", "2 leaderships"),
     (TWO_SHARDS.format("group"), "accepted", "in 2 groups"),
-    *((TWO_SHARDS.format(name), "accepted", f"`{name}`") for name in ("shard", "partition", "range", "range_id")),
+    default(TWO_SHARDS.format("shard"), "accepted", "`shard`"),
+    *((TWO_SHARDS.format(name), "accepted", f"`{name}`") for name in ("partition", "range", "range_id")),
     (TWO_SHARDS.format("zone"), "rejected", "term"),
     (TWO_SHARDS.format("shard") + "; c leader term=2 shard=2", "rejected", "shard 2: term 2 has two leaders"),
     (TWO_SHARDS.format("group") + "; b - term=1 group=2", "rejected", "group 2: b is in term 1"),
@@ -71,7 +73,7 @@ CASES = [
 ]
 
 
-@pytest.mark.parametrize(("lines", "outcome", "words"), CASES)
+@pytest.mark.parametrize(("lines", "outcome", "words"), one_healthy(CASES, column=1))
 def test_terms_and_groups_give_the_expected_result(finding, lines, outcome, words):
     result = finding(lines)
     assert (result.outcome, words in result.reason) == (outcome, True), result.reason
@@ -135,6 +137,7 @@ def test_a_list_of_members_or_a_flag_does_not_identify_an_election(groups):
     assert single_leader.check(one(text)).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("group", ["x", 7, 1.5, True, None, ["a"], {"id": 1}])
 def test_a_group_is_also_among_the_other_fields_and_is_written_once(group):
     (event,) = one(json.dumps({"node": "a", "group": group}) + "\n").events
@@ -153,6 +156,7 @@ def test_a_group_in_text_has_the_type_of_any_other_field(tmp_path, text, name, g
     assert dscheck.read_trace(tmp_path / name).events[0].other == {"group": group}
 
 
+@pytest.mark.second_tier
 def test_group_is_not_an_unread_field_when_a_trace_is_read_in_bulk(tmp_path, monkeypatch):
     monkeypatch.setattr(bulk_reading, "BULK_FROM", 300)
     (tmp_path / "run.jsonl").write_text(trace_text("c follower term=1 group=1;" * 900 + TWO_SHARDS.format("group")))
@@ -160,6 +164,7 @@ def test_group_is_not_an_unread_field_when_a_trace_is_read_in_bulk(tmp_path, mon
     assert (report.outcome, report.traces[0].notes) == ("accepted", ())
 
 
+@pytest.mark.second_tier
 def test_another_spelling_of_group_does_not_prevent_acceptance(tmp_path):
     (tmp_path / "run.jsonl").write_text(trace_text("a leader term=1 Group=x; b leader term=2 Group=y"))
     assert dscheck.verify(tmp_path / "run.jsonl").ok

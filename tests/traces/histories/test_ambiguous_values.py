@@ -10,6 +10,7 @@ from click.testing import CliRunner
 
 import dscheck
 from dscheck.cli.convert import convert
+from tests.support.fixtures.tiered_cases import one_healthy, only_first
 
 
 def verify(calls, **options):
@@ -27,36 +28,38 @@ def read(value):
 
 @pytest.mark.parametrize(
     ("initial", "calls", "outcome"),
-    [
-        (0, [("incrby", 5, 5), read(5)], "accepted"),
-        (0, [("incrby", 3, None, "info"), read(3), ("incrby", 5, 5)], "unknown"),
-        (0, [("decrby", 5, 5), read(-5)], "unknown"),
-        (10, [read(10), ("incrby", 5, 5)], "unknown"),
-        (10, [read(10), ("add", 5, 5)], "unknown"),
-        (10, [("add", 5, 5), read(15), ("add", 1, 1)], "accepted"),
-        (0, [("add", 5, 5), ("dec", 5, None), ("add", 3, 3), read(3)], "accepted"),
-        (0, [("add", 5, 5), ("dec", 5, None), ("add", 3, 3), read(3), ("add", 2, 2)], "unknown"),
-        (0, [("add", 5, 5), ("add", 3, 3), read(8), ("add", 2, 2)], "accepted"),
-        (0, [("add", 5, 5), ("add", -5, None, "info"), ("add", 5, 5), read(5), ("add", 5, 5)], "unknown"),
-        (0, [("add", 5, 5), ("add", 5, 5), read(10), ("increment", 5, 5)], "unknown"),
-        (0, [*[("add", 5, 5)] * 40, read(200), ("add", 5, 5)], "accepted"),
-        (0, [("add", 5, 5), ("add", 5, 5), ("add", -5, None, "info"), read(5)], "unknown"),
-        (0, [("add", 5, 5), ("add", -5, -5), ("add", 3, 3), read(3)], "unknown"),
-        (0, [("add", 5, 5), ("dec", 1, 1), read(4), ("add", 5, 5), read(9)], "accepted"),
-        (0, [*[read(0)] * 300, ("add", 5, 5), ("add", 5, 5), read(10)], "accepted"),
-        (0, [("add", 5, 5), ("add", 5, 5), ("dec", 5, None), read(5)], "unknown"),
-        (True, [("add", 1, None), read(2)], "unknown"),
-        (0, [("add", 0.1, None), ("add", 0.2, None), read(0.3)], "accepted"),
-        (0, [("add", 0.1, None), ("add", 0.2, None), read(0.1 + 0.2)], "accepted"),
-        (0, [("add", 0.1, None), ("add", 0.2, None), read(0.2)], "rejected"),
-        (0, [("add", 1e8, None), ("add", 0.1, None), ("dec", 1e8, None), read(1e8 + 0.1 - 1e8)], "accepted"),
-        (0, [("add", 1.1, 1.1), ("add", -1, 0.1), ("fetch-add", 0.2, 0.1), read(0.3)], "accepted"),
-        (0, [("add", 1.1, 1.1), ("add", -1, 0.1), ("fetch-add", 0.2, 1.1), read(0.3)], "rejected"),
-        (0, [("add", 0.1, None), ("add", 0.2, None), ("fetch-add", 1, 0.1 + 0.2)], "accepted"),
-        (0, [("add", 0.1, None), ("add", 0.2, None), ("fetch-add", 1, 0.3000000000000001)], "rejected"),
-        (0, [("fetch-sub", 2**60, 5.0)], "rejected"),
-        (0, [("fetch-add", 2**60 + 1, 0.0), read(2**60 + 1)], "accepted"),
-    ],
+    one_healthy(
+        [
+            (0, [("incrby", 5, 5), read(5)], "accepted"),
+            (0, [("incrby", 3, None, "info"), read(3), ("incrby", 5, 5)], "unknown"),
+            (0, [("decrby", 5, 5), read(-5)], "unknown"),
+            (10, [read(10), ("incrby", 5, 5)], "unknown"),
+            (10, [read(10), ("add", 5, 5)], "unknown"),
+            (10, [("add", 5, 5), read(15), ("add", 1, 1)], "accepted"),
+            (0, [("add", 5, 5), ("dec", 5, None), ("add", 3, 3), read(3)], "accepted"),
+            (0, [("add", 5, 5), ("dec", 5, None), ("add", 3, 3), read(3), ("add", 2, 2)], "unknown"),
+            (0, [("add", 5, 5), ("add", 3, 3), read(8), ("add", 2, 2)], "accepted"),
+            (0, [("add", 5, 5), ("add", -5, None, "info"), ("add", 5, 5), read(5), ("add", 5, 5)], "unknown"),
+            (0, [("add", 5, 5), ("add", 5, 5), read(10), ("increment", 5, 5)], "unknown"),
+            (0, [*[("add", 5, 5)] * 40, read(200), ("add", 5, 5)], "accepted"),
+            (0, [("add", 5, 5), ("add", 5, 5), ("add", -5, None, "info"), read(5)], "unknown"),
+            (0, [("add", 5, 5), ("add", -5, -5), ("add", 3, 3), read(3)], "unknown"),
+            (0, [("add", 5, 5), ("dec", 1, 1), read(4), ("add", 5, 5), read(9)], "accepted"),
+            (0, [*[read(0)] * 300, ("add", 5, 5), ("add", 5, 5), read(10)], "accepted"),
+            (0, [("add", 5, 5), ("add", 5, 5), ("dec", 5, None), read(5)], "unknown"),
+            (True, [("add", 1, None), read(2)], "unknown"),
+            (0, [("add", 0.1, None), ("add", 0.2, None), read(0.3)], "accepted"),
+            (0, [("add", 0.1, None), ("add", 0.2, None), read(0.1 + 0.2)], "accepted"),
+            (0, [("add", 0.1, None), ("add", 0.2, None), read(0.2)], "rejected"),
+            (0, [("add", 1e8, None), ("add", 0.1, None), ("dec", 1e8, None), read(1e8 + 0.1 - 1e8)], "accepted"),
+            (0, [("add", 1.1, 1.1), ("add", -1, 0.1), ("fetch-add", 0.2, 0.1), read(0.3)], "accepted"),
+            (0, [("add", 1.1, 1.1), ("add", -1, 0.1), ("fetch-add", 0.2, 1.1), read(0.3)], "rejected"),
+            (0, [("add", 0.1, None), ("add", 0.2, None), ("fetch-add", 1, 0.1 + 0.2)], "accepted"),
+            (0, [("add", 0.1, None), ("add", 0.2, None), ("fetch-add", 1, 0.3000000000000001)], "rejected"),
+            (0, [("fetch-sub", 2**60, 5.0)], "rejected"),
+            (0, [("fetch-add", 2**60 + 1, 0.0), read(2**60 + 1)], "accepted"),
+        ]
+    ),
 )
 def test_counter_results(initial, calls, outcome):
     assert verify(calls, initial=initial).outcome == outcome
@@ -75,16 +78,18 @@ def test_a_stale_read_does_not_confirm_echoes(stale, outcome):
 
 @pytest.mark.parametrize(
     ("returned", "recorded", "outcome"),
-    [
-        ({"a": [bytearray(b"a")]}, {"a": [[97]]}, "accepted"),
-        ({"a": [bytearray(b"a")]}, {"a": [b"a"]}, "accepted"),
-        ({"a": [bytearray(b"a")]}, {"a": [[98]]}, "rejected"),
-        ([{1, 2}], [[2, 1]], "accepted"),
-        ([{1, 2}], [[2, 1, 1]], "rejected"),
-        ([1], [1, 2], "rejected"),
-        ({"a": 1}, {"a": True}, "rejected"),
-        ({"a": 1}, {"a": 1, "b": None}, "rejected"),
-    ],
+    one_healthy(
+        [
+            ({"a": [bytearray(b"a")]}, {"a": [[97]]}, "accepted"),
+            ({"a": [bytearray(b"a")]}, {"a": [b"a"]}, "accepted"),
+            ({"a": [bytearray(b"a")]}, {"a": [[98]]}, "rejected"),
+            ([{1, 2}], [[2, 1]], "accepted"),
+            ([{1, 2}], [[2, 1, 1]], "rejected"),
+            ([1], [1, 2], "rejected"),
+            ({"a": 1}, {"a": True}, "rejected"),
+            ({"a": 1}, {"a": 1, "b": None}, "rejected"),
+        ]
+    ),
 )
 def test_a_returned_value_is_compared_alike_at_every_depth(returned, recorded, outcome):
     model = type("Model", (), {"read": lambda self: returned})
@@ -93,14 +98,16 @@ def test_a_returned_value_is_compared_alike_at_every_depth(returned, recorded, o
 
 @pytest.mark.parametrize(
     ("one", "other", "outcome"),
-    [
-        (nan, float("nan"), "rejected"),
-        (b"a", bytearray(b"a"), "rejected"),
-        (b"a", bytearray(b"b"), "accepted"),
-        (["a", {"n": 1e23}], ["a", {"n": 10**23}], "rejected"),
-        ([10**23], [1e23], "rejected"),
-        ([1e23], [10**23 + 1], "accepted"),
-    ],
+    one_healthy(
+        [
+            (nan, float("nan"), "rejected"),
+            (b"a", bytearray(b"a"), "rejected"),
+            (b"a", bytearray(b"b"), "accepted"),
+            (["a", {"n": 1e23}], ["a", {"n": 10**23}], "rejected"),
+            ([10**23], [1e23], "rejected"),
+            ([1e23], [10**23 + 1], "accepted"),
+        ]
+    ),
 )
 def test_an_id_is_the_same_in_every_representation(one, other, outcome):
     assert verify([("generate", None, one), ("generate", None, other)]).outcome == outcome
@@ -108,23 +115,29 @@ def test_an_id_is_the_same_in_every_representation(one, other, outcome):
 
 @pytest.mark.parametrize(
     ("options", "calls", "outcome"),
-    [
-        ({"initial": ""}, [read(None), ("write", 1, None), read(1)], "rejected"),
-        ({"initial": []}, [read("")], "rejected"),
-        ({"initial": [], "checks": ["session-guarantees"]}, [read("")], "rejected"),
-        ({"initial": ""}, [("delete", None, False), read("")], "rejected"),
-        ({"initial": ""}, [read(""), ("append", "a", None), read("a")], "accepted"),
-        ({"initial": []}, [read([]), ("append", "a", None), read(["a"])], "accepted"),
-        ({"initial": [1]}, [("delete", None, None), read([1])], "rejected"),
-        ({"initial": [1]}, [("delete", 2, None), read([1])], "accepted"),
-        ({"initial": 5}, [read(5), ("delete", None, True), read(None)], "accepted"),
-        ({"initial": [None, 1]}, [("dequeue", None, None), ("dequeue", None, None), ("enqueue", 2, None)], "unknown"),
-        ({}, [("put", None, None), ("append", "a", None), ("append", "b", None), read("ab")], "accepted"),
-        ({}, [("write", b"a", None), ("cas", [bytearray(b"a"), 1], False)], "rejected"),
-        ({}, [("add", b"a", None), ("contains", memoryview(b"a"), False)], "rejected"),
-        ({"workload": "bank"}, [read([inf, 1]), read([inf, 2])], "unknown"),
-        ({"workload": "counter"}, [("add", inf, None), ("add", 1, None), read(inf)], "unknown"),
-    ],
+    one_healthy(
+        [
+            ({"initial": ""}, [read(None), ("write", 1, None), read(1)], "rejected"),
+            ({"initial": []}, [read("")], "rejected"),
+            ({"initial": [], "checks": ["session-guarantees"]}, [read("")], "rejected"),
+            ({"initial": ""}, [("delete", None, False), read("")], "rejected"),
+            ({"initial": ""}, [read(""), ("append", "a", None), read("a")], "accepted"),
+            ({"initial": []}, [read([]), ("append", "a", None), read(["a"])], "accepted"),
+            ({"initial": [1]}, [("delete", None, None), read([1])], "rejected"),
+            ({"initial": [1]}, [("delete", 2, None), read([1])], "accepted"),
+            ({"initial": 5}, [read(5), ("delete", None, True), read(None)], "accepted"),
+            (
+                {"initial": [None, 1]},
+                [("dequeue", None, None), ("dequeue", None, None), ("enqueue", 2, None)],
+                "unknown",
+            ),
+            ({}, [("put", None, None), ("append", "a", None), ("append", "b", None), read("ab")], "accepted"),
+            ({}, [("write", b"a", None), ("cas", [bytearray(b"a"), 1], False)], "rejected"),
+            ({}, [("add", b"a", None), ("contains", memoryview(b"a"), False)], "rejected"),
+            ({"workload": "bank"}, [read([inf, 1]), read([inf, 2])], "unknown"),
+            ({"workload": "counter"}, [("add", inf, None), ("add", 1, None), read(inf)], "unknown"),
+        ]
+    ),
 )
 def test_empty_and_unusual_values(options, calls, outcome):
     assert verify(calls, **options).outcome == outcome
@@ -142,16 +155,18 @@ def test_methods_that_differ_only_in_case_are_not_confused(is_alias, outcome):
 @pytest.mark.parametrize("check", ["linearizability", "sequential-consistency"])
 @pytest.mark.parametrize(
     ("calls", "options", "outcome"),
-    [
-        ([("add", '"""17"""', "true"), ("contains", "17", "false")], {}, "unknown"),
-        ([("add", '"""17"""', "true"), ("contains", "18", "false")], {}, "accepted"),
-        ([("add", '"""17"""', ""), ("remove", "17", ""), ("read", "", '"[""17""]"')], {}, "unknown"),
-        ([("contains", "17", "false")], {"initial": ["17"]}, "unknown"),
-        ([("write", "17", ""), ("cas", '"[""17"",""18""]"', "false")], {}, "unknown"),
-        ([("write", "17", ""), ("swap", '"[""17"",""18""]"', "false")], {"words": {"swap": "cas"}}, "unknown"),
-        ([("cas", '"[17,18]"', "false")], {"initial": "17"}, "unknown"),
-        ([("add", '"""1"""', "1"), ("contains", '"""1"""', "1")], {}, "accepted"),
-    ],
+    one_healthy(
+        [
+            ([("add", '"""17"""', "true"), ("contains", "17", "false")], {}, "unknown"),
+            ([("add", '"""17"""', "true"), ("contains", "18", "false")], {}, "accepted"),
+            ([("add", '"""17"""', ""), ("remove", "17", ""), ("read", "", '"[""17""]"')], {}, "unknown"),
+            ([("contains", "17", "false")], {"initial": ["17"]}, "unknown"),
+            ([("write", "17", ""), ("cas", '"[""17"",""18""]"', "false")], {}, "unknown"),
+            ([("write", "17", ""), ("swap", '"[""17"",""18""]"', "false")], {"words": {"swap": "cas"}}, "unknown"),
+            ([("cas", '"[17,18]"', "false")], {"initial": "17"}, "unknown"),
+            ([("add", '"""1"""', "1"), ("contains", '"""1"""', "1")], {}, "accepted"),
+        ]
+    ),
 )
 def test_a_table_may_not_tell_whether_two_arguments_differ(tmp_path, check, calls, options, outcome):
     rows = (f"a,invoke,{function},{argument}\na,ok,{function},{result}\n" for function, argument, result in calls)
@@ -203,14 +218,16 @@ def test_guessed_types_survive_conversion(tmp_path, form, rows, options, outcome
 
 @pytest.mark.parametrize(
     ("deletes", "outcome"),
-    [
-        ([("delete", 2, 1), ("delete", 1, 1)], "rejected"),
-        ([("delete", 0, 0), ("delete", 2, 0)], "rejected"),
-        ([("delete", True, True), ("delete", True, True)], "rejected"),
-        ([("delete", 1, 1), ("delete", 2, 0)], "accepted"),
-        ([("delete", 2, 2), ("delete", 1, 1)], "accepted"),
-        ([("delete", None, 1), ("delete", 2, 2)], "unknown"),
-    ],
+    one_healthy(
+        [
+            ([("delete", 2, 1), ("delete", 1, 1)], "rejected"),
+            ([("delete", 0, 0), ("delete", 2, 0)], "rejected"),
+            ([("delete", True, True), ("delete", True, True)], "rejected"),
+            ([("delete", 1, 1), ("delete", 2, 0)], "accepted"),
+            ([("delete", 2, 2), ("delete", 1, 1)], "accepted"),
+            ([("delete", None, 1), ("delete", 2, 2)], "unknown"),
+        ]
+    ),
 )
 def test_the_flag_of_a_delete_may_equal_its_argument(deletes, outcome):
     assert verify([("write", 5, None), read(5), *deletes]).outcome == outcome
@@ -257,17 +274,19 @@ def test_a_set_without_a_key_is_said_to_be_another_one(key, is_said):
 
 @pytest.mark.parametrize(
     ("updates", "expected", "outcome"),
-    [
-        ([("append", 1), ("append", 2)], '"12"', "unknown"),
-        ([("append", 1), ("append", 2)], "12", "unknown"),
-        ([("append", '"1"'), ("append", '"2"')], "12", "unknown"),
-        ([("put", 1), ("append", "a")], '"1a"', "unknown"),
-        ([("append", 1)], '["1"]', "unknown"),
-        ([("put", True)], "true", "unknown"),
-        ([("append", 1), ("append", 2)], "[1]", "accepted"),
-        ([("append", "a"), ("append", "b")], '"a"', "accepted"),
-        ([("put", 1)], "2", "accepted"),
-    ],
+    one_healthy(
+        [
+            ([("append", 1), ("append", 2)], '"12"', "unknown"),
+            ([("append", 1), ("append", 2)], "12", "unknown"),
+            ([("append", '"1"'), ("append", '"2"')], "12", "unknown"),
+            ([("put", 1), ("append", "a")], '"1a"', "unknown"),
+            ([("append", 1)], '["1"]', "unknown"),
+            ([("put", True)], "true", "unknown"),
+            ([("append", 1), ("append", 2)], "[1]", "accepted"),
+            ([("append", "a"), ("append", "b")], '"a"', "accepted"),
+            ([("put", 1)], "2", "accepted"),
+        ]
+    ),
 )
 def test_a_guessed_type_does_not_excuse_a_failed_comparison(tmp_path, updates, expected, outcome):
     calls = [*((*update, None) for update in updates), ("cas", f"[{expected}, null]", "false")]
@@ -338,6 +357,7 @@ def test_nan_equals_itself_in_python_as_it_does_in_a_file(number):
     assert verify([("write", one, None), read("NaN")]).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 def test_a_python_model_receives_an_ordinary_nan():
     class Comparer:
         def reflexive(self, number):
@@ -348,13 +368,15 @@ def test_a_python_model_receives_an_ordinary_nan():
 
 @pytest.mark.parametrize(
     ("calls", "outcome"),
-    [
-        ([("acquire", False, False)], "rejected"),
-        ([("acquire", False, True), ("acquire", False, False)], "accepted"),
-        ([("acquire", 0, 0), ("acquire", 1, 0)], "rejected"),
-        ([("acquire", 1, 1), ("acquire", 0, 0), ("acquire", 2, 0)], "accepted"),
-        ([("acquire", 0, 1), ("release", 0, 1), ("acquire", 0, 1), ("release", 0, 0)], "rejected"),
-    ],
+    one_healthy(
+        [
+            ([("acquire", False, False)], "rejected"),
+            ([("acquire", False, True), ("acquire", False, False)], "accepted"),
+            ([("acquire", 0, 0), ("acquire", 1, 0)], "rejected"),
+            ([("acquire", 1, 1), ("acquire", 0, 0), ("acquire", 2, 0)], "accepted"),
+            ([("acquire", 0, 1), ("release", 0, 1), ("acquire", 0, 1), ("release", 0, 0)], "rejected"),
+        ]
+    ),
 )
 def test_a_refusal_by_a_lock_is_not_an_echo(calls, outcome):
     assert verify(calls).outcome == outcome
@@ -379,19 +401,21 @@ def test_a_misspelled_word_of_the_header_is_reported():
     assert "put=enqeue: not used" in " ".join(result.notes)
 
 
-@pytest.mark.parametrize("number", [Decimal, Fraction])
+@pytest.mark.parametrize("number", only_first([Decimal, Fraction]))
 @pytest.mark.parametrize(
     ("calls", "outcome"),
-    [
-        ([("add", 5, 1), ("add", 5, 1), ("contains", 5, 1)], "rejected"),
-        ([("add", 5, 1), ("add", 5, 0), ("contains", 5, 1)], "accepted"),
-        ([("put", 5, None), ("delete", None, 0)], "rejected"),
-        ([("incr", 1, 1), ("incr", 1, 1), read(2)], "unknown"),
-        ([("incr", None, 1), ("incr", None, 1), read(2)], "rejected"),
-        ([("fetch-add", 0.5, 0), read(0.5)], "accepted"),
-        ([("acquire", 0, 0), ("release", None, None), ("acquire", 1, 1), ("acquire", 2, 0)], "rejected"),
-        ([("add", None, 5, "info"), read(1)], "unknown"),
-    ],
+    one_healthy(
+        [
+            ([("add", 5, 1), ("add", 5, 1), ("contains", 5, 1)], "rejected"),
+            ([("add", 5, 1), ("add", 5, 0), ("contains", 5, 1)], "accepted"),
+            ([("put", 5, None), ("delete", None, 0)], "rejected"),
+            ([("incr", 1, 1), ("incr", 1, 1), read(2)], "unknown"),
+            ([("incr", None, 1), ("incr", None, 1), read(2)], "rejected"),
+            ([("fetch-add", 0.5, 0), read(0.5)], "accepted"),
+            ([("acquire", 0, 0), ("release", None, None), ("acquire", 1, 1), ("acquire", 2, 0)], "rejected"),
+            ([("add", None, 5, "info"), read(1)], "unknown"),
+        ]
+    ),
 )
 def test_a_flag_or_an_echo_may_be_any_kind_of_number(number, calls, outcome):
     converted = [

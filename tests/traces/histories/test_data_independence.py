@@ -69,6 +69,7 @@ def test_shapes_preserve_calls_counts_and_omissions(seeds, monkeypatch):
             assert by_shape == interpretation(*arguments), seed
 
 
+@pytest.mark.second_tier
 def test_unique_values_share_a_shape():
     calls = [call for n in range(50) for call in (("p", "append", f"v{n}", "ok"), ("p", "get", None, f"w{n}"))]
     shapes = shapes_of(history_of(sequential_trace(*calls).events), KEY_VALUE_STORE)

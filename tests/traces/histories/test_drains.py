@@ -111,6 +111,7 @@ def test_drain_returns_the_initial_values_first():
     assert [check(trace, initial=initial).outcome for initial in ([1], [], [0, 1])] == [ACCEPTED, REJECTED, REJECTED]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("fields", [{"key": None}, {"op": "first"}], ids=["key at the end", "id at the start"])
 def test_indeterminate_drain_may_have_a_field_on_only_one_event(fields):
     lines = [("a", kind, "enqueue", value, "q") for value in (1, 2) for kind in ("invoke", "ok")]

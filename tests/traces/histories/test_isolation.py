@@ -4,6 +4,7 @@ import json
 import os
 from contextlib import suppress
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -16,6 +17,7 @@ from dscheck.traces.events.event import TraceHeader
 from dscheck.traces.histories.isolation import origin_search
 from dscheck.traces.options import ISOLATION_LEVELS, VerifyOptions
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.tiered_cases import one_healthy
 
 WITHOUT_SESSIONS = [level for level in ISOLATION_LEVELS if level != "causal"]
 
@@ -148,18 +150,20 @@ def test_databases_that_only_the_completions_name_are_not_merged():
 @pytest.mark.parametrize("level", [None, "causal"])
 @pytest.mark.parametrize(
     ("function", "invoked", "completed", "read", "outcome"),
-    [
-        ("txn", [["w", "y", 2]], [["w", "y", 2], ["w", "z", 2]], [["r", "y", 2], ["r", "z", None]], "unknown"),
-        ("txn", [["w", "x", None]], [["w", "x", 2]], [["r", "x", None], ["r", "y", 1]], "unknown"),
-        ("txn", [["r", "x", None], ["w", "x", 2]], [["r", "x", 1]], [["r", "x", 2]], "accepted"),
-        ("txn", [["append", "z", 2]], [["append", "z", 2]] * 2, [["r", "z", [2]]], "unknown"),
-        ("txn", [["w", "x", 3], ["w", "x", 2]], [["w", "x", 2], ["w", "x", 3]], [["r", "x", 2]], "unknown"),
-        ("txn", [["w", "x", 2]], [["w", "z", 2], ["scan"]], [["r", "x", 2], ["r", "z", None]], "unknown"),
-        ("txn", [["w", "x", 2], ["w", "z", 2]], [["w", "z", 2], ["w", "x", 2]], [["r", "x", 2]], "accepted"),
-        ("txn", [["w", "x", 2]], "timeout", [["r", "x", 2]], "accepted"),
-        ("write", None, 2, None, "unknown"),
-        ("write", 2, "timeout", 2, "accepted"),
-    ],
+    one_healthy(
+        [
+            ("txn", [["w", "y", 2]], [["w", "y", 2], ["w", "z", 2]], [["r", "y", 2], ["r", "z", None]], "unknown"),
+            ("txn", [["w", "x", None]], [["w", "x", 2]], [["r", "x", None], ["r", "y", 1]], "unknown"),
+            ("txn", [["r", "x", None], ["w", "x", 2]], [["r", "x", 1]], [["r", "x", 2]], "accepted"),
+            ("txn", [["append", "z", 2]], [["append", "z", 2]] * 2, [["r", "z", [2]]], "unknown"),
+            ("txn", [["w", "x", 3], ["w", "x", 2]], [["w", "x", 2], ["w", "x", 3]], [["r", "x", 2]], "unknown"),
+            ("txn", [["w", "x", 2]], [["w", "z", 2], ["scan"]], [["r", "x", 2], ["r", "z", None]], "unknown"),
+            ("txn", [["w", "x", 2], ["w", "z", 2]], [["w", "z", 2], ["w", "x", 2]], [["r", "x", 2]], "accepted"),
+            ("txn", [["w", "x", 2]], "timeout", [["r", "x", 2]], "accepted"),
+            ("write", None, 2, None, "unknown"),
+            ("write", 2, "timeout", 2, "accepted"),
+        ]
+    ),
 )
 def test_indeterminate_write_that_its_invocation_lacks_is_not_ignored(
     function, invoked, completed, read, outcome, level
@@ -293,6 +297,7 @@ def test_only_causal_implies_session_order():
             dscheck.assert_isolated(history, level, session_order=session_order)
 
 
+@pytest.mark.second_tier
 def test_causal_violation_shows_the_chain_and_why_the_version_is_older():
     operations = [("a", "write", 1, None, "x"), ("a", "write", 2, None, "x"), ("a", "write", 1, None, "y")]
     history = sequential_trace(*operations, ("b", "read", None, 1, "y"), ("b", "read", None, 1, "x"))
@@ -390,6 +395,7 @@ def test_empty_transaction_among_reads_and_writes_changes_nothing(function, leve
     assert dscheck.verify(sequential_trace(*calls), isolation=level).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 def test_explanation_keeps_a_value_that_looks_like_a_transaction_name():
     steps = [["append", "x", "a T2"], ["r", "x", ["a T2", "a T2"]]]
     reason = finding_of(sequential_trace(("a", "txn", steps, steps)), "serializable").reason
@@ -449,6 +455,11 @@ def assumptions_of(history, level, **options):
     return " ".join(result.assumptions)
 
 
+@cache
+def usual_assumptions(level):
+    return assumptions_of(parsed("w x 1; r x 1"), level, initial={"x": 0, "y": 0})
+
+
 @pytest.mark.parametrize("level", [None, "causal"])
 @pytest.mark.parametrize(
     ("history", "options", "phrase"),
@@ -467,7 +478,7 @@ def assumptions_of(history, level, **options):
 )
 def test_acceptance_states_what_it_assumes(history, options, phrase, level):
     assert phrase in assumptions_of(history, level, **options)
-    assert phrase not in assumptions_of(parsed("w x 1; r x 1"), level, initial={"x": 0, "y": 0})
+    assert phrase not in usual_assumptions(level)
 
 
 @pytest.mark.second_tier
@@ -481,19 +492,21 @@ def test_acceptance_says_if_sequence_numbers_are_skipped(numbers, skips, level):
 @pytest.mark.parametrize("level", [None, "serializable"])
 @pytest.mark.parametrize(
     ("text", "initial", "outcome"),
-    [
-        ("r x 0", {"x": 1, ":x": 0}, "unknown"),
-        ("r x 1", {"x": 1, ":x": 0}, "unknown"),
-        ("r x 0", {"x": 0, ":x": 0}, "accepted"),
-        ("w x 1; append x 2; r x [1,2]", {}, "unknown"),
-        ("append x 2; r x [1,2]", {"x": 1}, "unknown"),
-        ("w x [1], w y 1; append x 2; r x [1,2]", {}, "accepted"),
-        ("r x null; w x 1", {"x": ""}, "rejected"),
-        ('r x ""; w x 1; w x 1', {"x": []}, "rejected"),
-        ('r x ""; w x 1', {"x": ""}, "accepted"),
-        ("r x null; append x 1; r x [1]", {"x": []}, "accepted"),
-        ('r x null; append x "a"; r x "a"', {"x": ""}, "accepted"),
-    ],
+    one_healthy(
+        [
+            ("r x 0", {"x": 1, ":x": 0}, "unknown"),
+            ("r x 1", {"x": 1, ":x": 0}, "unknown"),
+            ("r x 0", {"x": 0, ":x": 0}, "accepted"),
+            ("w x 1; append x 2; r x [1,2]", {}, "unknown"),
+            ("append x 2; r x [1,2]", {"x": 1}, "unknown"),
+            ("w x [1], w y 1; append x 2; r x [1,2]", {}, "accepted"),
+            ("r x null; w x 1", {"x": ""}, "rejected"),
+            ('r x ""; w x 1; w x 1', {"x": []}, "rejected"),
+            ('r x ""; w x 1', {"x": ""}, "accepted"),
+            ("r x null; append x 1; r x [1]", {"x": []}, "accepted"),
+            ('r x null; append x "a"; r x "a"', {"x": ""}, "accepted"),
+        ]
+    ),
 )
 def test_value_of_a_key_is_not_guessed(text, initial, outcome, level):
     assert outcome_of(parsed(text), level, initial=initial) == outcome
@@ -519,17 +532,19 @@ def test_key_of_any_type_takes_the_initial_value_of_its_text(key, name, level):
 @pytest.mark.parametrize("has_untimed_event", [False, True])
 @pytest.mark.parametrize(
     ("text", "times", "level", "outcome"),
-    [
-        ("w y 1; r x null; w x 1", (0, 20, 10), "causal", "rejected"),
-        ("w y 1; r x null; w x 1", (0, 20, 10), "strict-serializable", "rejected"),
-        ("w y 1; r x 1; w x 1", (0, 20, 10), "causal", "accepted"),
-        ("w y 1; r x null; w x 1", (20, 30, 10), "causal", "rejected"),
-        ("w y 1; r x 1; w x 1", (0, 11, 10), "serializable", "accepted"),
-        ("w y 1; r x null; w x 1", (0, 11, 10), "causal", "unknown"),
-        ("w x 1; w y 1; r x null", (0, 20, 2), "causal", "unknown"),
-        ("r x null; w y 1; w x 1", (20, 30, 29), "strict-serializable", "unknown"),
-        ("w y 1; r x 2; w x 1", (0, 11, 10), "causal", "rejected"),
-    ],
+    one_healthy(
+        [
+            ("w y 1; r x null; w x 1", (0, 20, 10), "causal", "rejected"),
+            ("w y 1; r x null; w x 1", (0, 20, 10), "strict-serializable", "rejected"),
+            ("w y 1; r x 1; w x 1", (0, 20, 10), "causal", "accepted"),
+            ("w y 1; r x null; w x 1", (20, 30, 10), "causal", "rejected"),
+            ("w y 1; r x 1; w x 1", (0, 11, 10), "serializable", "accepted"),
+            ("w y 1; r x null; w x 1", (0, 11, 10), "causal", "unknown"),
+            ("w x 1; w y 1; r x null", (0, 20, 2), "causal", "unknown"),
+            ("r x null; w y 1; w x 1", (20, 30, 29), "strict-serializable", "unknown"),
+            ("w y 1; r x 2; w x 1", (0, 11, 10), "causal", "rejected"),
+        ]
+    ),
 )
 def test_session_in_two_files_follows_its_timestamps(tmp_path, text, times, level, outcome, has_untimed_event):
     lines = [

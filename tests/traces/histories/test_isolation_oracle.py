@@ -443,6 +443,7 @@ def test_anomaly_that_needs_a_version_order_is_rejected(level, search, request):
     assert levels_of(transactions, level)[level] is False
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seed", [1_000_139, 1_001_036, 1_002_051])
 def test_anomaly_is_not_one_that_a_satisfied_level_forbids(seed):
     """The last cycle that the search meets in these histories assumes an order that snapshot isolation forbids."""

@@ -7,6 +7,7 @@ import pytest
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.models.catalogue import detect_object, object_named
 from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.oracles.operation_pairing import checked_history
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
@@ -46,7 +47,7 @@ HISTORIES: dict[str, tuple[list[tuple[Any, ...]], TraceOutcome]] = {
 }
 
 
-@pytest.mark.parametrize("name", HISTORIES)
+@pytest.mark.parametrize("name", one_healthy(HISTORIES))
 def test_small_histories(name: str) -> None:
     calls, expected = HISTORIES[name]
     found = check(sequential_trace(*calls))
@@ -83,6 +84,7 @@ def test_an_unknown_object_is_an_error_and_a_foreign_operation_a_reason() -> Non
     assert "melt" in found.reason
 
 
+@pytest.mark.second_tier
 def test_explanation_is_a_minimal_set_of_operations() -> None:
     calls: list[tuple[Any, ...]] = [("p", "write", number, None) for number in range(10, 40)]
     calls += [("a", "write", 1, None), ("b", "write", 2, None), ("c", "read", None, 1)]
@@ -96,12 +98,14 @@ def test_explanation_is_a_minimal_set_of_operations() -> None:
     assert "the value is 2" in found.reason
 
 
+@pytest.mark.second_tier
 def test_explanation_does_not_create_a_conflict_by_dropping_a_write() -> None:
     """`read → 1` alone would be refused if the write of 1, which explains it, were dropped."""
     found = check(sequential_trace(("a", "write", 1, None), ("c", "read", None, 1), ("c", "read", None, 3)))
     assert [event.text.split(" (")[0] for event in found.core] == ["c read → 3"]
 
 
+@pytest.mark.second_tier
 def test_crashed_operations_may_take_effect_late_or_never() -> None:
     late = [("a", "invoke", "write", 1), ("a", "info", "write", "timeout")]
     reads = [("b", "invoke", "read", None), ("b", "ok", "read", None), ("b", "invoke", "read", None)]

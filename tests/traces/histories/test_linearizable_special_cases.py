@@ -156,6 +156,7 @@ def test_distinct_values_agree_with_brute_force(name: str, crash: float, initial
     assert {True, False} <= set(decided) or (name == "stack" and False in decided), "the special case was hardly tried"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seed", [10264, 14940, 19642, 21320])
 def test_queue_shortcut_conflict_is_minimal(seed: int) -> None:
     part = happened(Random(seed), "queue", 12)
@@ -192,6 +193,7 @@ def test_revisions_avoid_the_search() -> None:
     assert check(plain, native=False).data["methods"] == ["search"]
 
 
+@pytest.mark.second_tier
 def test_a_wrong_revision_refutes_nothing() -> None:
     trace = sequential_trace(
         ("a", "write", 1, None), ("b", "write", 2, None), ("a", "write", 1, None), ("b", "read", None, 1)

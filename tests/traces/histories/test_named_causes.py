@@ -23,6 +23,7 @@ class Seats:
         self.booked.add(seat)
 
 
+@pytest.mark.second_tier
 def test_a_rejection_quotes_the_reason_that_the_model_raised():
     assert "seat 4 is taken" in str(dscheck.verify(history(("book", 4, None), ("book", 4, None)), model=Seats))
 

@@ -11,6 +11,7 @@ from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.models.catalogue import OBJECTS
 from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
 from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.tiered_cases import one_healthy
 
 ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.UNKNOWN
 
@@ -61,12 +62,14 @@ def test_empty_transactional_register_may_be_read_as_an_empty_list(nothing: Any)
     assert check(sequential_trace(*calls, calls[0])).outcome is REJECTED
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("put", "take", "later"), [("enqueue", "dequeue", [2, 1]), ("push", "pop", [1, 2])])
 def test_removed_value_may_be_inserted_again(put: str, take: str, later: list[int]) -> None:
     calls = [("p", put, 1, None), ("p", take, None, 1), *(("p", put, value, None) for value in later)]
     assert check(sequential_trace(*calls), shortcuts=False).outcome is ACCEPTED
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("crashed", [("write", "cas"), ("cas", "write")])
 @pytest.mark.parametrize("between", [2, 0])
 def test_choice_between_pending_operations_can_affect_later_results(crashed: tuple[str, str], between: int) -> None:
@@ -95,12 +98,14 @@ def test_release_of_another_value_than_was_acquired_is_unknown(model, values, ou
     assert "`key`" in result.findings[0].reason
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("empty", [None, "", []])
 def test_deleted_key_with_an_initial_value_reads_as_any_empty_value(empty):
     trace = sequential_trace(("p", "delete", None, None), ("p", "get", None, empty))
     assert check(trace, object_name="kv", initial=1).outcome is ACCEPTED
 
 
+@pytest.mark.second_tier
 def test_appended_empty_string_leaves_a_key_unwritten():
     steps = [["append", "s", ""], ["w", "x", 1], ["r", "x", 1], ["r", "s", ""]]
     assert dscheck.verify(sequential_trace(("p", "txn", steps, steps)), checks="linearizability").exit_code() == 0
@@ -125,16 +130,18 @@ def test_failed_append_shows_that_an_empty_list_may_be_read_as_null(function, ou
 
 @pytest.mark.parametrize(
     ("failed", "calls", "initial", "outcome"),
-    [
-        ("add", [("read", None, 0)], None, ACCEPTED),
-        ("add", [("read", None, [2, 1])], [1, 2], ACCEPTED),
-        ("add", [("read", None, None)], 5, REJECTED),
-        ("inc", [("read", None, "")], None, UNKNOWN),
-        ("inc", [("add", 1, None), ("read", None, [1])], None, UNKNOWN),
-        ("remove", [("add", 1, None), ("read", None, 1)], None, UNKNOWN),
-        ("audit", [("add", 1, None), ("read", None, 1)], None, ACCEPTED),
-        ("write", [("read", None, 0)], None, REJECTED),
-    ],
+    one_healthy(
+        [
+            ("add", [("read", None, 0)], None, ACCEPTED),
+            ("add", [("read", None, [2, 1])], [1, 2], ACCEPTED),
+            ("add", [("read", None, None)], 5, REJECTED),
+            ("inc", [("read", None, "")], None, UNKNOWN),
+            ("inc", [("add", 1, None), ("read", None, [1])], None, UNKNOWN),
+            ("remove", [("add", 1, None), ("read", None, 1)], None, UNKNOWN),
+            ("audit", [("add", 1, None), ("read", None, 1)], None, ACCEPTED),
+            ("write", [("read", None, 0)], None, REJECTED),
+        ]
+    ),
 )
 def test_failed_update_reveals_a_counter_or_a_set(failed, calls, initial, outcome):
     lines = [("p", "invoke", failed, 3), ("p", "fail", failed, 3)]
@@ -212,18 +219,20 @@ def test_an_acceptance_names_a_field_that_may_distinguish_objects(name: str, oth
 
 @pytest.mark.parametrize(
     ("updates", "expected", "succeeded", "outcome"),
-    [
-        ([("append", "a"), ("r", "a"), ("append", 1)], ["a", 1], True, "unknown"),
-        ([("w", "a"), ("append", "b"), ("r", "ab"), ("append", 1)], ["ab", 1], True, "unknown"),
-        ([("w", 5), ("append", "a")], "5a", False, "unknown"),
-        ([("w", 5), ("append", 1)], 51, False, "unknown"),
-        ([("w", "a"), ("append", 1)], "a1", False, "unknown"),
-        ([("append", "a"), ("append", 1), ("append", "b")], "a1b", False, "unknown"),
-        ([("append", "a"), ("append", 1)], ["a", 1], True, "accepted"),
-        ([("w", 5), ("w", "a"), ("append", "b"), ("append", "c")], "ab", False, "accepted"),
-        ([("w", 5), ("w", "a"), ("append", "b")], 5, False, "accepted"),
-        ([("append", 1), ("append", 2)], "12", False, "accepted"),
-    ],
+    one_healthy(
+        [
+            ([("append", "a"), ("r", "a"), ("append", 1)], ["a", 1], True, "unknown"),
+            ([("w", "a"), ("append", "b"), ("r", "ab"), ("append", 1)], ["ab", 1], True, "unknown"),
+            ([("w", 5), ("append", "a")], "5a", False, "unknown"),
+            ([("w", 5), ("append", 1)], 51, False, "unknown"),
+            ([("w", "a"), ("append", 1)], "a1", False, "unknown"),
+            ([("append", "a"), ("append", 1), ("append", "b")], "a1b", False, "unknown"),
+            ([("append", "a"), ("append", 1)], ["a", 1], True, "accepted"),
+            ([("w", 5), ("w", "a"), ("append", "b"), ("append", "c")], "ab", False, "accepted"),
+            ([("w", 5), ("w", "a"), ("append", "b")], 5, False, "accepted"),
+            ([("append", 1), ("append", 2)], "12", False, "accepted"),
+        ]
+    ),
 )
 def test_no_comparison_rests_on_an_append_to_a_scalar(updates, expected, succeeded, outcome):
     calls = [("p", name, value, value) for name, value in updates]

@@ -20,6 +20,7 @@ from dscheck.traces.logs.readers.writers.json_lines import write
 from dscheck.traces.options import VerifyOptions
 from tests.support.fixtures.history_notation import history
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.generators.simulated_histories import simulated_trace
 
 
@@ -57,26 +58,29 @@ PAID = ("a", "deposit", 3, "ok")
 
 @pytest.mark.parametrize(
     ("calls", "outcome", "text"),
-    [
-        ([PAID, ("b", "look", None, 3)], "accepted", "(Account)"),
-        ([PAID, ("b", "look", None, 2)], "rejected", "balance = 3"),
-        ([PAID, ("b", "look", None, None)], "rejected", ""),
-        ([("b", "look", None, "ok")], "rejected", ""),
-        ([PAID, ("b", "try-withdraw", [2, 1], True), ("b", "look", None, None)], "accepted", ""),
-        ([PAID, ("b", "TryWithdraw", {"amount": 3, "fee": 1}, True)], "rejected", "expected false"),
-        ([PAID, ("b", "try_withdraw", 2, True)], "accepted", ""),
-        ([PAID, ("b", "try_withdraw", [2], 1)], "rejected", ""),
-        ([PAID, ("b", "deposit", 1, 1), ("b", "who", None, ["b", "a"])], "accepted", ""),
-        ([PAID, ("b", "who", None, ["a", "a"])], "rejected", ""),
-        ([("a", "deposit", 3, None, "x"), ("a", "look", None, 3, "y")], "rejected", ""),
-        ([("a", "deposit", 11, None)], "rejected", ""),
-        ([("a", "deposit", 3, 17)], "unknown", "cannot interpret 1 result"),
-        ([("a", "deposit", 3, False)], "unknown", "never refuses"),
-        ([("a", "look", 3, None)], "unknown", "does not fit the method look()"),
-        ([("a", "try_withdraw", [1, 2, 3], True)], "unknown", "does not fit"),
-        ([("a", "deposit", "3", None)], "unknown", f"Account.deposit raised TypeError at {__file__}:"),
-        ([PAID, ("a", "close", None, None)], "unknown", "has no operation"),
-    ],
+    one_healthy(
+        [
+            ([PAID, ("b", "look", None, 3)], "accepted", "(Account)"),
+            ([PAID, ("b", "look", None, 2)], "rejected", "balance = 3"),
+            ([PAID, ("b", "look", None, None)], "rejected", ""),
+            ([("b", "look", None, "ok")], "rejected", ""),
+            ([PAID, ("b", "try-withdraw", [2, 1], True), ("b", "look", None, None)], "accepted", ""),
+            ([PAID, ("b", "TryWithdraw", {"amount": 3, "fee": 1}, True)], "rejected", "expected false"),
+            ([PAID, ("b", "try_withdraw", 2, True)], "accepted", ""),
+            ([PAID, ("b", "try_withdraw", [2], 1)], "rejected", ""),
+            ([PAID, ("b", "deposit", 1, 1), ("b", "who", None, ["b", "a"])], "accepted", ""),
+            ([PAID, ("b", "who", None, ["a", "a"])], "rejected", ""),
+            ([("a", "deposit", 3, None, "x"), ("a", "look", None, 3, "y")], "rejected", ""),
+            ([("a", "deposit", 11, None)], "rejected", ""),
+            ([("a", "deposit", 3, 17)], "unknown", "cannot interpret 1 result"),
+            ([("a", "deposit", 3, False)], "unknown", "never refuses"),
+            ([("a", "look", 3, None)], "unknown", "does not fit the method look()"),
+            ([("a", "try_withdraw", [1, 2, 3], True)], "unknown", "does not fit"),
+            ([("a", "deposit", "3", None)], "unknown", f"Account.deposit raised TypeError at {__file__}:"),
+            ([PAID, ("a", "close", None, None)], "unknown", "has no operation"),
+        ],
+        column=1,
+    ),
 )
 def test_the_methods_of_a_class_are_the_operations(calls, outcome, text):
     finding = finding_of(sequential_trace(*calls), Account)
@@ -294,6 +298,7 @@ def test_an_order_that_is_not_linearizable_is_replayed_too():
     assert dscheck.verify(trace, checks="sequential-consistency", model=Bounded).outcome == "unknown"
 
 
+@pytest.mark.second_tier
 def test_a_list_that_instances_share_is_not_changed():
     empty = []
 
@@ -328,16 +333,18 @@ class Fields:
 
 @pytest.mark.parametrize(
     ("calls", "outcome"),
-    [
-        ([("a", "update", {"x": 1}, None), ("a", "get", "x", None)], "rejected"),
-        (
-            [("a", "update", {"x": 1}, None), ("a", "update", None, None), ("a", "get", {"name": "x", "y": 2}, 1)],
-            "accepted",
-        ),
-        ([("a", "update", [["x", 1]], None), ("a", "get", "x", None)], "unknown"),
-        ([("a", "has", {"entry": 1}, False)], "accepted"),
-        ([("a", "limit", None, "Infinity")], "accepted"),
-    ],
+    one_healthy(
+        [
+            ([("a", "update", {"x": 1}, None), ("a", "get", "x", None)], "rejected"),
+            (
+                [("a", "update", {"x": 1}, None), ("a", "update", None, None), ("a", "get", {"name": "x", "y": 2}, 1)],
+                "accepted",
+            ),
+            ([("a", "update", [["x", 1]], None), ("a", "get", "x", None)], "unknown"),
+            ([("a", "has", {"entry": 1}, False)], "accepted"),
+            ([("a", "limit", None, "Infinity")], "accepted"),
+        ]
+    ),
 )
 def test_arguments_by_name(calls, outcome):
     finding = finding_of(sequential_trace(*calls), Fields)
@@ -383,6 +390,7 @@ def test_a_word_may_name_another_word():
     assert "not renamed" in finding_of(trace, Account, words={"deposit": "take", "take": "take"}).reason
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("argument", [None, 1])
 def test_a_rejection_is_explained_whatever_arguments_cas_takes(argument: int | None) -> None:
     class Ticket:
@@ -403,22 +411,24 @@ def test_a_rejection_is_explained_whatever_arguments_cas_takes(argument: int | N
 
 @pytest.mark.parametrize(
     ("returned", "recorded", "outcome"),
-    [
-        ({"x": 1, "y": 2}.keys(), ["y", "x"], "accepted"),
-        ([{"x": 1, "y": 2}.items()], [[["y", 2], ["x", 1]]], "accepted"),
-        (OrderedDict(x=1, y=2), OrderedDict(y=2, x=1), "accepted"),
-        (deque([{"x": 1, "y": 2}.keys()]), [["y", "x"]], "accepted"),
-        ({0: {"x": 1, "y": 2}.keys()}.values(), [["y", "x"]], "accepted"),
-        ({"x": [1]}.items(), [["x", [1]]], "accepted"),
-        ({"x": [1]}.items(), None, "rejected"),
-        ({"x": [1, 2]}.items(), [["x", [2, 1]]], "rejected"),
-        ({"x": 1, "y": 2}.values(), [1, 2], "accepted"),
-        ({"x": 1, "y": 2}.values(), [2, 1], "rejected"),
-        (reversed([1]), [1], "unknown"),
-        ({frozenset({1, 2}), 3}, [3, [2, 1]], "accepted"),
-        ({frozenset({1, 2}), 3}, [3, 3], "rejected"),
-        ({frozenset({1, 2}), 3}, [[1, 2], [2, 1]], "rejected"),
-    ],
+    one_healthy(
+        [
+            ({"x": 1, "y": 2}.keys(), ["y", "x"], "accepted"),
+            ([{"x": 1, "y": 2}.items()], [[["y", 2], ["x", 1]]], "accepted"),
+            (OrderedDict(x=1, y=2), OrderedDict(y=2, x=1), "accepted"),
+            (deque([{"x": 1, "y": 2}.keys()]), [["y", "x"]], "accepted"),
+            ({0: {"x": 1, "y": 2}.keys()}.values(), [["y", "x"]], "accepted"),
+            ({"x": [1]}.items(), [["x", [1]]], "accepted"),
+            ({"x": [1]}.items(), None, "rejected"),
+            ({"x": [1, 2]}.items(), [["x", [2, 1]]], "rejected"),
+            ({"x": 1, "y": 2}.values(), [1, 2], "accepted"),
+            ({"x": 1, "y": 2}.values(), [2, 1], "rejected"),
+            (reversed([1]), [1], "unknown"),
+            ({frozenset({1, 2}), 3}, [3, [2, 1]], "accepted"),
+            ({frozenset({1, 2}), 3}, [3, 3], "rejected"),
+            ({frozenset({1, 2}), 3}, [[1, 2], [2, 1]], "rejected"),
+        ]
+    ),
 )
 def test_results_that_are_other_collections(returned, recorded, outcome):
     class Fixed:
@@ -460,6 +470,7 @@ class Shelf:
         pass
 
 
+@pytest.mark.second_tier
 def test_an_ignored_result_covers_the_words_for_a_method():
     trace = sequential_trace(("a", "put", 1, 7))
     assert finding_of(trace, Shelf, words={"put": "store"}, ignore_results=["store"]).outcome == "accepted"

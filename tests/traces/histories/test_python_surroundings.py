@@ -8,6 +8,7 @@ import pytest
 
 import dscheck
 from tests.support.fixtures.history_traces import sequential_trace
+from tests.support.fixtures.tiered_cases import only_first
 
 TWO_KEYS = sequential_trace(("a", "add", 1, None, "x"), ("a", "has", 1, True, "y"))
 
@@ -46,8 +47,8 @@ def reason_for(source, monkeypatch, trace=TWO_KEYS):
     return result.findings[0].reason
 
 
-@pytest.mark.parametrize("seed", range(25))
-def test_a_change_is_named_however_the_state_is_reached(seed, monkeypatch):
+def model_behind_links(seed):
+    """Return the source of a model that reaches a collection through three links, and a call that changes it."""
     chosen = random.Random(seed)
     links = [LINKS[seed % len(LINKS)], *chosen.choices(LINKS, k=2)]
     empty, change = chosen.choice([("[]", "append(item)"), ("set()", "add(item)"), ("{}", "setdefault(item)")])
@@ -55,8 +56,18 @@ def test_a_change_is_named_however_the_state_is_reached(seed, monkeypatch):
     for number, link in enumerate(links, 1):
         value = "f0" if number == 1 else f"f{number - 1}()"
         lines.append(link.replace("NAME", f"f{number}").replace("VALUE", value))
-    source = "\n".join([*lines, "del f0"]) + MODEL.replace("FIND", "f3")
+    return "\n".join([*lines, "del f0"]) + MODEL.replace("FIND", "f3"), change
+
+
+@pytest.mark.parametrize("seed", only_first(range(25), len(LINKS)))
+def test_a_change_is_named_however_the_state_is_reached(seed, monkeypatch):
+    source, change = model_behind_links(seed)
     assert "The model has changed" in reason_for(source.replace("CHANGE", change), monkeypatch)
+
+
+@pytest.mark.parametrize("seed", only_first(range(25)))
+def test_a_copy_is_no_change_however_the_state_is_reached(seed, monkeypatch):
+    source, _ = model_behind_links(seed)
     assert "The model has changed" not in reason_for(source.replace("CHANGE", "copy()"), monkeypatch)
 
 

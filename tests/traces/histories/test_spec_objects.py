@@ -30,6 +30,7 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.specs import STEPPER
 from tests.support.fixtures.history_notation import history
 from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.generators.small_histories import CALLS, traces
 from tests.support.oracles.linearizability import has_order
 from tests.support.oracles.operation_pairing import checked_history
@@ -288,6 +289,7 @@ def test_unreadable_model_is_reported(tmp_path: Path) -> None:
         assert reason in str(report)
 
 
+@pytest.mark.second_tier
 def test_a_history_of_crashed_operations_has_an_order() -> None:
     trace = history_trace(("a", "invoke", "withdraw", 1), ("b", "invoke", "look", None), ("b", "ok", "look", 0))
     assert check(trace, object_name=spec_object("bank_account")).outcome is ACCEPTED
@@ -395,7 +397,7 @@ process Lock:
 
 @pytest.mark.parametrize(
     ("result", "outcome"),
-    [("c1", ACCEPTED), ("1", ACCEPTED), ("Client[1]", ACCEPTED), ("Client", REJECTED), ("-1", REJECTED)],
+    one_healthy([("c1", ACCEPTED), ("1", ACCEPTED), ("Client[1]", ACCEPTED), ("Client", REJECTED), ("-1", REJECTED)]),
 )
 def test_a_result_names_a_process(result: str, outcome: TraceOutcome) -> None:
     trace = sequential_trace(("c1", "acquire", None, None), ("c2", "holder", None, result))
@@ -405,13 +407,15 @@ def test_a_result_names_a_process(result: str, outcome: TraceOutcome) -> None:
 
 @pytest.mark.parametrize(
     ("variable", "initial", "outcome"),
-    [
-        ("set[0..3] = {1}", {}, REJECTED),
-        ("map[0..3, 0..3] = {1: 1}", {}, REJECTED),
-        ("map[0..3, 0..3] = {}", {"1": 2}, ACCEPTED),
-        ("set[0..3] = {}", {"held": [1]}, ACCEPTED),
-        ("set[0..3] = {1}", None, ACCEPTED),
-    ],
+    one_healthy(
+        [
+            ("set[0..3] = {1}", {}, REJECTED),
+            ("map[0..3, 0..3] = {1: 1}", {}, REJECTED),
+            ("map[0..3, 0..3] = {}", {"1": 2}, ACCEPTED),
+            ("set[0..3] = {}", {"held": [1]}, ACCEPTED),
+            ("set[0..3] = {1}", None, ACCEPTED),
+        ]
+    ),
 )
 def test_the_initial_value_applies(variable: str, initial: Any, outcome: Any) -> None:
     text = f"protocol P\nprocess S:\n    var held: {variable}\n    action has(result in {{1 in held}}):\n        pass\n"
@@ -524,6 +528,7 @@ def test_two_clients_do_not_share_a_number_of_different_ranges() -> None:
     assert "different clients" in check(trace, object_name=model).reason
 
 
+@pytest.mark.second_tier
 def test_processes_of_two_sets_may_have_the_same_number() -> None:
     text = f"{HOLDER}    action ping(caller in Server):\n        pass\nprocess Server[2]:\n    var up: bool = true\n"
     trace = sequential_trace(("c1", "acquire", None, None), ("s1", "ping", None, None))
@@ -589,6 +594,7 @@ def test_the_option_replaces_every_spelling_of_a_word_in_the_header(tmp_path):
     assert verified(tmp_path, text, calls, header, model="m.dsc", words={"put": "write"})[0] == 1
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("variables", ["value: R = R(0)", "value: R = R(1)\n    var n: 0..3 = 0"])
 def test_an_initial_object_gives_the_fields_of_a_record_or_else_variables(variables, tmp_path):
     spec = f"protocol V\nrecord R(n: 0..3)\nprocess P:\n    var {variables}\n    action read(result in {{value.n}}):\n"
@@ -607,6 +613,7 @@ def test_an_acceptance_says_that_the_settings_of_an_unused_spec_do_not_apply(opt
     assert "have no effect" in verified(tmp_path, ONCE, WRITES[:1], {"spec": "m.dsc"}, **options)[1]
 
 
+@pytest.mark.second_tier
 def test_the_check_of_a_saved_simulation_configures_its_model_too(tmp_path):
     text = ONCE.replace("value < limit", "value < N") + "check loose: N = 3 expect holds\n"
     (tmp_path / "old.dsc").write_text(text.replace("Once", "Old"))
@@ -645,6 +652,7 @@ def test_no_part_of_a_variant_is_dropped(function: str, result: Any, outcome: Tr
     assert ("the spec lacks" in found.reason) is (outcome is UNKNOWN)
 
 
+@pytest.mark.second_tier
 def test_the_header_may_give_a_constant_as_an_initial_value(tmp_path):
     text = ONCE.replace("value < limit", "value < N")
     assert verified(tmp_path, text, WRITES[:2], {"init": {"N": 3}}, model="m.dsc")[0] == 0

@@ -12,6 +12,7 @@ from dscheck.traces.checks import isolation, linearizability, sequential
 from dscheck.traces.histories import starting_values
 from dscheck.traces.options import VerifyOptions
 from tests.support.fixtures.history_notation import history
+from tests.support.fixtures.tiered_cases import one_healthy
 
 CHECKS = ("linearizability", "sequential-consistency", "session-guarantees")
 
@@ -147,7 +148,7 @@ def test_read_before_its_write(tmp_path, check, writer):
     assert verify(tmp_path, calls, check).outcome == expected.get((check, writer), "accepted")
 
 
-@pytest.mark.parametrize(("calls", "outcome"), OF_STORES.values(), ids=OF_STORES)
+@pytest.mark.parametrize(("calls", "outcome"), one_healthy(OF_STORES.values()), ids=OF_STORES)
 def test_key_of_a_store_may_start_with_any_value(tmp_path, calls, outcome):
     assert verify(tmp_path, in_sequence(*calls)).outcome == outcome
 

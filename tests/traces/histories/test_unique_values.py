@@ -48,6 +48,7 @@ def test_search_with_expiring_set_updates_agrees_with_brute_force(seeds):
     assert min(verdicts[True], verdicts[False]) >= len(seeds) / 20
 
 
+@pytest.mark.second_tier
 def test_indeterminate_set_updates_do_not_multiply_the_search():
     lines = unique_lines("shrinking set", Random(1), 600, 5, 0.1)
     assert check(history_trace(*lines), nodes=6_000, with_order=False).outcome is TraceOutcome.ACCEPTED

@@ -19,6 +19,7 @@ from dscheck.traces.options import WORKLOADS, VerifyOptions
 from dscheck.traces.runner.verification import verify
 from tests.support.fixtures.history_notation import history
 from tests.support.fixtures.history_traces import history_trace
+from tests.support.fixtures.tiered_cases import one_healthy
 
 TRANSFER = ("transfer", {"from": 0, "to": 1, "amount": 3})
 
@@ -460,14 +461,16 @@ def test_amount_that_only_an_info_event_has_is_not_taken_to_be_one(options, amou
 
 @pytest.mark.parametrize(
     ("calls", "options", "outcome"),
-    [
-        ([("put", 1), ("append", 2), ("read", [1, 2])], {}, "unknown"),
-        ([("put", "a"), ("append", "b"), ("read", ["a", "b"])], {}, "unknown"),
-        ([("append", 2), ("read", [1, 2])], {"initial": 1}, "unknown"),
-        ([("cas", [None, 1]), ("append", 2), ("cas", [[1, 2], 3])], {}, "unknown"),
-        ([("put", [1]), ("append", 2), ("read", [1, 2])], {}, "accepted"),
-        ([("put", 1), ("put", []), ("append", 2), ("append", 3), ("read", [2, 3])], {}, "accepted"),
-    ],
+    one_healthy(
+        [
+            ([("put", 1), ("append", 2), ("read", [1, 2])], {}, "unknown"),
+            ([("put", "a"), ("append", "b"), ("read", ["a", "b"])], {}, "unknown"),
+            ([("append", 2), ("read", [1, 2])], {"initial": 1}, "unknown"),
+            ([("cas", [None, 1]), ("append", 2), ("cas", [[1, 2], 3])], {}, "unknown"),
+            ([("put", [1]), ("append", 2), ("read", [1, 2])], {}, "accepted"),
+            ([("put", 1), ("put", []), ("append", 2), ("append", 3), ("read", [2, 3])], {}, "accepted"),
+        ]
+    ),
 )
 def test_append_does_not_make_a_list_of_another_value(calls, options, outcome):
     assert findings(calls, **options)["linearizability"].outcome == outcome

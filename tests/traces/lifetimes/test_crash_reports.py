@@ -289,6 +289,7 @@ def test_remedy_for_an_unresolved_subject(tmp_path):
     assert verified(tmp_path, OWN + 'event died = "{name} died" ' + fields, logs).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 def test_declared_end_of_a_shutdown(tmp_path):
     rules = f'{OWN}event exits = "bye" as "action=crash"'
     logs = "test.log: @2 n1 is down | n1.log: @1 wins, @3 got SIGTERM, @4 bye | n2.log: @9 wins"

@@ -3,6 +3,7 @@
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 EVENTS = 'event job = "job {id}"\noptional event done = "done {id}"\noptional event lost = "lost {id}"\n'
 TOO_LARGE = "forall j in job: not exists d in done: d.id == j.id and d.size != none and d.size > 9"
@@ -10,18 +11,21 @@ TOO_LARGE = "forall j in job: not exists d in done: d.id == j.id and d.size != n
 
 @pytest.mark.parametrize(
     ("rule", "pairs", "warns"),
-    [
-        (TOO_LARGE, "", True),
-        (TOO_LARGE, "size=3", False),
-        (TOO_LARGE.replace("done", "lost"), "", False),
-        ("forall d in done: d.size != none implies d.size < 9", "", True),
-        ("not exists d in done: none != d.coupon and d.id > 0", "", True),
-        ("sum(d.size for d in done if d.size != none) < 9", "", True),
-        ("forall d in done: d.error == none", "", False),
-        ("forall j in job: not exists d in done: d.id == j.id and d.error != none", "", False),
-        ("forall j in job: j.id == 1 or (exists d in done: d.size != none and d.size > 9)", "", False),
-        (f"(forall j in job: j.id == 1) and ({TOO_LARGE})", "", True),
-    ],
+    one_healthy(
+        [
+            (TOO_LARGE, "", True),
+            (TOO_LARGE, "size=3", False),
+            (TOO_LARGE.replace("done", "lost"), "", False),
+            ("forall d in done: d.size != none implies d.size < 9", "", True),
+            ("not exists d in done: none != d.coupon and d.id > 0", "", True),
+            ("sum(d.size for d in done if d.size != none) < 9", "", True),
+            ("forall d in done: d.error == none", "", False),
+            ("forall j in job: not exists d in done: d.id == j.id and d.error != none", "", False),
+            ("forall j in job: j.id == 1 or (exists d in done: d.size != none and d.size > 9)", "", False),
+            (f"(forall j in job: j.id == 1) and ({TOO_LARGE})", "", True),
+        ],
+        False,
+    ),
 )
 def test_rule_warns_if_a_violation_needs_an_absent_field(tmp_path, rule, pairs, warns):
     (tmp_path / "run.log").write_text(f'msg="job 1"\nmsg="done 1" {pairs}\n', "utf-8")

@@ -96,6 +96,7 @@ def elects(v, w) = v.candidate == w.node and v.term == w.term and v.answer == "y
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "formula",
     [
@@ -121,6 +122,7 @@ def test_near_miss_names_its_false_conjunct(tmp_path, formula, log, line, conjun
     assert any(f"{conjunct} is false" in " ".join(reason.split()) for reason in finding.why)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("comparison", "log"),
     [
@@ -142,6 +144,7 @@ def is_void(g) = g.n == 0
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("formula", "brief", "full"),
     [
@@ -159,6 +162,7 @@ def test_guards_and_excuses_are_opened_only_on_request(tmp_path, formula, brief,
     assert [" ".join(sorted(one.role for one in own.core)) for own in (finding, opened)] == [brief, full]
 
 
+@pytest.mark.second_tier
 def test_excuses_share_a_line_without_cut_short_of_a_finished_run(tmp_path):
     rule = "rule r: forall g in got: g.n < 2 or is_void(g) or is_known(g) or cut_short(g, 1s, put)"
     finding = verified(tmp_path, EVENTS + HELPERS + rule, LOG, finished=True).traces[0].findings[0]
@@ -174,6 +178,7 @@ def test_only_an_acceptance_names_the_optional_events_without_a_match(tmp_path, 
     assert any("drops it" in note for note in report.traces[0].notes)
 
 
+@pytest.mark.second_tier
 def test_undecided_set_marks_possible_members_and_shows_five(tmp_path):
     log = " ; ".join(("@1 a puts 1", *(f"@2 {node} puts 1" for node in "bcdefg"), "@2 z gets 1"))
     finding = finding_of(tmp_path, "rule r: forall g in got: len({p.node for p in put if p -> g}) > 1", log)
@@ -198,6 +203,7 @@ def test_near_match_is_quoted_with_a_declaration_that_resolves_it(tmp_path):
     assert verified(tmp_path, rules + finding.remedy.splitlines()[-1].strip(), log).ok
 
 
+@pytest.mark.second_tier
 def test_dividend_of_a_mean_is_a_duration(tmp_path):
     finding = finding_of(tmp_path, "rule r: sum(p.n for p in put) / len(put) < 1s", "a puts 500ms ; a puts 3s")
     assert "sum(p.n for p in put) = 3.5s" in " ".join(finding.why)

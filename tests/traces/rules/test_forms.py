@@ -8,6 +8,7 @@ import pytest
 import dscheck
 from dscheck.cli.commands import run
 from dscheck.traces.rules import evaluation, trees
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.rule_logs import verdict, verified
 
 STEP = "forall b in p: forall a in previous(b, p, k): b.n == a.n + 1"
@@ -112,7 +113,7 @@ CASES = [
 ]
 
 
-@pytest.mark.parametrize(("formula", "log", "expected"), CASES)
+@pytest.mark.parametrize(("formula", "log", "expected"), one_healthy(CASES))
 def test_verdict(tmp_path: Path, formula: str, log: str, expected: str) -> None:
     report = checked(tmp_path, formula, log)
     assert verdict(report) == expected, str(report)
@@ -135,6 +136,7 @@ def test_substring_of_a_list_is_unknown(tmp_path: Path) -> None:
     assert verdict(verified(tmp_path, 'rule r: forall e in p: "a" in e.s', '{"event": "p", "s": ["ab"]}')) == "setup"
 
 
+@pytest.mark.second_tier
 def test_line_with_two_names_is_not_its_own_neighbour(tmp_path: Path) -> None:
     events = 'event p = "got {n}"\nevent q = "{n} ok"\n'
     for function, step in (("previous", 1), ("next", -1)):
@@ -142,6 +144,7 @@ def test_line_with_two_names_is_not_its_own_neighbour(tmp_path: Path) -> None:
         assert verified(tmp_path, events + rule, "got 1 ok ; got 2 ok ; got 3 ok").ok
 
 
+@pytest.mark.second_tier
 def test_neighbours_take_linear_work_despite_ties(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(evaluation, "BASE_WORK", 0)
     monkeypatch.setattr(evaluation, "WORK_PER_EVENT", 4)
@@ -155,6 +158,7 @@ def test_tie_clears_a_claim_only_if_each_order_does(tmp_path: Path, value: str, 
     assert verdict(checked(tmp_path, formula, f"p ts=@1 node=x ; q ts=@1 node=y n={value}")) == expected
 
 
+@pytest.mark.second_tier
 def test_offenders_are_grouped_and_listed_apart_from_undecided_events(tmp_path: Path) -> None:
     log = "p ts=@1 id=a node=x ; p ts=@2 id=b node=x ; p ts=@3 id=a node=x ; p ts=@4 id=c node=x ; q ts=@4 id=c node=y"
     data = checked(tmp_path, f"{LOST} and a -> b", log).traces[0].findings[0].data
@@ -171,6 +175,7 @@ def test_text_lists_a_few_offenders_unless_verbose(tmp_path: Path, capsys: pytes
     assert "id=j12" in capsys.readouterr().out
 
 
+@pytest.mark.second_tier
 def test_late_answer_is_in_the_core(tmp_path: Path) -> None:
     log = "p ts=@1 id=7 ; q ts=@2 id=7 ; p ts=@3 id=7 ; q ts=@20 id=7 ; q ts=@30 id=7"
     finding = checked(tmp_path, f"{LOST} and a -> b and b.ts - a.ts < 5s", log).traces[0].findings[0]
@@ -190,6 +195,7 @@ def test_captured_records_are_a_log(tmp_path: Path, caplog: pytest.LogCaptureFix
     assert [witness.place.line for witness in finding.core] == [1, 3]
 
 
+@pytest.mark.second_tier
 def test_captured_record_may_name_an_undecodable_file(tmp_path: Path) -> None:
     (tmp_path / "rules.dsc").write_text('event read = "gelöscht {file}"\nrule r: len(read) == 1', "utf-8")
     assert dscheck.verify([logging.makeLogRecord({"msg": "gelöscht a\udcff"})], rules=tmp_path / "rules.dsc").ok
@@ -216,6 +222,7 @@ def test_rule_against_errors_in_the_manual_rejects_every_spelling(tmp_path: Path
     assert verdict(verified(tmp_path, f"rule r: {formula}", line)) == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("vacuous", "rewritten"),
     [

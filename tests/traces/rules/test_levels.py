@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.fixtures.tiered_cases import one_healthy, repeated
 from tests.support.rule_logs import verdict, verified
 
 CLEAN = 'rule r: forall e in lines: e.level != "error"'
@@ -29,9 +30,11 @@ CASES = {
     "captured level": ('event x = "as {level}"\n' + CLEAN.replace("lines", "x"), "ended as ERR", "rejected"),
     "captured level of a line without one": ('event x = "as {level}"\n' + CLEAN, "it ended as ERR", "rejected"),
     "capture in an error": (BATTERY + CLEAN, "@1 ERROR battery 9", "rejected"),
-    "capture in a late error": (BATTERY + CLEAN, "@1 INFO battery 9 ; " * 2100 + "@2 ERROR battery 9", "rejected"),
+    "capture in a late error": repeated(
+        BATTERY + CLEAN, "@1 INFO battery 9 ; " * 2100 + "@2 ERROR battery 9", "rejected"
+    ),
     "capture with a meaning": (BATTERY.strip() + ' as "action=drain"\n' + CLEAN, "@1 ERROR battery 9", "rejected"),
-    "late node": (
+    "late node": repeated(
         CLEAN,
         records(*[30] * 2100, node="a", msg="up") + " ; " + records(50, node="b", msg="x"),
         "rejected",
@@ -70,9 +73,7 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=[pytest.mark.second_tier] * ("late" in name)) for name in CASES]
-)
+@pytest.mark.parametrize("name", one_healthy(CASES))
 def test_verdict(tmp_path: Path, name: str) -> None:
     rules, log, expected = CASES[name]
     report = verified(tmp_path, rules, log)

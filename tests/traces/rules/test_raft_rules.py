@@ -8,6 +8,7 @@ import pytest
 
 import dscheck
 from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.generators.raft_logs import Cluster
 
 RULES = (ROOT / "specs" / "rules" / "raft_rules.dsc").read_text("utf-8")
@@ -132,34 +133,43 @@ def with_only(rule: str) -> str:
     return re.sub(rf"^rule (?!{rule}:).*\n(?: .*\n)*", "", RULES, flags=re.MULTILINE)
 
 
+@pytest.mark.usefixtures("quick_rules")
 @pytest.mark.parametrize(
     ("lines", "is_healthy"),
-    [
-        (COUNTED_WIN, True),
-        ("0 wins term 2; 2 stands in term 3; 0 counts the vote of 1 in term 2", True),
-        ("0 wins term 2; 0 stores up to 1 in term 2; 0 counts the vote of 1 in term 2", False),
-        ("0 counts the vote of 0 in term 2; 0 wins term 2", False),
-        ("0 counts the vote of 1 in term 1; 0 wins term 2", False),
-        ("2 counts the vote of 1 in term 2; 0 wins term 2", False),
-        (f"3 starts; 0 counts the vote of 1 in term 2; {COUNTED_WIN}", False),
-    ],
+    one_healthy(
+        [
+            (COUNTED_WIN, True),
+            ("0 wins term 2; 2 stands in term 3; 0 counts the vote of 1 in term 2", True),
+            ("0 wins term 2; 0 stores up to 1 in term 2; 0 counts the vote of 1 in term 2", False),
+            ("0 counts the vote of 0 in term 2; 0 wins term 2", False),
+            ("0 counts the vote of 1 in term 1; 0 wins term 2", False),
+            ("2 counts the vote of 1 in term 2; 0 wins term 2", False),
+            (f"3 starts; 0 counts the vote of 1 in term 2; {COUNTED_WIN}", False),
+        ],
+        True,
+    ),
 )
 def test_winner_must_count_a_majority_before_its_next_event(tmp_path, lines, is_healthy):
-    log = with_last_test(f"0 stands in term 2; {lines}")
+    log_of = with_last_test if is_healthy else only_test  # Only an acceptance needs a match for every event.
+    log = log_of(f"0 stands in term 2; {lines}")
     assert failures(tmp_path, log, with_only("counted_majority")) == (set() if is_healthy else {"counted_majority"})
 
 
+@pytest.mark.usefixtures("quick_rules")
 @pytest.mark.parametrize(
     ("lines", "is_healthy"),
-    [
-        ("1 @1; 1 @4", False),
-        ("1 @2; 1 @4", True),  # Nobody prints index 3.
-        ("1 @4", True),
-        ("1 @1; 1 starts; 1 @4", True),
-        ("1 @1; 1 installs a snapshot; 1 @4", True),
-        ("1 @1; 2 starts; 2 installs a snapshot; 1 @4", False),
-        ("1 installs a snapshot; 1 @1; 1 @4; 1 starts; 1 installs a snapshot", False),
-    ],
+    one_healthy(
+        [
+            ("1 @1; 1 @4", False),
+            ("1 @2; 1 @4", True),  # Nobody prints index 3.
+            ("1 @4", True),
+            ("1 @1; 1 starts; 1 @4", True),
+            ("1 @1; 1 installs a snapshot; 1 @4", True),
+            ("1 @1; 2 starts; 2 installs a snapshot; 1 @4", False),
+            ("1 installs a snapshot; 1 @1; 1 @4; 1 starts; 1 installs a snapshot", False),
+        ],
+        True,
+    ),
 )
 def test_index_is_skipped_only_at_a_start_or_a_snapshot(tmp_path, lines, is_healthy):
     log = only_test(f"0 stands in term 1; 0 @1; 0 @2; 0 @4; {lines}".replace("@", "applies x at index "))
@@ -234,15 +244,19 @@ def test_event_can_be_dropped_with_the_rules_that_its_comment_names(tmp_path, ev
     assert "is never" not in str(report)
 
 
+@pytest.mark.usefixtures("quick_rules")
 @pytest.mark.parametrize(
     ("lines", "expected"),
-    [
-        ("0 wins term 1; 1 wins term 2; 1 wins term 2", set()),
-        ("0 wins term 1; 1 wins term 1", {"one_leader"}),
-        ("0 stands in term 1; 1 stands in term 2; 0 wins; 1 wins", set()),
-        ("0 stands in term 1; 1 stands in term 1; 0 wins; 1 wins", {"one_leader"}),
-        ("0 wins; 1 wins", {"one_leader"}),
-    ],
+    one_healthy(
+        [
+            ("0 wins term 1; 1 wins term 2; 1 wins term 2", set()),
+            ("0 wins term 1; 1 wins term 1", {"one_leader"}),
+            ("0 stands in term 1; 1 stands in term 2; 0 wins; 1 wins", set()),
+            ("0 stands in term 1; 1 stands in term 1; 0 wins; 1 wins", {"one_leader"}),
+            ("0 wins; 1 wins", {"one_leader"}),
+        ],
+        set(),
+    ),
 )
 def test_term_has_one_leader(tmp_path, lines, expected):
     rules = with_only("one_leader").replace("event stands", "optional event stands")
@@ -251,6 +265,7 @@ def test_term_has_one_leader(tmp_path, lines, expected):
     assert failures(tmp_path, only_test(lines), rules) == expected
 
 
+@pytest.mark.usefixtures("quick_rules")
 @pytest.mark.parametrize(("line", "expected"), [("7 is a client", set()), ("7 wins term 1", {"cluster_size"})])
 def test_client_with_its_own_event_is_no_server(tmp_path, line, expected):
     rules = with_only("cluster_size") + 'event done = "server {node} is a client"\n'
@@ -312,6 +327,7 @@ def test_rejection_shows_only_the_events_that_decide_it(tmp_path, lines, expecte
     assert {witness.text.split()[1] for one in findings for witness in one.core} == expected
 
 
+@pytest.mark.usefixtures("quick_rules")
 @pytest.mark.parametrize("event", ["applied", "snapshot"])
 def test_unmatched_optional_event_is_named(tmp_path, event):
     (tmp_path / "test.log").write_text(only_test(WIN), "utf-8")
@@ -370,6 +386,7 @@ FINISHED_RUNS = {
 QUICK = ("no new leader", "follower lags", "all stop applying")
 
 
+@pytest.mark.usefixtures("quick_rules")
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=() if name in QUICK else pytest.mark.second_tier) for name in FINISHED_RUNS]
 )

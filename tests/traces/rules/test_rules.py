@@ -398,6 +398,7 @@ def test_order_by_seq_against_the_lines_is_stated(tmp_path: Path) -> None:
     assert "`seq`" in str(verified(tmp_path, GRANT + INCREASE, NUMBERED))
 
 
+@pytest.mark.second_tier
 def test_mapping_makes_seq_order_prose(tmp_path: Path) -> None:
     assert verified(tmp_path, GRANT + INCREASE, "granted 2 seq=2 ; granted 1 seq=1", mapping="seq = seq").ok
 
@@ -470,6 +471,7 @@ def test_listed_templates_match_their_lines(log: Path, tmp_path: Path, capsys: p
     assert all(counts[name] >= int(count.replace(",", "")) for count, _, name in listed)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("line", "template"),
     [
@@ -485,6 +487,7 @@ def test_listed_template_keeps_ids_and_labels(line: str, template: str, tmp_path
     assert f'"{template}"' in capsys.readouterr().out
 
 
+@pytest.mark.second_tier
 def test_assertions_and_recordings(tmp_path: Path) -> None:
     (tmp_path / "rules.dsc").write_text(ONCE, "utf-8")
     recorder = dscheck.TraceRecorder()

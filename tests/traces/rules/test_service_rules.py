@@ -9,6 +9,7 @@ import pytest
 
 import dscheck
 from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.tiered_cases import one_healthy
 
 LOGS = ROOT / "traces" / "services"
 BUGS = {"lock": "served", "election": "live_leader", "replication": "copied_first", "ledger": "longer"}
@@ -182,39 +183,47 @@ def test_lock_rules_without_their_fields_do_not_pass(tmp_path):
     assert rejecting(dscheck.verify(LOGS / "lock_healthy.log", rules=rules, finished=True)) == "declared"
 
 
+@pytest.mark.usefixtures("quick_rules")
 @pytest.mark.parametrize(
     ("run", "expected"),
-    [
-        ("1 w1; 1 w2; 2 keeps 2; 2 keeps 1; C ack 1; C ack 2; 2 w1; 2 w2", ""),
-        ("1 w1; C ack 1; 2 keeps 1; 2 w1", "copied_first"),
-        ("1 keeps 1; 1 w1; C ack 1; 2 w1", "copied_first"),
-        ("1 w1; 2 keeps 1; C ack 1", "everywhere"),
-        ("1 w1; T kill 2; 2 up; 2 loads 1; C ack 1", ""),
-        ("1 w1; T kill 2; 2 up; 2 loads 0; C ack 1; 2 w1", "copied_first"),
-        ("1 w1; T kill 2; 2 up; C ack 1; 2 loads 1", "copied_first"),
-        ("1 w1; 1 loads 1; C ack 1; 2 w1", "copied_first"),
-    ],
+    one_healthy(
+        [
+            ("1 w1; 1 w2; 2 keeps 2; 2 keeps 1; C ack 1; C ack 2; 2 w1; 2 w2", ""),
+            ("1 w1; C ack 1; 2 keeps 1; 2 w1", "copied_first"),
+            ("1 keeps 1; 1 w1; C ack 1; 2 w1", "copied_first"),
+            ("1 w1; 2 keeps 1; C ack 1", "everywhere"),
+            ("1 w1; T kill 2; 2 up; 2 loads 1; C ack 1", ""),
+            ("1 w1; T kill 2; 2 up; 2 loads 0; C ack 1; 2 w1", "copied_first"),
+            ("1 w1; T kill 2; 2 up; C ack 1; 2 loads 1", "copied_first"),
+            ("1 w1; 1 loads 1; C ack 1; 2 w1", "copied_first"),
+        ],
+        "",
+    ),
 )
 def test_stored_write_counts_as_a_copy_but_not_as_applied(tmp_path, run, expected):
     options = {"finished": True, "constants": {"COPIES": 2}}
     assert rejecting(verified(tmp_path, "replication", f"{TWO}; {run}", "one untimed file", **options)) == expected
 
 
+@pytest.mark.usefixtures("quick_rules")
 @pytest.mark.parametrize(
     ("run", "expected"),
-    [
-        ("2 a2<a1; T kill 1; 1 up; 2 a3<a2; 1 a3<a2", ""),
-        ("2 a2<a1; 1 up; 2 a3<a2; 1 a3<a2", ""),
-        ("T kill 1; 1 up; 2 a2<a1; 2 a3<a2; 1 a3<a2", ""),  # Node 1 may have mined a2.
-        ("T kill 1; 2 a2<a1; 1 up; 2 a3<a2; 1 a3<a2", "linked"),
-        ("T kill 1; 2 a2<a1; T kill 2; 2 up; 1 up; 2 a3<a2; 1 a3<a2", "linked"),
-        ("T kill 1; 2 a2<a1; 1 up; 2 a3<a2; 1 a3<a2; T kill 1; 1 up", "linked"),
-        ("2 a2<a1; T kill 2; 2 up; 2 a3<a2; 1 a3<a2", "linked"),
-        ("2 a2<a1; 2 a3<a2; T kill 1; 1 up; 2 a4<a3; 1 a4<a3", "linked"),
-        ("2 a2<a1; 2 a3<a2; T kill 1; 1 up; 1 tip a3; 2 a4<a3; 1 a4<a3", ""),
-        ("2 a2<a1; T kill 1; 1 up", "spreads"),
-        ("2 a2<a1; T kill 1; 1 up; 1 tip a2", ""),
-    ],
+    one_healthy(
+        [
+            ("2 a2<a1; T kill 1; 1 up; 2 a3<a2; 1 a3<a2", ""),
+            ("2 a2<a1; 1 up; 2 a3<a2; 1 a3<a2", ""),
+            ("T kill 1; 1 up; 2 a2<a1; 2 a3<a2; 1 a3<a2", ""),  # Node 1 may have mined a2.
+            ("T kill 1; 2 a2<a1; 1 up; 2 a3<a2; 1 a3<a2", "linked"),
+            ("T kill 1; 2 a2<a1; T kill 2; 2 up; 1 up; 2 a3<a2; 1 a3<a2", "linked"),
+            ("T kill 1; 2 a2<a1; 1 up; 2 a3<a2; 1 a3<a2; T kill 1; 1 up", "linked"),
+            ("2 a2<a1; T kill 2; 2 up; 2 a3<a2; 1 a3<a2", "linked"),
+            ("2 a2<a1; 2 a3<a2; T kill 1; 1 up; 2 a4<a3; 1 a4<a3", "linked"),
+            ("2 a2<a1; 2 a3<a2; T kill 1; 1 up; 1 tip a3; 2 a4<a3; 1 a4<a3", ""),
+            ("2 a2<a1; T kill 1; 1 up", "spreads"),
+            ("2 a2<a1; T kill 1; 1 up; 1 tip a2", ""),
+        ],
+        "",
+    ),
 )
 def test_kill_excuses_only_a_block_that_its_victim_can_have_written(tmp_path, run, expected):
     options = {"finished": True, "constants": {"DURABLE": True}}
@@ -222,6 +231,7 @@ def test_kill_excuses_only_a_block_that_its_victim_can_have_written(tmp_path, ru
     assert rejecting(report) == expected
 
 
+@pytest.mark.usefixtures("quick_rules")
 @pytest.mark.parametrize(("burst", "expected"), [("50ms", ""), ("0ms", "linked")])
 def test_line_of_a_block_may_lag_behind_the_kill(tmp_path, burst, expected):
     run = f"{TWO}; 1 a1<g; 2 a1<g; T kill 1; 2 a2<a1; 1 up; 2 a3<a2; 1 a3<a2"
@@ -229,6 +239,7 @@ def test_line_of_a_block_may_lag_behind_the_kill(tmp_path, burst, expected):
     assert rejecting(verified(tmp_path, "ledger", run, "timed files", **options)) == expected
 
 
+@pytest.mark.usefixtures("quick_rules")
 @pytest.mark.parametrize(
     ("run", "is_durable", "expected"),
     [

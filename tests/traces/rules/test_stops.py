@@ -7,6 +7,7 @@ import sys
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 EVENTS = """const GRACE = 2s
 event ask = "{node} asks"
@@ -57,7 +58,7 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize(("log", "options", "outcome"), CASES.values(), ids=CASES)
+@pytest.mark.parametrize(("log", "options", "outcome"), one_healthy(CASES.values()), ids=CASES)
 def test_cut_short_excuses_only_recent_work_of_a_stopped_run(tmp_path, log, options, outcome):
     report = verified(tmp_path, log, SERVED, **options)
     assert report.outcome == outcome, str(report)
@@ -81,13 +82,15 @@ def test_acceptance_that_excuses_every_event_has_a_warning(tmp_path):
 
 @pytest.mark.parametrize(
     ("formula", "outcome"),
-    [
-        ("exists q in ask: next(q, reply, node) == {}", "accepted"),
-        ("forall q in ask: next(q, reply, node) == {}", "rejected"),
-        ("forall g in reply: {} != previous(g, ask, node)", "accepted"),
-        ("forall q in ask: previous(q, ask, node) == {}", "rejected"),
-        ("reply == {}", "rejected"),
-    ],
+    one_healthy(
+        [
+            ("exists q in ask: next(q, reply, node) == {}", "accepted"),
+            ("forall q in ask: next(q, reply, node) == {}", "rejected"),
+            ("forall g in reply: {} != previous(g, ask, node)", "accepted"),
+            ("forall q in ask: previous(q, ask, node) == {}", "rejected"),
+            ("reply == {}", "rejected"),
+        ]
+    ),
 )
 def test_set_is_compared_with_the_empty_set(tmp_path, formula, outcome):
     assert finding(tmp_path, BUSY, f"{EVENTS}rule r: {formula}\n").outcome == outcome
@@ -134,13 +137,15 @@ def test_sidecar_sets_a_constant(tmp_path):
 
 @pytest.mark.parametrize(
     ("log", "outcome"),
-    [
-        ("node3 is up ; node3 follows 3", "accepted"),
-        ("3 is up ; 3 follows node3", "accepted"),
-        ("node3 is up ; node3 follows 4", "rejected"),
-        ("node3 is up ; node3 follows client3", "rejected"),
-        ("node3 is up ; client3 is up ; node3 follows 3", "unknown"),
-    ],
+    one_healthy(
+        [
+            ("node3 is up ; node3 follows 3", "accepted"),
+            ("3 is up ; 3 follows node3", "accepted"),
+            ("node3 is up ; node3 follows 4", "rejected"),
+            ("node3 is up ; node3 follows client3", "rejected"),
+            ("node3 is up ; client3 is up ; node3 follows 3", "unknown"),
+        ]
+    ),
 )
 def test_number_stands_for_the_node_with_that_number(tmp_path, log, outcome):
     assert finding(tmp_path, log, KNOWN).outcome == outcome
@@ -206,18 +211,22 @@ rule not_self: forall s in send: as_node(s.to) != s.node
 
 @pytest.mark.parametrize(
     ("formula", "outcome"),
-    [
-        ("forall s in send: exists a in ack: a.by == s.to", "accepted"),
-        ("forall s in send: s.to == 3 or not exists a in ack: a.by == s.to", "rejected"),
-        ("forall s in send: s.to < 4", "accepted"),
-    ],
+    one_healthy(
+        [
+            ("forall s in send: exists a in ack: a.by == s.to", "accepted"),
+            ("forall s in send: s.to == 3 or not exists a in ack: a.by == s.to", "rejected"),
+            ("forall s in send: s.to < 4", "accepted"),
+        ]
+    ),
 )
 def test_alias_changes_no_other_comparison(tmp_path, formula, outcome):
     log = "n1 sends to 2 ; n1 has an ack from 2 ; n2 sends to 3 ; n2 has an ack from 3"
     assert finding(tmp_path, log, JOBS % formula).outcome == outcome
 
 
-@pytest.mark.parametrize(("literal", "outcome"), [("2", "accepted"), ("n2", "accepted"), ("n3", "rejected")])
+@pytest.mark.parametrize(
+    ("literal", "outcome"), one_healthy([("2", "accepted"), ("n2", "accepted"), ("n3", "rejected")])
+)
 def test_partner_of_a_declared_field_equals_either_spelling(tmp_path, literal, outcome):
     rules = JOBS % f'exists a in ack: a.by == "{literal}" and (exists s in send: s.to == a.by)'
     assert finding(tmp_path, "n2 sends to 2 ; n2 has an ack from 2", rules).outcome == outcome
@@ -233,16 +242,19 @@ def test_override_of_a_spec_spares_a_namesake_of_another_type(tmp_path):
 
 @pytest.mark.parametrize(
     ("template", "line", "warns"),
-    [
-        ("Killed node {victim}", "*** killing node 4 ***", True),
-        ("{node} steps down", "n1 is stepping down now", True),
-        ("{node} became leader in term {term}", "n1 became LEADER for term 2 with 3 votes", True),
-        ("{node} becames leader", "n1 became LEADER for term 2 with 3 votes", False),
-        ("killed node {victim}", "started node 4", False),
-        ("job {id} failed", "jobs failed: 0", False),
-        ("request {id} timed out", "summary of the last minute, requests timed out: 0", False),
-        ("errors {count}", "there was no error 4 to report", False),
-    ],
+    one_healthy(
+        [
+            ("Killed node {victim}", "*** killing node 4 ***", True),
+            ("{node} steps down", "n1 is stepping down now", True),
+            ("{node} became leader in term {term}", "n1 became LEADER for term 2 with 3 votes", True),
+            ("{node} becames leader", "n1 became LEADER for term 2 with 3 votes", False),
+            ("killed node {victim}", "started node 4", False),
+            ("job {id} failed", "jobs failed: 0", False),
+            ("request {id} timed out", "summary of the last minute, requests timed out: 0", False),
+            ("errors {count}", "there was no error 4 to report", False),
+        ],
+        False,
+    ),
 )
 def test_optional_template_that_nearly_matches_gets_a_warning(tmp_path, template, line, warns):
     events = f'event up = "{{node}} joins"\nevent won = "{{node}} became LEADER"\noptional event rare = "{template}"\n'
@@ -264,12 +276,14 @@ def test_escaped_quote_in_a_template_gets_a_remedy(tmp_path):
 @pytest.mark.parametrize("formula", ["has_ended(stopped) implies %s", "not has_ended(stopped) or %s"])
 @pytest.mark.parametrize(
     ("log", "is_finished", "outcome"),
-    [
-        ("a asks", False, "accepted"),
-        ("a asks", True, "rejected"),
-        ("a asks ; the test is over", False, "rejected"),
-        ("a asks ; a gets it", True, "accepted"),
-    ],
+    one_healthy(
+        [
+            ("a asks", False, "accepted"),
+            ("a asks", True, "rejected"),
+            ("a asks ; the test is over", False, "rejected"),
+            ("a asks ; a gets it", True, "accepted"),
+        ]
+    ),
 )
 def test_has_ended_needs_a_finished_run_or_a_stop(tmp_path, formula, log, is_finished, outcome):
     rules = f"{EVENTS}rule r: {formula % '(forall q in ask: next(q, reply, node) != {})'}\n"

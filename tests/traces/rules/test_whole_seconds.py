@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 EVENTS = 'event started = "job {id} started"\nevent done = "job {id} done"\n'
 DECLARED = EVENTS.replace('started"', 'started" as "action=started"').replace('done"', 'done" as "action=done"')
@@ -102,7 +103,7 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize(("lines", "condition", "expected"), CASES.values(), ids=CASES)
+@pytest.mark.parametrize(("lines", "condition", "expected"), one_healthy(CASES.values()), ids=CASES)
 def test_rule(tmp_path, lines, condition, expected):
     assert verdict(tmp_path, lines, EVENTS + PAIRS + condition) == expected
 
@@ -135,7 +136,8 @@ def test_long_log_that_is_read_in_blocks(tmp_path, logger):
     assert verdict(tmp_path, lines, EVENTS + PAIRS + DEADLINE) == "warned"
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.second_tier) for seed in range(1, 40))])
+@pytest.mark.second_tier
+@pytest.mark.parametrize("seed", range(40))
 def test_verdict_without_a_warning_is_true(tmp_path, seed):
     rng = random.Random(seed)
     starts = [4 * number + rng.randrange(1, 1000) / 1000 for number in range(rng.randrange(2, 6))]
@@ -160,7 +162,7 @@ DURATIONS = {
 }
 
 
-@pytest.mark.parametrize(("lines", "spec", "expected"), DURATIONS.values(), ids=DURATIONS)
+@pytest.mark.parametrize(("lines", "spec", "expected"), one_healthy(DURATIONS.values()), ids=DURATIONS)
 def test_durations(tmp_path, lines, spec, expected):
     assert verdict(tmp_path, lines, DECLARED, spec) == expected
 

@@ -102,6 +102,7 @@ def test_every_fault_is_an_event_of_its_victim_or_of_the_network(on_cut: str) ->
     assert seen == {"loss", "duplicate", "cut", "heal", "crash", "recover", "discard"}
 
 
+@pytest.mark.second_tier
 def test_event_locations_match_the_written_file() -> None:
     of = system_of("ricart_agrawala", "three")
     (walk,) = simulate(of, 1, 12, 2)

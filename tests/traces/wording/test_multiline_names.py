@@ -29,6 +29,7 @@ def test_a_name_stays_on_its_line(field):
     assert not [line for line in str(report).splitlines() if line.lstrip().startswith("::")]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("field", ["node", "lock"])
 def test_a_line_break_is_shown_as_a_symbol(field):
     (finding,) = dscheck.verify([HEADER, *TRACES[field]]).traces[0].answered

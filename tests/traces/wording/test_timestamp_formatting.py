@@ -7,6 +7,7 @@ import pytest
 from dscheck.traces.wording.time_formatting import format_timestamp
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("value", "unit", "expected"),
     [

@@ -113,6 +113,7 @@ def test_record_without_output_is_quoted(tmp_path):
     assert "fail" in witness.quote
 
 
+@pytest.mark.second_tier
 def test_time_of_the_record_orders_fields(tmp_path):
     claims = ("node=a role=leader", "node=a role=follower", "node=b role=leader")
     assert checked(tmp_path, records([RUN, *(f"{SLOG} {claim}\n" for claim in claims)])).ok

@@ -94,9 +94,24 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize("layout", [str, as_record])
-@pytest.mark.parametrize(("rules", "log", "expected"), CASES.values(), ids=CASES)
-def test_each_run_has_its_verdict(tmp_path, rules, log, expected, layout):
+# Both layouts are split by the same code, so the records need only a few of the cases in the default suite.
+FAULTY = [name for name, (*_, expected) in CASES.items() if "rejected" in expected or "unknown" in expected]
+ESSENTIAL = {
+    str: {"resumed in turn", *FAULTY},
+    as_record: {"resumed in turn", "parallel", "events before the pause", "rejected together", "no election"},
+}
+
+
+@pytest.mark.parametrize(
+    ("name", "layout"),
+    [
+        pytest.param(name, layout, marks=[pytest.mark.second_tier] * (name not in essential))
+        for name in CASES
+        for layout, essential in ESSENTIAL.items()
+    ],
+)
+def test_each_run_has_its_verdict(tmp_path, name, layout):
+    rules, log, expected = CASES[name]
     assert summary(checked(tmp_path, rules, log, layout, order="total")) == expected
 
 

@@ -25,6 +25,7 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import leading_time
 from dscheck.traces.logs.syntax.times.time_layouts import LAYOUTS as TIME_LAYOUTS
 from dscheck.traces.logs.syntax.times.timestamps import DAY, SECOND, required_date
 from dscheck.traces.logs.templates.reader import RuleReader
+from tests.support.fixtures.tiered_cases import one_healthy
 
 START = datetime(2025, 3, 14, 10, 0, 1, 204000, tzinfo=UTC)
 ISO = "%Y-%m-%dT%H:%M:%S.%fZ"
@@ -437,23 +438,35 @@ ROWS = "2025-03-14T10:00:01Z,{},vm1,job 7 taken\n2025-03-14T10:00:02Z,{},vm2,job
 
 @pytest.mark.parametrize(
     ("name", "text", "formula", "outcome"),
-    [
-        ("app.log", MIXED.format("taken node=a", "done node=a"), TAKEN_FIRST, "accepted"),
-        ("app.log", MIXED.format("done node=a", "taken node=a"), TAKEN_FIRST, "rejected"),
-        ("app.log", stern(("h", "a", "p", "job 7 taken"), ("h", "a", "q", "job 7 done")), TAKEN_FIRST, "accepted"),
-        ("app.log", stern(("h", "a", "p", "job 7 done"), ("h", "a", "q", "job 7 taken")), TAKEN_FIRST, "rejected"),
-        *(
-            ("app.log", text, "forall a in taken, b in done: b.ts - a.ts < 9s", "unknown")
-            for messages in [("job 1741946401000 taken", "job 1741946401000 done")]
-            for text in (
-                "".join(json.dumps({"level": "info", "message": one}) + "\n" for one in messages),
-                stern(*(("h", "a", "p", one) for one in messages)),
-            )
-        ),
-        ("app.log", "".join(f"job 7 taken nodeName={at} namespace=a pod=p\n" for at in "gh"), ONE_WRITER, "rejected"),
-        ("a.csv", "@timestamp,kubernetes.pod.name,host.name,message\n" + ROWS.format("-", "-"), ONE_WRITER, "rejected"),
-        ("a.csv", "@timestamp,container.name,host,message\n" + ROWS.format("db", "db"), ONE_WRITER, "rejected"),
-    ],
+    one_healthy(
+        [
+            ("app.log", MIXED.format("taken node=a", "done node=a"), TAKEN_FIRST, "accepted"),
+            ("app.log", MIXED.format("done node=a", "taken node=a"), TAKEN_FIRST, "rejected"),
+            ("app.log", stern(("h", "a", "p", "job 7 taken"), ("h", "a", "q", "job 7 done")), TAKEN_FIRST, "accepted"),
+            ("app.log", stern(("h", "a", "p", "job 7 done"), ("h", "a", "q", "job 7 taken")), TAKEN_FIRST, "rejected"),
+            *(
+                ("app.log", text, "forall a in taken, b in done: b.ts - a.ts < 9s", "unknown")
+                for messages in [("job 1741946401000 taken", "job 1741946401000 done")]
+                for text in (
+                    "".join(json.dumps({"level": "info", "message": one}) + "\n" for one in messages),
+                    stern(*(("h", "a", "p", one) for one in messages)),
+                )
+            ),
+            (
+                "app.log",
+                "".join(f"job 7 taken nodeName={at} namespace=a pod=p\n" for at in "gh"),
+                ONE_WRITER,
+                "rejected",
+            ),
+            (
+                "a.csv",
+                "@timestamp,kubernetes.pod.name,host.name,message\n" + ROWS.format("-", "-"),
+                ONE_WRITER,
+                "rejected",
+            ),
+            ("a.csv", "@timestamp,container.name,host,message\n" + ROWS.format("db", "db"), ONE_WRITER, "rejected"),
+        ]
+    ),
     ids=[
         *(f"{case} {order}" for case in ("klog after a date", "pods without times") for order in ("in order", "late")),
         *("id like a time", "id like a time in a pod", "pod as a subject", "empty pod", "container on two hosts"),

@@ -4,6 +4,7 @@ import pytest
 
 import dscheck
 from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
+from tests.support.fixtures.tiered_cases import one_healthy
 
 RULES = """\
 event votes = "votes in term {term}"
@@ -15,19 +16,28 @@ rule quick: forall a, b in votes: b.ts - a.ts < 1s
 
 @pytest.mark.parametrize(
     ("lines", "is_accepted"),
-    [
-        (["[a] votes in term 1", "[b] votes in term 1"], True),
-        (["[a] votes in term 1", "[a] votes in term 1"], False),
-        (["[a] votes in term 1 for node=c", "[b] votes in term 1 for node=c"], True),
-        (["[a] votes in term 1 for node=b", "[a] votes in term 1 for node=c"], False),
-        (["[a] 2020-01-01 09:00:00 [main] votes in term 1", "[info] 2021-01-01 11:00:00 [main] votes in term 1"], True),
-        (
-            ['[a] {"ts": 1600000000, "msg": "votes in term 1"}', '[b] {"ts": 1700000000, "msg": "votes in term 1"}'],
-            True,
-        ),
-        (["[a] node c has voted in term 1", "[b] node c has voted in term 1"], False),
-        (["[a] votes in term 1", "[a] Traceback (most recent call last):", '[a]     say("votes in term 1")'], True),
-    ],
+    one_healthy(
+        [
+            (["[a] votes in term 1", "[b] votes in term 1"], True),
+            (["[a] votes in term 1", "[a] votes in term 1"], False),
+            (["[a] votes in term 1 for node=c", "[b] votes in term 1 for node=c"], True),
+            (["[a] votes in term 1 for node=b", "[a] votes in term 1 for node=c"], False),
+            (
+                ["[a] 2020-01-01 09:00:00 [main] votes in term 1", "[info] 2021-01-01 11:00:00 [main] votes in term 1"],
+                True,
+            ),
+            (
+                [
+                    '[a] {"ts": 1600000000, "msg": "votes in term 1"}',
+                    '[b] {"ts": 1700000000, "msg": "votes in term 1"}',
+                ],
+                True,
+            ),
+            (["[a] node c has voted in term 1", "[b] node c has voted in term 1"], False),
+            (["[a] votes in term 1", "[a] Traceback (most recent call last):", '[a]     say("votes in term 1")'], True),
+        ],
+        True,
+    ),
 )
 def test_line_belongs_to_its_process_unless_the_template_names_a_node(tmp_path, lines, is_accepted):
     lines = [f"[dscheck] {EXACT_ORDER}", *lines]

@@ -11,6 +11,7 @@ import dscheck
 from dscheck.traces.logs.readers import read_traces
 from dscheck.traces.logs.readers.exports import collectors
 from tests.support.fixtures.spans import attributes
+from tests.support.fixtures.tiered_cases import one_healthy, only_first
 
 SECOND = 1746522000
 OWNER = 'event ran = "ran job {id}"\nrule r: forall a, b in ran: a.id == b.id implies a.node == b.node\n'
@@ -211,11 +212,19 @@ def otlp_attributes(steps):
     return otlp([(at, {}, text) for at, _, text in steps], attributes(steps[0][1]))
 
 
-@pytest.mark.parametrize("form", [*EXPORTS, otlp_attributes])
 @pytest.mark.parametrize(
-    "extra", [{"env": "prod"}, {"fields.env": "prod"}, {"kind": "Job", "role": "web"}, None], ids=str
+    ("level", "outcome", "extra", "form"),
+    one_healthy(
+        [
+            (level, outcome, extra, form)
+            for level, outcome in (("INFO", "accepted"), ("ERROR", "rejected"))
+            for extra in ({"env": "prod"}, {"fields.env": "prod"}, {"kind": "Job", "role": "web"}, None)
+            for form in (*EXPORTS, otlp_attributes)
+        ],
+        column=1,
+    ),
+    ids=lambda value: getattr(value, "__name__", str(value)),
 )
-@pytest.mark.parametrize(("level", "outcome"), [("INFO", "accepted"), ("ERROR", "rejected")])
 def test_further_label_leaves_the_line_as_it_is(form, extra, level, outcome, verify):
     line = f"{date(1)} {level} cache warm"
     assert verify(form([(1, extra or {"event.original": line}, line)]), rules=NO_ERRORS).outcome == outcome
@@ -344,6 +353,7 @@ def test_pods_of_one_machine_in_their_own_files_are_two_nodes(tmp_path):
     assert dscheck.verify(paths, rules=rules).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 def test_containers_without_a_namesake_keep_their_names(tmp_path):
     lines = [(1, "a", "kind=send msg=m1 peer=b"), (2, "b", "kind=recv msg=m1 peer=a")]
     steps = [(at, {"container.name": name, "host.name": "h"}, text) for at, name, text in lines]
@@ -462,7 +472,7 @@ OF_WRITER = ["runtime", "app.runtime", "toplevel", "port_offset", "queue_priorit
 OF_LINE = ["asctime", "requestTime", "detected_level", "SYSLOG_FACILITY", "traceID", "event.hash", "code_lineno"]
 
 
-@pytest.mark.parametrize("key", OF_WRITER + OF_LINE)
+@pytest.mark.parametrize("key", OF_WRITER + only_first(OF_LINE))
 def test_label_of_a_line_is_recognized_by_whole_words(key, verify):
     text = loki([(at, {"host": "h", key: value}, "ran job 1") for at, value in enumerate("ab")])
     assert verify(text, rules=OWNER).outcome == ("accepted" if key in OF_LINE else "unknown")

@@ -5,6 +5,7 @@ import pytest
 from tests.support.fixtures.export_records import journal
 from tests.support.fixtures.log_files import lines, said
 from tests.support.fixtures.spans import ACQUIRE, HOLDS, OTHER, RELEASE, span
+from tests.support.fixtures.tiered_cases import one_healthy
 
 CLIENT = {"kind": 3, "traceId": "aa", "spanId": "01"}
 SERVER = {"kind": 2, "traceId": "aa", "spanId": "02", "parentSpanId": "01"}
@@ -138,7 +139,7 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", one_healthy(CASES))
 def test_outcome(verify, name):
     text, options, expected = CASES[name]
     assert verify(text, **options).outcome == expected
@@ -148,6 +149,7 @@ def test_acceptance_names_attributes_although_none_was_read(verify):
     assert "record no lock or role: `role`" in said(verify(ACTIVE, **WORD))
 
 
+@pytest.mark.second_tier
 def test_mapped_column_is_not_called_unread(verify):
     assert "`val`" not in said(verify(VALUES.format(5, 6), mapping="value = val"))
 

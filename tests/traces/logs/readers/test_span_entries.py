@@ -6,6 +6,7 @@ import pytest
 
 from tests.support.fixtures.log_files import said
 from tests.support.fixtures.spans import ACQUIRE, CALL, HOLDS, JOBS, LEADS, OTHER, RELEASE, jaeger, section, span
+from tests.support.fixtures.tiered_cases import one_healthy
 
 
 def acquire(start, end, **more):
@@ -35,7 +36,7 @@ ENTRIES = {
 }
 
 
-@pytest.mark.parametrize(("text", "outcome"), ENTRIES.values(), ids=ENTRIES)
+@pytest.mark.parametrize(("text", "outcome"), one_healthy(ENTRIES.values()), ids=ENTRIES)
 def test_section_ends_one_acquire(verify, text, outcome):
     assert verify(text + HOLDS, skew=0).outcome == outcome
 

@@ -9,6 +9,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning import guards
 from tests.support.fixtures.log_files import lines, said
 from tests.support.fixtures.spans import ACQUIRE, CANDIDATE, EARLIER, HOLDS, JOBS, LEADER, LEADS, OTHER, leads, span
+from tests.support.fixtures.tiered_cases import one_healthy
 
 
 def won(term):
@@ -60,7 +61,7 @@ SPANS = {
 }
 
 
-@pytest.mark.parametrize("name", SPANS)
+@pytest.mark.parametrize("name", one_healthy(SPANS))
 def test_outcome_of_spans(verify, name):
     spans, expected = SPANS[name]
     assert verify(spans).outcome == expected

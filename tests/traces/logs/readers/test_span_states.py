@@ -164,6 +164,7 @@ def test_jaeger_tags_give_locks_too(tmp_path):
     assert "worker/0b acquires jobs" in dscheck.verify(path, checks="mutual-exclusion").traces[0].findings[0].reason
 
 
+@pytest.mark.second_tier
 def test_an_interrupted_leader_span_is_accepted_if_no_reading_has_two_leaders(verify):
     assert verify([*INTERRUPTED, span("b", "lead", 10, 12, LEADER)]).ok
     steps_down = span("a", "become follower", 3, 4, {"role": "follower"})

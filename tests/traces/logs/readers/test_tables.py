@@ -11,6 +11,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.logs.readers import read_source
 from dscheck.traces.logs.syntax.files.sources import source_of
 from dscheck.traces.logs.syntax.read_options import ReadOptions
+from tests.support.fixtures.tiered_cases import one_healthy, repeated
 
 ROWS = (
     ("node", "lock", "hold", "ts"),
@@ -296,27 +297,30 @@ CALL_COLUMNS = "node = client\nf = op\nvalue = arg\nresult = result\ncall = star
 
 @pytest.mark.parametrize(
     ("rows", "mapping", "first", "second", "exit_code"),
-    [
-        (CALLS, None, "1.23457E+15", "1.23457E+15", 3),
-        (CALLS, None, "1E+12", "1E+12", 3),
-        (CALLS, None, "1.79012345678901E+018", "1.79012345678901E+018", 3),
-        (CALLS, None, "1.7901234567890125e+18", "1.7901234567890125e+18", 3),  # pandas, in a column with blanks
-        (CALLS, CALL_COLUMNS, "1.23457E+15", "1.23457E+15", 3),
-        (MESSAGES, None, "1.23457E+15", "1.23457E+15", 3),
-        (CALLS, None, "1.5E+12", "2.5E+12", 0),
-        (ONE_COLUMN, None, "1.5e+16", "2.5e+16", 0),
-        (ONE_COLUMN, None, "1.5e+16", "1.5e+16", 3),
-        (CALLS, None, "1.5E+03", "1.5E+03", 0),
-        (MESSAGES, None, "1.5E+12", "2.5E+12", 0),
-        (TWO_KEYS, None, "6.02214e+23", "7", 0),
-        (TWO_KEYS, None, "6.02214e+23", "6.02214e+23", 1),
-        (OVERWRITTEN, None, "6.02214e+23", "7", 0),
-        (OVERWRITTEN, None, "6.02214e+23", "6.02214e+23", 1),
-        (AS_KEYS, None, "1.5E+12", "1.5E+12", 3),
-        (AS_KEYS, None, "1.5E+12", "2.5E+12", 0),
-        (CALLS.replace(",", ";"), None, "1,23457E+15", "1,23457E+15", 3),
-        (ROLES, None, "1.5E+12", "1.5E+12", 0),
-    ],
+    one_healthy(
+        [
+            (CALLS, None, "1.23457E+15", "1.23457E+15", 3),
+            (CALLS, None, "1E+12", "1E+12", 3),
+            repeated(CALLS, None, "1.79012345678901E+018", "1.79012345678901E+018", 3),
+            (CALLS, None, "1.7901234567890125e+18", "1.7901234567890125e+18", 3),  # pandas, in a column with blanks
+            (CALLS, CALL_COLUMNS, "1.23457E+15", "1.23457E+15", 3),
+            (MESSAGES, None, "1.23457E+15", "1.23457E+15", 3),
+            (CALLS, None, "1.5E+12", "2.5E+12", 0),
+            (ONE_COLUMN, None, "1.5e+16", "2.5e+16", 0),
+            (ONE_COLUMN, None, "1.5e+16", "1.5e+16", 3),
+            (CALLS, None, "1.5E+03", "1.5E+03", 0),
+            (MESSAGES, None, "1.5E+12", "2.5E+12", 0),
+            (TWO_KEYS, None, "6.02214e+23", "7", 0),
+            (TWO_KEYS, None, "6.02214e+23", "6.02214e+23", 1),
+            (OVERWRITTEN, None, "6.02214e+23", "7", 0),
+            (OVERWRITTEN, None, "6.02214e+23", "6.02214e+23", 1),
+            (AS_KEYS, None, "1.5E+12", "1.5E+12", 3),
+            (AS_KEYS, None, "1.5E+12", "2.5E+12", 0),
+            (CALLS.replace(",", ";"), None, "1,23457E+15", "1,23457E+15", 3),
+            (ROLES, None, "1.5E+12", "1.5E+12", 0),
+        ],
+        0,
+    ),
 )
 def test_ids_that_rounding_may_have_merged_are_unknown(tmp_path, rows, mapping, first, second, exit_code):
     (table := tmp_path / "run.csv").write_text(rows.format(first, second))

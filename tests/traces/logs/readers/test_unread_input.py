@@ -55,6 +55,7 @@ def test_shiviz_events_that_were_not_read_prevent_acceptance(verified, text):
     assert "run.log:" in assumptions(verified(text, skip_unmatched=True))
 
 
+@pytest.mark.second_tier
 def test_shiviz_log_may_have_chatter_and_a_truncated_last_line(verified):
     text = f'{HEADER}starting\n=== one ===\n{CONSISTENT}got: {{"status": 200}}\nb {{"b":2'
     assert verified(text).outcome == "accepted"

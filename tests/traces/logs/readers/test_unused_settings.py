@@ -94,6 +94,7 @@ def test_merged_files_in_different_units(tmp_path, one, other, exit_code):
     assert verified(tmp_path, one, other).exit_code() == exit_code
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("columns", ["ts (ms),ts_err (us)", "result,Result"])
 def test_columns_that_no_check_uses_are_harmless(tmp_path, columns):
     table = f"node,role,term,{columns}\na,leader,1,1,5\nb,follower,1,2,5\n"

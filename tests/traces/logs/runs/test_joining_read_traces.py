@@ -80,6 +80,7 @@ def test_a_second_reading_of_rotations_is_not_accepted_file_by_file(tmp_path: Pa
     assert dscheck.verify([*rising, *falling]).exit_code() == 3
 
 
+@pytest.mark.second_tier
 def test_the_runs_of_one_call_are_accepted_as_they_are(tmp_path: Path) -> None:
     older = written(tmp_path / "x.log.1", HEADER, clock(1), clock(2), HEADER, clock(1))
     runs = dscheck.read_traces([older, written(tmp_path / "x.log", clock(2))])
@@ -249,6 +250,7 @@ def test_rotations_stay_joined_without_the_execution_that_has_the_only_header(
     assert dscheck.verify([other, dscheck.read_traces([older, newer])[0]], merge=merge).exit_code() == 1
 
 
+@pytest.mark.second_tier
 def test_rotations_that_one_call_found_to_be_separate_runs_stay_so(tmp_path: Path) -> None:
     run = (HEADER, clock(1), clock(2))
     files = [written(tmp_path / name, *run * count) for name, count in (("x.log.2", 1), ("x.log.1", 2), ("x.log", 1))]
@@ -278,6 +280,7 @@ def test_rotations_are_joined_whatever_the_working_directory_is_called(
     assert dscheck.verify([file.name for file in rotations(directory, 1, 3, 2)]).exit_code() == 1
 
 
+@pytest.mark.second_tier
 def test_no_working_directory_is_needed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (removed := tmp_path / "removed").mkdir()
     monkeypatch.chdir(removed)
@@ -312,6 +315,7 @@ def test_equal_names_in_two_directories_are_different_files(tmp_path: Path) -> N
     assert dscheck.verify(executions[::2]).exit_code() == 3
 
 
+@pytest.mark.second_tier
 def test_a_path_through_the_parent_names_the_same_node(tmp_path: Path) -> None:
     for name, line in {"n1/x.log.1": "follower", "n1/x.log": "leader", "n2/x.log": "follower"}.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)

@@ -60,6 +60,7 @@ def test_directories_that_are_read_apart_do_not_pass_as_one_node(
     assert dscheck.verify(traces, merge=merge).exit_code() == 3
 
 
+@pytest.mark.second_tier
 def test_namesakes_that_name_their_nodes_may_be_read_apart(tmp_path: Path) -> None:
     files = written(tmp_path, {"day1/app.log": f"node=a {EARLY}", "day2/app.log": f"node=a {LATE}node=b {LATE}"})
     assert dscheck.verify([dscheck.read_trace(file, mapping=CARRY) for file in files], merge=True).exit_code() == 0
@@ -127,6 +128,7 @@ def test_translated_file_names_are_compared(tmp_path: Path) -> None:
     assert dscheck.verify([dscheck.read_trace(file, mapping=mapping) for file in files], merge=True).exit_code() == 3
 
 
+@pytest.mark.second_tier
 def test_another_log_may_settle_the_order_of_sorted_rotations(tmp_path: Path) -> None:
     def sorted_log(*events: dict[str, int]) -> str:
         records = [{"format": "dscheck-trace/1", "sort": "time"}, *({"node": "a", **event} for event in events)]

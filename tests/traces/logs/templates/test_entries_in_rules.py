@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.rule_logs import verdict, verified
 
 TOOK = 'event took = "took {id}"\n'
@@ -127,7 +128,7 @@ TABLES = {
 }
 
 
-@pytest.mark.parametrize("name", CASES | TABLES)
+@pytest.mark.parametrize("name", one_healthy(CASES | TABLES))
 def test_verdict(tmp_path: Path, name: str) -> None:
     rules, log, expected = (CASES | TABLES)[name]
     report = verified(tmp_path, rules, log, format="csv" if name in TABLES else None)

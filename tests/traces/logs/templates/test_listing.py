@@ -31,6 +31,7 @@ def test_id_in_brackets_can_be_captured(tmp_path: Path, preamble: str, value: st
     assert template_of("", template.replace("{_}", "{id}"), 0).exact.search(line).groupdict() == {"id": value}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "expected"),
     [

@@ -20,6 +20,7 @@ WORDS = [
 ]  # fmt: skip
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("messages", "templates"),
     [
@@ -82,6 +83,7 @@ def test_few_values_of_a_merged_word_are_listed() -> None:
     assert hidden_words(template, messages) == [outcomes]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("values", "words"),
     [

@@ -30,6 +30,7 @@ def test_a_string_that_is_read_as_a_number_is_noted(field, cells, source):
     assert "is read as 1" in notes(f"n {cells}\n", f"{CELLS}{field} = {source}\n")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("source", ["a", "a\n  * -> =", "a\n  /(.*)/ -> \\1", '"[" + a + "," + b + "]"'])
 def test_a_number_in_a_text_needs_no_note(source):
     assert "is read as" not in notes("n 1 2\n", f"{CELLS}value = {source}\n")

@@ -60,6 +60,7 @@ def test_a_field_with_a_second_use_is_compared_with_the_spec(verified, variable,
     assert verified(f"INFO node=a action=take {fields}", variable)[0] != "accepted"
 
 
+@pytest.mark.second_tier
 def test_an_unread_result_is_no_spelling_of_a_mapped_value(tmp_path):
     lines = (*READ, "node=b kind=ok value=1 result=None", "")
     (log := tmp_path / "a.log").write_text("\n".join(lines).replace("value=", "v="))

@@ -137,6 +137,7 @@ def test_identical_messages_are_counted_across_files(verified, older, clock, exp
     assert report.outcome == expected
 
 
+@pytest.mark.second_tier
 def test_rotated_tables_without_a_line_end(verified):
     files = {"a.csv.1": "who,role,term\na,leader,1", "a.csv": "who,role,term\nb,leader,2"}
     assert verified(files, mapping="node = who").outcome == "accepted"

@@ -84,17 +84,20 @@ def test_quoted_text_keeps_its_spaces(outcome):
     )
 
 
+@pytest.mark.second_tier
 def test_mapped_pair_before_an_object_has_a_type(outcome):
     write = ('node=c kind=invoke f=write v=5 {"a":1}', "node=c kind=ok")
     lines = (*write, "node=d kind=invoke f=read", "node=d kind=ok v=5")
     assert outcome(lines, mapping="node = node\nkind = kind\nf = f\nvalue = v") == "accepted"
 
 
+@pytest.mark.second_tier
 def test_client_is_the_node_if_completions_omit_the_function(outcome):
     calls = ("client=c1 kind=invoke f=write value=1", "client=c2 kind=invoke f=read")
     assert outcome((*calls, "client=c1 kind=ok", "client=c2 kind=ok value=1"), prefix="app-1 | ") == "accepted"
 
 
+@pytest.mark.second_tier
 def test_file_name_announces_no_leader(outcome):
     assert outcome(ROLES, name="become_leader.log") == "accepted"
 

@@ -121,6 +121,7 @@ def test_a_field_may_name_the_zone(logs):
     assert dscheck.verify(logs(first + second)).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 def test_elections_with_terms_need_no_comparable_times(logs):
     assert dscheck.verify(logs("09:00:00 role=leader term=2\n", f"{NINE} role=follower term=2\n")).ok
 
@@ -239,6 +240,7 @@ def test_a_repeated_key_that_nothing_reads_is_harmless(logs):
     assert dscheck.verify(logs(f"{ELECTED}node=b role=leader term=3 term=3 id=1 id=2\n")).ok
 
 
+@pytest.mark.second_tier
 def test_a_log_with_capitalized_keys_converts_to_an_accepted_trace(logs):
     assert run(["convert", *logs(ELECTED.title().replace("\n", " Msg=x\n")), "--to", "native", "-o", "converted"]) == 0
     assert dscheck.verify("converted").ok

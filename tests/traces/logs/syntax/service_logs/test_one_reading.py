@@ -5,6 +5,7 @@ import json
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 LEADER = "node=a role=leader term=2"
 
@@ -39,6 +40,7 @@ def test_a_lock_has_one_name_in_both_layouts(verified, lock, division):
     assert verified(text).outcome == verified(objects).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 def test_names_that_were_written_differently_stay_apart(verified):
     text = bare("a", "jobs", 1, 10) + bare("b", "jobs.", 20, 30)
     assert verified(text + in_json("c", "jobs:", 2, 5) + in_json("d", "jobs:", 40, 50)).outcome == "accepted"
@@ -58,28 +60,30 @@ def test_keys_are_neither_split_nor_joined(verified, written, read, result):
 
 @pytest.mark.parametrize(
     ("lines", "outcome"),
-    [
-        (["node=b. role=follower term=5", '{"node":"b.","role":"follower","term":3}'], "unknown"),
-        (["node=b role=non-leader new_role=leader term=2"], "unknown"),
-        (["node=b role=not_leader term=2", 'node=b term=2 msg="won election"'], "unknown"),
-        (["node=b role=leader->follower term=2"], "accepted"),
-        (['node=b msg="won election, term=2"', "node=b role=leader term=3"], "unknown"),
-        (['node=b msg="won election" epoch=2', "node=b role=leader term=3"], "unknown"),
-        (['node=b msg="won election, term=3"', "node=b role=leader term=3"], "accepted"),
-        (["node=b role=candidate term=3", 'node=b msg="won election, term=3"', "node=b role=leader"], "accepted"),
-        (["node=b role=candidate->leader term=1 new_term=2"], "unknown"),
-        (["node=b role=follower term=1", "node=b role=candidate->leader term: 2"], "unknown"),
-        (['node=b role=leader term=1 msg="became leader term=2"'], "unknown"),
-        (['node=b role=leader term=3 msg="replaces leader term=2"'], "accepted"),
-        (["node=b role=follower current_term=5000000000", "node=b role=follower current_term=3"], "rejected"),
-        (['{"node":"b","role":"follower","raft_term":5.0}', "node=b role=follower raft_term=3"], "rejected"),
-        (["node=b role=follower epoch=1741946401", "node=b role=follower term=2"], "accepted"),
-        (["node=b role=leader term=1 new_term=5000000000"], "unknown"),
-        (["node=b role=follower term=5 Term=5000000000"], "unknown"),
-        (['node=b role=follower extra={"term":5}', "node=b role=follower extra={'term': 3}"], "rejected"),
-        (['fields={"term":5} {"node":"b","role":"follower"}', "node=b role=follower term=3"], "rejected"),
-        (["node=b role=follower term=2 extra={} fields={a} attributes={'id': [1]}"], "accepted"),
-    ],
+    one_healthy(
+        [
+            (["node=b. role=follower term=5", '{"node":"b.","role":"follower","term":3}'], "unknown"),
+            (["node=b role=non-leader new_role=leader term=2"], "unknown"),
+            (["node=b role=not_leader term=2", 'node=b term=2 msg="won election"'], "unknown"),
+            (["node=b role=leader->follower term=2"], "accepted"),
+            (['node=b msg="won election, term=2"', "node=b role=leader term=3"], "unknown"),
+            (['node=b msg="won election" epoch=2', "node=b role=leader term=3"], "unknown"),
+            (['node=b msg="won election, term=3"', "node=b role=leader term=3"], "accepted"),
+            (["node=b role=candidate term=3", 'node=b msg="won election, term=3"', "node=b role=leader"], "accepted"),
+            (["node=b role=candidate->leader term=1 new_term=2"], "unknown"),
+            (["node=b role=follower term=1", "node=b role=candidate->leader term: 2"], "unknown"),
+            (['node=b role=leader term=1 msg="became leader term=2"'], "unknown"),
+            (['node=b role=leader term=3 msg="replaces leader term=2"'], "accepted"),
+            (["node=b role=follower current_term=5000000000", "node=b role=follower current_term=3"], "rejected"),
+            (['{"node":"b","role":"follower","raft_term":5.0}', "node=b role=follower raft_term=3"], "rejected"),
+            (["node=b role=follower epoch=1741946401", "node=b role=follower term=2"], "accepted"),
+            (["node=b role=leader term=1 new_term=5000000000"], "unknown"),
+            (["node=b role=follower term=5 Term=5000000000"], "unknown"),
+            (['node=b role=follower extra={"term":5}', "node=b role=follower extra={'term': 3}"], "rejected"),
+            (['fields={"term":5} {"node":"b","role":"follower"}', "node=b role=follower term=3"], "rejected"),
+            (["node=b role=follower term=2 extra={} fields={a} attributes={'id': [1]}"], "accepted"),
+        ]
+    ),
 )
 def test_roles_and_terms(verified, lines, outcome):
     assert verified([LEADER, *lines]).outcome == outcome
@@ -92,6 +96,7 @@ def test_a_nested_value_that_its_field_cannot_hold_is_unread_in_a_text_line(veri
     assert trace.outcome == "accepted"
 
 
+@pytest.mark.second_tier
 def test_the_name_in_a_span_is_not_taken_for_that_of_its_event(verified):
     lines = [f"job{{lock=x, id=1}}: {line}" for line in bare("a", "y", 1, 2) + bare("b", "y", 3, 4)]
     assert verified(lines + bare("a", "x,", 5, 6)).outcome == "accepted"

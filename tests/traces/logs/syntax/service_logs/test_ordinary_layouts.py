@@ -6,6 +6,7 @@ import pytest
 
 import dscheck
 from dscheck.traces.account import Cause
+from tests.support.fixtures.tiered_cases import one_healthy
 
 HEALTHY = [("a", True), ("a", False), ("b", True), ("b", False)]
 OVERLAP = [("a", True), ("b", True), ("a", False), ("b", False)]
@@ -201,17 +202,19 @@ ELECTION = "level=info node=a role=leader term=3\nlevel=info node=b role=followe
 
 @pytest.mark.parametrize(
     ("pairs", "outcome"),
-    [
-        ("leader_id=c", "accepted"),
-        ("src=c", "accepted"),
-        ("index=100", "accepted"),
-        ("source=c", "accepted"),
-        ('msg="rejected vote request from c"', "accepted"),
-        ('msg="restored state from disk"', "rejected"),
-        ("last_index=7", "rejected"),
-        ("leader=false", "rejected"),
-        ("leader=b", "rejected"),
-    ],
+    one_healthy(
+        [
+            ("leader_id=c", "accepted"),
+            ("src=c", "accepted"),
+            ("index=100", "accepted"),
+            ("source=c", "accepted"),
+            ('msg="rejected vote request from c"', "accepted"),
+            ('msg="restored state from disk"', "rejected"),
+            ("last_index=7", "rejected"),
+            ("leader=false", "rejected"),
+            ("leader=b", "rejected"),
+        ]
+    ),
 )
 def test_earlier_term_of_another_node_or_an_entry(verify, pairs, outcome):
     assert verify({"a.log": f"{ELECTION}level=info node=b {pairs} term=2\n"}).outcome == outcome

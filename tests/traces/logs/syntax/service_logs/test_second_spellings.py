@@ -113,6 +113,7 @@ def test_duration_is_not_preferred_to_a_date(verified):
     assert verified(sections('asctime="2025-03-14 {} {}" time={}', events)).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 def test_abbreviation_keeps_its_offset_in_the_repeated_hour(verified):
     log = handover("2025-10-26 02:30:00 CEST", "2025-10-26 02:30:00 CET")
     assert verified(log, lease="30s", time_zone="Europe/Berlin").outcome == "accepted"

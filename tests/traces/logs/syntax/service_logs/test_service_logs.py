@@ -66,11 +66,13 @@ def test_prose_gets_no_verdict(write, name):
     assert (report.outcome, "--mapping" in str(report)) == ("unknown", True)
 
 
+@pytest.mark.second_tier
 def test_advice_lists_the_keys_seen_and_those_needed(write):
     (error,) = dscheck.verify(write(CASES["nested_json"]["app.log"].replace("TERM", "2"))).errors
     assert all(word in error.help for word in ("attr.newState", "svc", "role, term", "--mapping", "dscheck events"))
 
 
+@pytest.mark.second_tier
 def test_the_proposed_translation_of_a_kind_works(write):
     log = write('{"node":"a","kind":"send","msg":"m"}\n{"node":"b","kind":"receive","msg":"m","peer":"a"}\n')
     assert dscheck.verify(log, mapping=printed_mapping(dscheck.verify(log))).ok

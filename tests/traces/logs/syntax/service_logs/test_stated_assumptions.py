@@ -5,6 +5,7 @@ import json
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 SECTIONS = [(1, "a", "true"), (2, "a", "false"), (3, "b", "true"), (4, "b", "false")]
 LAYOUTS = {
@@ -159,6 +160,7 @@ def test_unread_time_that_contradicts_the_lines_prevents_acceptance(verified, la
     assert_assumes(verified(history(layout, in_time(CONCATENATED))), "lines are assumed to be in real-time order")
 
 
+@pytest.mark.second_tier
 def test_duration_is_not_taken_for_a_time(verified):
     events = [(5 - second, *rest) for second, *rest in in_time(CONCATENATED)]
     assert verified(history("INFO {1} elapsed={0}ms", events)).outcome == "accepted"
@@ -234,6 +236,7 @@ def test_files_that_share_a_term_recorded_apart_from_the_role_may_be_one_run(tmp
     assert dscheck.verify(str(tmp_path)).outcome == "unknown"
 
 
+@pytest.mark.second_tier
 def test_setting_that_differs_between_clients_is_not_taken_for_a_time(verified):
     events = [({"a": 9, "b": 1}[node], node, *rest) for _, node, *rest in CONCATENATED]
     assert verified(history("INFO {1} timeout={0}s version=1.20.1{0}", events)).outcome == "accepted"
@@ -249,13 +252,15 @@ def test_unread_time_prevents_acceptance_in_one_file_of_a_run(tmp_path):
 
 @pytest.mark.parametrize(
     ("lines", "outcome"),
-    [
-        (['node=b role=candidate msg="won election"'], "unknown"),
-        (['node=b msg="won election"', "node=b role=leader term=3 shard=1"], "accepted"),
-        (['node=a msg="won election"', "node=a role=follower term=3 shard=1"], "accepted"),
-        (["node=b role=leader term=2 shard=2", 'node=b term=2 shard=1 msg="won election"'], "unknown"),
-        (["node=b role=leader term=2 shard=2", 'node=b term=2 shard=2 msg="won election"'], "accepted"),
-    ],
+    one_healthy(
+        [
+            (['node=b role=candidate msg="won election"'], "unknown"),
+            (['node=b msg="won election"', "node=b role=leader term=3 shard=1"], "accepted"),
+            (['node=a msg="won election"', "node=a role=follower term=3 shard=1"], "accepted"),
+            (["node=b role=leader term=2 shard=2", 'node=b term=2 shard=1 msg="won election"'], "unknown"),
+            (["node=b role=leader term=2 shard=2", 'node=b term=2 shard=2 msg="won election"'], "accepted"),
+        ]
+    ),
 )
 def test_leadership_of_another_period_or_group_does_not_confirm_a_claim(verified, lines, outcome):
     election = [f"{line} shard=1" for line in ELECTION]
@@ -277,6 +282,7 @@ def test_key_that_is_a_string_in_json_and_a_number_in_logfmt_is_not_two_objects(
     assert verified(lines, mapping='key = "#" + key').outcome == "rejected"
 
 
+@pytest.mark.second_tier
 def test_time_does_not_give_the_other_fields_of_a_native_history_another_meaning(verified):
     *lines, read = history('{{"time":174194640{0},{2}', in_time(CONCATENATED))
     assert verified([*lines, read.replace("}", ',"result":"found"}')]).outcome == "accepted"
