@@ -212,6 +212,7 @@ class TestOutputFile:
         assert "\x1b" not in (tmp_path / "answer.txt").read_text()
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("environment", "coloured"),
     [
@@ -233,6 +234,7 @@ def test_colour(environment, coloured, samples, stub_check, dscheck, monkeypatch
     assert "\x1b" not in dscheck("check", "x.dsc", "--format", "json")[1]
 
 
+@pytest.mark.second_tier
 def test_colour_does_not_change_the_text(samples, stub_check, dscheck, monkeypatch, golden):
     monkeypatch.setenv("FORCE_COLOR", "1")
     monkeypatch.delenv("NO_COLOR", raising=False)

@@ -10,6 +10,8 @@ import pytest
 from dscheck.cli.commands import run
 from tests.support.fixtures.manual import MANUAL, ROOT
 
+pytestmark = pytest.mark.second_tier
+
 SKILL = ROOT / "dscheck" / ".agents" / "skills" / "dscheck" / "SKILL.md"
 
 

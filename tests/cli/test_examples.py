@@ -66,6 +66,7 @@ def test_an_unknown_name_gets_a_remedy(name, remedy, capsys):
     assert remedy in capsys.readouterr().err
 
 
+@pytest.mark.second_tier
 def test_all_copies_the_specs_and_the_logs(tmp_path, capsys):
     assert run(["examples", "--all"]) == 0
     suggested = capsys.readouterr().out.partition("dscheck ")[2]

@@ -59,6 +59,7 @@ def test_unknown_command_is_an_error(dscheck):
     assert all(name in err for name in COMMANDS)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", COMMANDS)
 def test_each_help_has_examples_after_its_summary(name, dscheck):
     code, out, _ = dscheck(name, "--help")

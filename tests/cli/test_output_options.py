@@ -63,11 +63,13 @@ def test_extension_that_cannot_be_written_is_refused(dscheck, command, message):
     assert not list(Path().glob("out.*"))
 
 
+@pytest.mark.second_tier
 def test_open_shows_the_file_and_keeps_the_exit_code(dscheck, opened):
     assert dscheck("check", SPEC, "-o", "a #1.svg", "--open")[0] == 1
     assert opened == [Path("a #1.svg").resolve().as_uri()]
 
 
+@pytest.mark.second_tier
 def test_open_alone_writes_a_temporary_page(dscheck, opened, tmp_path):
     dscheck("check", SPEC, "-o", "saved.json")
     dscheck("report", "saved.json", "--open")
@@ -88,6 +90,7 @@ def test_open_leaves_no_empty_folder(command, dscheck, opened, tmp_path):
     assert not list(tmp_path.glob("dscheck-*"))
 
 
+@pytest.mark.second_tier
 def test_open_without_a_browser_prints_the_address(dscheck, monkeypatch):
     monkeypatch.setattr("webbrowser.open", lambda _url: False)
     assert "no browser could be started; open file:" in dscheck("check", SPEC, "-o", "out.svg", "--open")[2]

@@ -41,6 +41,7 @@ def spec(tmp_path, monkeypatch):
     return write
 
 
+@pytest.mark.second_tier
 def test_every_schedule_is_drawn(spec, dscheck):
     code, out, err = dscheck("schedule", spec(SHEET + TIMING))
     assert (code, err) == (0, "")

@@ -17,6 +17,7 @@ from dscheck.pipeline.sweeps import row_tasks
 from dscheck.report.sweeps.as_text import sweep_as_text
 from tests.support.fixtures.schemas import validate
 from tests.support.fixtures.sweep_specs import ADD, BEHIND_AN_ERROR, BUSY_HANDOVER, COIN, HANDOVER
+from tests.support.fixtures.tiered_cases import one_healthy
 
 SCHEMA = json.loads((Path(__file__).parents[2] / "docs" / "sweep-report.schema.json").read_text("utf-8"))
 GRID = ("--vary", "network.duplicate=0,1", "--vary", "LIMIT=2,3", "--workers", "1")
@@ -48,6 +49,7 @@ def test_exit_codes(dscheck, arguments, code):
     assert dscheck("sweep", *arguments.split(), "--workers", "1")[0] == code
 
 
+@pytest.mark.second_tier
 def test_two_keys_give_a_grid_for_each_property_that_varies(dscheck):
     _, out, _ = dscheck("sweep", "add.dsc::one", *GRID)
     lines = [line.split() for line in out.splitlines()]
@@ -58,6 +60,7 @@ def test_two_keys_give_a_grid_for_each_property_that_varies(dscheck):
     assert "added" not in out
 
 
+@pytest.mark.second_tier
 def test_a_wide_table_continues_below():
     many = "".join(f"invariant at_most_once_{number}: Server.total <= 1\n" for number in range(9))
     Path("wide.dsc").write_text(ADD + many, "utf-8")
@@ -80,6 +83,7 @@ def test_a_pass_that_a_restart_may_cause_is_marked(dscheck):
     assert "a restart resets Server.total" in dscheck(*arguments, "--workers", "1", "--format", "csv")[1]
 
 
+@pytest.mark.second_tier
 def test_a_deadlock_that_cannot_occur_has_no_column_but_a_record(dscheck):
     Path("add.dsc").write_text(ADD.replace("final: Server.total >= 1", "final: true"), "utf-8")
     assert "deadlock" not in dscheck("sweep", "add.dsc", *GRID)[1]
@@ -87,6 +91,7 @@ def test_a_deadlock_that_cannot_occur_has_no_column_but_a_record(dscheck):
         assert "deadlock" in dscheck("sweep", "add.dsc", *GRID, "--format", form)[1]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("duplicates", "suggested"), [(0, "once"), (1, "deadlock")])
 def test_next_prefers_a_new_violation_and_then_an_invariant(dscheck, duplicates, suggested):
     _, out, _ = dscheck("sweep", "add.dsc", "--set", f"network.duplicate={duplicates}", "--workers", "1")
@@ -95,6 +100,7 @@ def test_next_prefers_a_new_violation_and_then_an_invariant(dscheck, duplicates,
     assert f"to keep    check {suggested}_" in out
 
 
+@pytest.mark.second_tier
 def test_a_table_of_passes_has_no_bare_labels(dscheck):
     _, out, _ = dscheck("sweep", "add.dsc", "--vary", "network.order=fifo,unordered", "--workers", "1")
     (line,) = (line for line in out.splitlines() if "network.order=fifo" in line)
@@ -123,10 +129,12 @@ def test_json_has_its_schema_and_each_violation_replays(dscheck):
 
 
 def test_a_saved_sweep_is_not_taken_for_the_report_of_a_check(dscheck):
-    dscheck("sweep", "add.dsc", *GRID, "-o", "saved.json")
+    dscheck("sweep", "add.dsc", "--vary", "LIMIT=2", "--workers", "1", "-o", "saved.json")
+    assert Path("saved.json").is_file()
     assert dscheck("report", "saved.json")[0] == 2
 
 
+@pytest.mark.second_tier
 def test_csv_has_a_record_for_each_cell_and_no_formula(dscheck):
     Path("=1+1,\n.dsc").write_text(ADD, "utf-8")
     dscheck("sweep", "=1+1,\n.dsc", "--vary", "LIMIT=3,4", "--workers", "1", "-o", "cells.csv")
@@ -138,6 +146,7 @@ def test_csv_has_a_record_for_each_cell_and_no_formula(dscheck):
     assert all(one["path"].startswith("'=") for one in records)
 
 
+@pytest.mark.second_tier
 def test_html_keeps_names_as_text_and_plots_numbers(dscheck):
     Path("<i>&.dsc").write_text(COIN, "utf-8")
     page = dscheck("sweep", "<i>&.dsc", "--vary", "TOSSES=1..3", "--workers", "1", "--format", "html")[1]
@@ -146,6 +155,7 @@ def test_html_keeps_names_as_text_and_plots_numbers(dscheck):
     assert "0.125" in page
 
 
+@pytest.mark.second_tier
 def test_a_notebook_shows_the_tables():
     bundle = package.sweep("add.dsc", vary={"network.loss": [0, 1]})._repr_mimebundle_()
     assert "VIOLATED" in bundle["text/plain"]
@@ -215,25 +225,28 @@ def test_workers_give_the_same_table():
 
 @pytest.mark.parametrize(
     ("arguments", "code"),
-    [
-        ("add.dsc --property once", 0),
-        ("add.dsc::own --property bounded", 0),
-        ("add.dsc::own --property once", 1),
-        ("add.dsc --set network.loss=1 --property once", 0),
-        ("add.dsc --set network.loss=1 --set deadlock=false --property deadlock", 1),
-        ("behind.dsc --property impossible", 1),
-        ("behind.dsc --set network.duplicate=1 --property range", 1),
-        ("behind.dsc --set network.duplicate=1 --property once", 1),
-        ("behind.dsc --set network.duplicate=1 --property small", 3),
-        ("behind.dsc --set network.duplicate=1 --property division", 3),
-        ("handover.dsc --property single", 0),
-        ("handover.dsc --set network.loss=1 --property single", 3),
-        ("busy.dsc --set network.loss=1 --property single", 3),
-        ("handover.dsc --set network.loss=1 --property takeover", 1),
-        ("add.dsc --property once --max-states 1", 3),
-        ("add.dsc --property twice", 2),
-        ("add.dsc --property once --checkpoint saved", 2),
-    ],
+    one_healthy(
+        [
+            ("add.dsc --property once", 0),
+            ("add.dsc::own --property bounded", 0),
+            ("add.dsc::own --property once", 1),
+            ("add.dsc --set network.loss=1 --property once", 0),
+            ("add.dsc --set network.loss=1 --set deadlock=false --property deadlock", 1),
+            ("behind.dsc --property impossible", 1),
+            ("behind.dsc --set network.duplicate=1 --property range", 1),
+            ("behind.dsc --set network.duplicate=1 --property once", 1),
+            ("behind.dsc --set network.duplicate=1 --property small", 3),
+            ("behind.dsc --set network.duplicate=1 --property division", 3),
+            ("handover.dsc --property single", 0),
+            ("handover.dsc --set network.loss=1 --property single", 3),
+            ("busy.dsc --set network.loss=1 --property single", 3),
+            ("handover.dsc --set network.loss=1 --property takeover", 1),
+            ("add.dsc --property once --max-states 1", 3),
+            ("add.dsc --property twice", 2),
+            ("add.dsc --property once --checkpoint saved", 2),
+        ],
+        healthy=0,
+    ),
 )
 def test_one_property_decides_the_exit_code(dscheck, arguments, code):
     assert dscheck("check", *arguments.split(), "--workers", "1")[0] == code
@@ -246,6 +259,7 @@ def test_several_values_for_set_show_the_sweep(dscheck, values):
     assert f"dscheck sweep add.dsc::own --vary LIMIT={values}" in " ".join(out.split())
 
 
+@pytest.mark.second_tier
 def test_several_values_for_set_in_a_sweep_show_vary(dscheck):
     _, out, _ = dscheck("sweep", "add.dsc::one", "--set", "LIMIT=1,2", "--vary", "network.loss=0,1")
     assert "add.dsc::one --vary LIMIT=1,2 --vary network.loss=0,1" in " ".join(out.split())
@@ -254,6 +268,7 @@ def test_several_values_for_set_in_a_sweep_show_vary(dscheck):
 AFTER_A_SCENARIO = ADD + "scenario first:\n    Server on Add\ncheck later: from first expect holds\n"
 
 
+@pytest.mark.second_tier
 def test_the_scope_is_not_repeated_as_an_assumption(dscheck):
     Path("later.dsc").write_text(AFTER_A_SCENARIO, "utf-8")
     _, out, _ = dscheck("sweep", "later.dsc::later", "--vary", "LIMIT=2,3", "--workers", "1")

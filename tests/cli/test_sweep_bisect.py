@@ -17,6 +17,7 @@ from dscheck.pipeline.sweeps.rows import Origin
 from dscheck.results.sweep import SweepCell, SweepRow
 from dscheck.results.verdict import Outcome
 from tests.support.fixtures.schemas import validate
+from tests.support.fixtures.tiered_cases import only_first
 from tests.support.oracles.sweep_cells import compare_boundaries
 
 ROOT = Path(__file__).parents[2]
@@ -101,7 +102,7 @@ def test_any_results_give_neighbouring_rows_that_differ(seed):
         assert one.result_below != one.result_above
 
 
-@pytest.mark.parametrize("ends", ["-3..5", (-3, 5), range(-3, 6)])
+@pytest.mark.parametrize("ends", only_first(["-3..5", (-3, 5), range(-3, 6)]))
 def test_the_rows_are_in_order_and_equal_ends_have_no_boundary(ends):
     table = bisected(bisect={"SIZE": ends})
     assert [row.settings["SIZE"] for row in table.rows] == ["-3", "1", "2", "3", "5"]
@@ -109,6 +110,7 @@ def test_the_rows_are_in_order_and_equal_ends_have_no_boundary(ends):
     assert "SIZE = 2" in table.regression_check
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("options", [{"vary": {"LEAST": [2, 3]}}, {"target": "fill.dsc::each"}])
 def test_each_combination_has_its_boundary(options):
     assert pairs(bisected(bisect={"SIZE": (1, 3)}, **options)) == [("enough", "2", "1", "2"), ("enough", "3", "2", "3")]
@@ -120,6 +122,7 @@ def test_durations_are_halved_in_the_unit_of_the_range(ends, expected):
     assert pairs(bisected("alarm.dsc", bisect={"WAIT": ends})) == [("soon", *expected)]
 
 
+@pytest.mark.second_tier
 def test_a_refused_row_stops_the_search_with_the_interval_so_far():
     (boundary,) = bisected(bisect={"SIZE": (1, 1999)}).boundaries
     assert (boundary.below, boundary.above) == ("1", "1999")
@@ -182,6 +185,7 @@ def test_a_bad_range_is_reported_before_any_search(dscheck, monkeypatch, argumen
     assert word in " ".join((out + err).split())
 
 
+@pytest.mark.second_tier
 def test_every_format_has_the_boundary(dscheck):
     def output(form, ends="1..4"):
         return dscheck("sweep", "fill.dsc::c", "--bisect", f"SIZE={ends}", "--workers", "1", "--format", form)[1]

@@ -98,6 +98,7 @@ def test_skipped_checks_give_a_reason(trace, dscheck):
     assert 'format    native, since the first line says "format": "dscheck-trace/1"' in out
 
 
+@pytest.mark.second_tier
 def test_quiet_omits_accepted_traces(trace, dscheck):
     assert dscheck("verify", trace(CLOCKS), "-q")[1] == "1 trace: 1 accepted\n"
     out = dscheck("verify", trace(WRONG_CLOCKS), "-q")[1]

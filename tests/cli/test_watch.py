@@ -2,10 +2,13 @@
 
 from types import SimpleNamespace
 
+import pytest
+
 from dscheck.cli.commands import run
 from tests.support.fixtures.lock_spec import repair
 
 
+@pytest.mark.second_tier
 def test_a_spec_is_rechecked_when_it_changes(lock_spec, monkeypatch, capsys):
     edits = [lambda: None, lambda: repair(lock_spec), lock_spec.unlink]
 

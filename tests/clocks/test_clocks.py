@@ -166,6 +166,7 @@ def test_matrix_clock_exposes_its_rows():
         clock.known_by_all("p", ())
 
 
+@pytest.mark.second_tier
 @given(
     runs(),
     st.lists(st.integers(0, 4), min_size=12, max_size=12),
@@ -199,6 +200,7 @@ def test_a_hybrid_clock_is_the_least_timestamp_above_all_received(own, stamp, no
     assert ticked == min(candidate for candidate in above if candidate > own)
 
 
+@pytest.mark.second_tier
 @given(runs(), st.lists(st.integers(1, 2), min_size=12, max_size=12), st.integers(0, 3))
 def test_the_counter_of_a_hybrid_clock_is_bounded(run, steps, skew):
     """If physical time advances by 1 between events, the bound is processes times (skew + 1), as in the paper."""

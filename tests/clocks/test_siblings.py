@@ -141,6 +141,7 @@ def values(versions):
     return {write for write, _ in versions}
 
 
+@pytest.mark.second_tier
 @given(executions)
 def test_dotted_version_vectors_are_exact(execution):
     stores, truth, histories = execute(execution, Siblings(), lambda _, server: server, own_writes=False)
@@ -153,6 +154,7 @@ def test_dotted_version_vectors_are_exact(execution):
             assert (one.compare(other) is Order.EQUAL) == (write == more)
 
 
+@pytest.mark.second_tier
 @given(executions)
 def test_plain_vectors_are_exact_where_clients_count_their_own_writes(execution):
     stores, truth, _ = execute(execution, PlainSiblings(), lambda client, _: client, own_writes=True)

@@ -5,7 +5,11 @@ import re
 import runpy
 from pathlib import Path, PurePosixPath
 
+import pytest
+
 from tests.support.fixtures.manual import BLOCK, ROOT
+
+pytestmark = pytest.mark.second_tier
 
 
 def test_every_link_leads_to_an_installed_file(tmp_path):

@@ -115,6 +115,7 @@ def commands():
                     yield pytest.param(words[1:], id=f"{name}-{words[1]}")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("words", list(commands()))
 def test_documented_commands_use_existing_options(words):
     assert command_line([*words, "--help"]) == 0

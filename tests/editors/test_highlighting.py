@@ -16,6 +16,8 @@ from dscheck.language.grammar.tables import GRAMMAR as GRAMMAR_FILE
 from dscheck.language.keywords import CONTEXTUAL_KEYWORDS, WORDS
 from dscheck.language.parser import is_spec
 
+pytestmark = pytest.mark.second_tier
+
 ROOT = Path(__file__).resolve().parents[2]
 SPECS = sorted((ROOT / "specs").glob("*.dsc"))
 GRAMMAR = re.sub(r"//.*", "", GRAMMAR_FILE.read_text("utf-8"))
@@ -42,7 +44,6 @@ def test_every_reserved_word_has_one_colour():
     assert NAMING_TYPES | NAMING_VALUES <= WORDS
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("path", SPECS, ids=lambda path: path.stem)
 def test_lexer_highlights_a_whole_spec(path):
     text = path.read_text("utf-8")
@@ -51,7 +52,6 @@ def test_lexer_highlights_a_whole_spec(path):
     assert not [value for kind, value in found if kind in token.Error or kind in token.Generic.Error]
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("path", SPECS, ids=lambda path: path.stem)
 def test_unreserved_words_are_names(path):
     coloured = (token.Keyword, token.Operator.Word, token.Name.Builtin)

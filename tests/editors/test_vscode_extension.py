@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.second_tier
+
 EXTENSION = Path(__file__).resolve().parents[2] / "editors" / "vscode" / "extension.js"
 
 # A stub of the VS Code API. It clicks each code lens and closes each panel once the panel shows a result.
@@ -37,7 +39,6 @@ process.once("beforeExit", () => console.log(JSON.stringify(shown)));
 """
 
 
-@pytest.mark.second_tier
 @pytest.mark.skipif(shutil.which("node") is None, reason="there is no Node.js here")
 def test_the_extension_checks_draws_and_explores(lock_spec):
     command = ["node", "-e", EDITOR, EXTENSION, Path(sys.executable).with_name("dscheck"), lock_spec]

@@ -15,6 +15,8 @@ from dscheck.model.plans import plans_of
 from tests.support.fixtures.sweeps import one_in
 from tests.support.oracles.engine_agreement import OTHERS, found
 
+pytestmark = pytest.mark.second_tier
+
 ROOT = Path(__file__).resolve().parents[2]
 MOST = Limits(max_states=60)
 
@@ -25,7 +27,6 @@ def checks() -> list[Any]:
     return one_in(16, found, (f"{path.stem}-{name}" for path, name in found))
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("entry", OTHERS, ids=lambda entry: entry.name)
 @pytest.mark.parametrize(("path", "name"), checks())
 def test_engines_agree_on_specs(entry: EngineEntry, path: Path, name: str) -> None:

@@ -4,6 +4,8 @@ import pytest
 
 import dscheck
 
+pytestmark = pytest.mark.second_tier
+
 
 def texts(reasons):
     return [text for reason in reasons for text in (reason.text, *texts(reason.because))]

@@ -6,6 +6,8 @@ import dscheck
 from dscheck.cli import commands
 from dscheck.results.blame import blamed_steps
 
+pytestmark = pytest.mark.second_tier
+
 JOBS = """
 process Runner:
     var done: map[0..2, bool] = {0: true, 1: false, 2: false}

@@ -6,6 +6,8 @@ import pytest
 
 from tests.support.fixtures.browser import in_view, resize, texts
 
+pytestmark = pytest.mark.second_tier
+
 
 def settled_text(tab, selector="#status"):
     tab.wait_for_selector("body[aria-busy=false]")

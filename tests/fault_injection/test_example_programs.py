@@ -11,6 +11,8 @@ from dscheck.fault_injection.config_file import read_config
 from dscheck.fault_injection.verifier import Verifier
 from tests.support.fixtures.run_files import needs_linux, require_namespaces
 
+pytestmark = pytest.mark.second_tier
+
 PROBLEMS = ("lock", "election", "replication", "ledger")
 
 
@@ -23,7 +25,6 @@ def run_file(request, tmp_path, monkeypatch) -> Path:
     return Path(f"{request.param}_run", f"{request.param}.run.toml")
 
 
-@pytest.mark.second_tier
 def test_copy_is_self_contained(run_file):
     config = read_config(str(run_file), (), Verifier(parse_verify_options))
     assert Path(config.verify[1]).parent == run_file.parent

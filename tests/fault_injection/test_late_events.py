@@ -12,6 +12,7 @@ from dscheck.fault_injection.run_log import Line
 from dscheck.fault_injection.verifier import Verifier
 from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
 from tests.support.fixtures.run_files import RULES, needs_linux, write_run_file
+from tests.support.fixtures.tiered_cases import one_healthy
 
 pytestmark = needs_linux
 
@@ -46,24 +47,28 @@ class ScriptedRun:
 
 @pytest.mark.parametrize(
     ("stages", "keys", "outcome"),
-    [
-        ([ASKED, ["gets 1"], ["gets 2", "gets 3"]], {}, RunOutcome.ACCEPTED),
-        ([ASKED, ["gets 3"], ["gets 2", "gets 1"]], {}, RunOutcome.ACCEPTED),
-        (
-            [ASKED, ["gets 1", "asks for 4"], ["gets 2", "gets 3", "gets 4"]],
-            {"rules": SINCE_START},
-            RunOutcome.ACCEPTED,
-        ),
-        ([ASKED, ["gets 1", "asks for 4"]], {"patience": "1us"}, RunOutcome.UNKNOWN),
-        ([ASKED, ["gets 2", "gets 3"], ["asks for 4", "gets 4"]], {}, RunOutcome.FAILED),
-        ([["goes wrong"], ["goes wrong"]], {"patience": "1us"}, RunOutcome.FAILED),
-    ],
+    one_healthy(
+        [
+            ([ASKED, ["gets 1"], ["gets 2", "gets 3"]], {}, RunOutcome.ACCEPTED),
+            ([ASKED, ["gets 3"], ["gets 2", "gets 1"]], {}, RunOutcome.ACCEPTED),
+            (
+                [ASKED, ["gets 1", "asks for 4"], ["gets 2", "gets 3", "gets 4"]],
+                {"rules": SINCE_START},
+                RunOutcome.ACCEPTED,
+            ),
+            ([ASKED, ["gets 1", "asks for 4"]], {"patience": "1us"}, RunOutcome.UNKNOWN),
+            ([ASKED, ["gets 2", "gets 3"], ["asks for 4", "gets 4"]], {}, RunOutcome.FAILED),
+            ([["goes wrong"], ["goes wrong"]], {"patience": "1us"}, RunOutcome.FAILED),
+        ],
+        healthy=RunOutcome.ACCEPTED,
+    ),
     ids=["in order", "oldest last", "same start", "always behind", "starved", "unsafe"],
 )
 def test_busy_run_is_rejected_only_without_headway(tmp_path, monkeypatch, stages, keys, outcome):
     assert ScriptedRun(tmp_path, monkeypatch, stages, **keys).run._verify_log().outcome is outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("line", "is_noted"), [("asks for 1", True), ("goes wrong", False)])
 def test_longer_rest_is_advised_only_for_a_missing_line(tmp_path, monkeypatch, line, is_noted):
     rules = RULES.replace(" or cut_short(a, GRACE, stopped)", "").replace("const GRACE = 1ms", "")

@@ -24,6 +24,7 @@ ACCEPTED, FAILED, INVALID, UNKNOWN = RunOutcome.ACCEPTED, RunOutcome.FAILED, Run
 RESTARTS = {"kinds": ["restart"]}
 NO_FAULTS = {"count": 0}
 SHORT = {"patience": "2s"}  # It expires in the test, but a shell starts well within it.
+SHORTER = {"patience": "1s"}  # for the default suite, which waits for it three times
 # A stdio buffer, whose last line is cut.
 BLOCK = "yes 'it works' | head -c 4096 > block; cat block"
 # Fills the socket without blocking, as Node.js would, while the worker cannot read.
@@ -51,9 +52,9 @@ def client(command: str) -> dict:
             default(node(f"echo asks for 1; {NODE}"), FAILED, "`rest`"),
             default(after_restart("echo no disk; exit 3"), FAILED, "no disk"),
             default(after_restart("echo panic") | {"fail_on": "panic"}, FAILED, "fail_on"),
-            default(after_restart(IDLE) | SHORT, FAILED, "restart"),
-            default(client(f"echo works; {IDLE}") | SHORT, FAILED, "progress has stopped"),
-            default(client(IDLE) | SHORT, UNKNOWN, "nothing was tested"),
+            default(after_restart(IDLE) | SHORTER, FAILED, "restart"),
+            default(client(f"echo works; {IDLE}") | SHORTER, FAILED, "progress has stopped"),
+            default(client(IDLE) | SHORTER, UNKNOWN, "nothing was tested"),
             default(client("echo works"), UNKNOWN, "clients ended"),
             default(node(f"echo ready; {IDLE}"), UNKNOWN, "nothing was tested"),
             default(node(f"echo node 1 starts up; echo ready; {IDLE}"), UNKNOWN, "nothing was tested"),

@@ -2,6 +2,8 @@
 
 import re
 
+import pytest
+
 from tests.support.fixtures.error_pages import PACKAGE, codes_of, examples
 
 PAGES = sorted((PACKAGE / "language" / "errors").glob("DS0[1-47]*.md"))
@@ -15,6 +17,7 @@ def test_wrong_examples_give_exactly_their_code() -> None:
             assert codes_of(text) == [page.stem]
 
 
+@pytest.mark.second_tier
 def test_correct_examples_give_no_diagnostics() -> None:
     for page in PAGES:
         right = examples(page, "right")

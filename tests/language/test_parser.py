@@ -192,6 +192,7 @@ def test_every_node_of_the_syntax_can_be_written() -> None:
     assert expected - found == set()
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("kind", [syntax.Name, syntax.Number, syntax.Identifier, syntax.NamedType])
 def test_token_span_covers_its_text(kind: type) -> None:
     source = SourceFile("x.dsc", EVERYTHING)

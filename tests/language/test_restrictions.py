@@ -3,6 +3,7 @@
 import pytest
 
 from tests.support.fixtures.spec_problems import indented, problems
+from tests.support.fixtures.tiered_cases import one_healthy
 
 # --- Placement of guards and statements ---
 
@@ -175,7 +176,7 @@ LOOPS = {
 }
 
 
-@pytest.mark.parametrize(("body", "commutes"), LOOPS.items())
+@pytest.mark.parametrize(("body", "commutes"), one_healthy(LOOPS.items(), healthy=True))
 def test_loops_over_unordered_ids_commute(body: str, commutes: bool) -> None:
     found = problems(LOOP.format(modifier="", body=indented(body, 8)))
     assert found == ([] if commutes else ["DS0411"])

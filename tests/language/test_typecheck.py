@@ -5,6 +5,7 @@ import pytest
 from dscheck.base.diagnostics import SpecError
 from dscheck.language import syntax, types
 from dscheck.language.syntax.traversal import walk
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.fixtures.typed_spec import analyse_with, codes
 
 NODE_STATEMENTS = {
@@ -255,17 +256,17 @@ def test_statements_of_an_unordered_process(text: str, expected: list[str]) -> N
     assert codes(node=text) == expected
 
 
-@pytest.mark.parametrize(("text", "expected"), SITE_STATEMENTS.items())
+@pytest.mark.parametrize(("text", "expected"), one_healthy(SITE_STATEMENTS.items(), healthy=[]))
 def test_statements_of_an_ordered_process_with_a_clock(text: str, expected: list[str]) -> None:
     assert codes(site=text) == expected
 
 
-@pytest.mark.parametrize(("text", "expected"), DISK_STATEMENTS.items())
+@pytest.mark.parametrize(("text", "expected"), one_healthy(DISK_STATEMENTS.items(), healthy=[]))
 def test_statements_of_a_ring_with_vector_clocks(text: str, expected: list[str]) -> None:
     assert codes(disk=text) == expected
 
 
-@pytest.mark.parametrize(("text", "expected"), PROPERTIES.items())
+@pytest.mark.parametrize(("text", "expected"), one_healthy(PROPERTIES.items(), healthy=[]))
 def test_properties(text: str, expected: list[str]) -> None:
     assert codes(prop=text) == expected
 

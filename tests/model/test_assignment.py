@@ -8,6 +8,8 @@ from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 
+pytestmark = pytest.mark.second_tier
+
 SPEC = """protocol P
 record Entry(term: 0..3, vote: 0..2?)
 record Page(entry: Entry?)
@@ -21,7 +23,6 @@ final: true
 """
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("of", "initial", "statement", "after"),
     [

@@ -85,10 +85,11 @@ FAILING_IN_SOME_ORDERS = [
     "b = b + (x[q] - 2) if x[q] < 9 else b",
     "if 1 not in tally or x[q] - 1 > tally[1]:\n    tally[1] = x[q] - 1",
 ]
-BOTH_PLACES = pytest.mark.parametrize("in_function", [False, True], ids=["step", "function"])
+PLACES = ["step", "function"]
+BOTH_PLACES = pytest.mark.parametrize("in_function", [False, True], ids=PLACES)
 
 
-@BOTH_PLACES
+@pytest.mark.parametrize("in_function", [False, pytest.param(True, marks=pytest.mark.second_tier)], ids=PLACES)
 @pytest.mark.parametrize("body", ACCEPTED)
 def test_an_accumulation_is_accepted_and_keeps_symmetry(body, in_function):
     system = compare_with_python(body, [2, 0, 3], in_function=in_function)
@@ -263,6 +264,7 @@ final: true
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "test",
     ["if is_current(t):", "var counts = t == term\nif leads:\n    counts = false\nif counts:"],
@@ -292,6 +294,7 @@ def test_a_local_without_a_cell_is_computed_in_the_order_of_its_statements(body,
     assert violated(system) == failures
 
 
+@pytest.mark.second_tier
 def test_a_refuted_flag_is_explained_by_its_last_assignment(tmp_path):
     path = tmp_path / "flag.dsc"
     path.write_text(leader("var ok = true\nif n == 0:\n    ok = false\nif n == 1:\n    ok = true\nassert ok"))
@@ -300,6 +303,7 @@ def test_a_refuted_flag_is_explained_by_its_last_assignment(tmp_path):
     assert "ok = true" not in text
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "branch",
     ["if n < 9:\n    n += 1\n    u = n\n", "if u < 9:\n    u += 1\n", "if n > 0:\n    u = v\nif n > 1:\n    v = u\n"],

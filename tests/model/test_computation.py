@@ -214,6 +214,7 @@ def test_sends_in_a_loop_keep_a_process_set_ordered():
     assert isinstance(without_order(checked(spec(SEND_EACH, modifier=" ordered")), "Node"), Span)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "body",
     [

@@ -76,6 +76,7 @@ def fields(system: System, channel: str) -> set[str]:
     return {name for kind in system.variable(channel).domain.element.kinds for name, _ in kind.fields}
 
 
+@pytest.mark.second_tier
 def test_unused_events_are_not_tracked() -> None:
     nothing, never = systems()
     assert not [variable for variable in nothing.variables if variable.role == "knowledge"]
@@ -100,6 +101,7 @@ def test_unused_events_add_no_states() -> None:
     assert (with_events.states, with_events.transitions) == (without.states, without.transitions)
 
 
+@pytest.mark.second_tier
 def test_a_counterexample_shows_the_comparison_and_hides_tracking_bits() -> None:
     report = dscheck.check_text(SPEC, checks="all_of_it")
     assert report.ok, str(report)
@@ -126,6 +128,7 @@ def test_a_counterexample_lists_the_events(engine: str) -> None:
     assert "event served\n" in text
 
 
+@pytest.mark.second_tier
 def test_a_repeated_event_is_shown_once() -> None:
     report = dscheck.check_text(
         "protocol P\nprocess A[3] ordered:\n    action go:\n        for p in A:\n            event met\n"

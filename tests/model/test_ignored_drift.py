@@ -5,6 +5,8 @@ import pytest
 from dscheck.base.options import CheckOptions
 from dscheck.pipeline import check_text
 
+pytestmark = pytest.mark.second_tier
+
 SPEC = """
 protocol Drifting
 process Node:
@@ -23,7 +25,6 @@ final: true
 """
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("expectation", ["holds", "violates goal"])
 @pytest.mark.parametrize(
     ("claim", "outcome"), [("reachable goal: Node.early", "unknown"), ("invariant goal: not Node.done", "violated")]

@@ -55,6 +55,7 @@ def test_verdict_follows_the_stored_times(claims, outcome):
     assert len(result.warnings) == is_true_at_the_start
 
 
+@pytest.mark.second_tier
 def test_reason_has_the_formula_and_its_times():
     (run,) = checked("always eventually p: Disk.synced != Disk.written").counterexamples
     assert [reason.text for reason in run.why[0].because] == ["Disk.synced", "Disk.written"]

@@ -122,12 +122,9 @@ CASES = {
 QUICK = (
     "chain",
     "chain that repeats its reply",
-    "queued chain of large messages and replies",
     "queued ring of large messages",
     "loop",
-    "loop that may send nothing",
     "huge loop",
-    "huge loop beside a reply",
     "huge loop that decides a variable",
     "huge loop that decides quiet",
     "huge loop that may send nothing",
@@ -188,6 +185,7 @@ process Relay:
 """
 
 
+@pytest.mark.second_tier
 def test_a_link_of_format_2_keeps_the_writer_whose_retry_is_futile():
     source = SourceFile.of_bytes("writers.dsc", TWO_WRITERS.encode())
     saved = parse_link("check=everything&spec=af2ed68d-2&steps=0-0.2-0.4-0.4-0.4-0.4-0.0-0")
@@ -198,6 +196,7 @@ def test_a_link_of_format_2_keeps_the_writer_whose_retry_is_futile():
     assert Position(source, position.address).run == position.run
 
 
+@pytest.mark.second_tier
 def test_a_link_of_format_3_is_not_translated():
     source = SourceFile.of_bytes("writers.dsc", TWO_WRITERS.encode())
     position = Position(source, parse_link("check=everything&spec=af2ed68d-3&steps=0-0.2-0.4-0.4-0.4-0.4-0.0-0"))
@@ -206,6 +205,7 @@ def test_a_link_of_format_3_is_not_translated():
     assert Position(source, position.address).run == position.run
 
 
+@pytest.mark.second_tier
 def test_an_unknown_property_names_the_step_and_the_remedy():
     (result,) = dscheck.check_text(CASES["huge loop"][0]).checks
     (note,) = (prop.note for prop in result.properties if prop.name == "deadlock")

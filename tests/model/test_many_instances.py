@@ -17,6 +17,7 @@ final: true
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("kind", "join"), [("and", conjunction), ("or", disjunction)])
 def test_a_long_connective_keeps_its_order_and_can_be_traversed(kind, join):
     parts = [Bound(f"x{number}", BOOL) for number in range(5000)]

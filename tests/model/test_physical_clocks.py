@@ -287,6 +287,7 @@ def test_condition_in_a_scenario_cannot_fix_a_time(lines, is_met):
     assert any(check.met for check in check_text(text, CheckOptions(checks=("s",))).checks) == is_met
 
 
+@pytest.mark.second_tier
 def test_scenario_that_the_explorer_saves_is_met():
     source = SourceFile("ageing", AGEING)
     position = Position(source, RunLink())

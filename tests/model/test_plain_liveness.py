@@ -78,9 +78,15 @@ def checked(text, reduce):
 def test_formula_has_its_verdict_and_allows_symmetry_if_plain(formula, holds):
     text = STAGES.format(formula)
     check = checked(text, "all")
-    assert check.met == verdicts(text, 100)["f"] == holds
+    assert check.met == holds
     assert systems(text)[0].properties[0].needs_automaton == (formula in GENERAL)
     assert check.statistics.states == (3 if formula in PLAIN else 7)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("formula", "holds"), FORMULAS.items())
+def test_oracle_confirms_the_verdict(formula, holds):
+    assert verdicts(STAGES.format(formula), 100)["f"] == holds
 
 
 @pytest.mark.second_tier

@@ -3,6 +3,7 @@
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 WIDE_QUORUM = """protocol Wide
 const N = 13
@@ -77,7 +78,7 @@ WIDE_CASES = {
 }
 
 
-@pytest.mark.parametrize("case", WIDE_CASES)
+@pytest.mark.parametrize("case", one_healthy(WIDE_CASES, healthy="holds"))
 def test_too_many_subsets_to_enumerate_leave_unknown_only_what_depends_on_them(case):
     text, outcome = WIDE_CASES[case]
     (check,) = dscheck.check_text(text).checks

@@ -71,6 +71,7 @@ def children(monkeypatch):
     assert all(child.poll() is not None for child in started)
 
 
+@pytest.mark.second_tier
 def test_proof_alone_decides_a_check(tmp_path, children):
     result = checked(tmp_path, "small", reduce="histories")
     assert (result.met, result.statistics.states, result.warnings) == (True, 0, ())
@@ -141,6 +142,7 @@ def test_proof_does_not_start(tmp_path, monkeypatch, options):
     assert checked(tmp_path, "small", **options).statistics.complete
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("byzantine", "late_factor", "starts"), [(2, math.inf, True), (1, math.inf, False), (1, 1, True)]
 )

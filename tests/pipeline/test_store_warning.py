@@ -28,6 +28,7 @@ def test_the_warning_names_only_the_reductions_that_are_lost(spec, options, quot
     assert set(store_warning(*systems(spec), options).split("`")[1::2]) == quoted
 
 
+@pytest.mark.second_tier
 def test_the_warning_is_sent_once_before_the_search():
     reports = []
     options = CheckOptions(checks=("two",), native=COMPACT, limits=Limits(max_states=10))

@@ -10,6 +10,8 @@ import pytest
 
 from tests.support.generators.protocols import random_spec
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).resolve().parents[2]
 CASES = sorted((ROOT / "tests" / "cases" / "semantics").glob("*.dsc"))
 SPECS = [ROOT / "specs" / "lost_update.dsc", ROOT / "specs" / "peterson.dsc"]
@@ -30,7 +32,6 @@ def report_of(paths: list[Path], hash_seed: int, engine: str) -> str:
     return re.sub(r'"(seconds|peak_memory_bytes)": [-+.e0-9]+', r'"\1": 0', done.stdout)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["definition", "auto"])
 def test_hash_seeds_change_nothing(engine: str, tmp_path: Path) -> None:
     generated = []

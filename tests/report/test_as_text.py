@@ -41,6 +41,7 @@ def test_golden_with_options(variant, samples, golden):
     golden(f"{variant}.txt", report_as_text(samples[name], options))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", NAMES)
 def test_fits_into_the_width_and_has_no_control_character(name, samples):
     for line in report_as_text(samples[name]).splitlines():
@@ -49,6 +50,7 @@ def test_fits_into_the_width_and_has_no_control_character(name, samples):
         assert line.isprintable()
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", NAMES)
 def test_styling_adds_only_escape_codes(name, samples):
     marked = report_as_text(samples[name], style=lambda role, text: f"\x1b[1m{text}\x1b[0m")

@@ -10,6 +10,8 @@ from dscheck.report.text.counterexample_as_text import counterexample_as_text
 from dscheck.report.text.run_ending import length_text, steps_text
 from dscheck.results.counterexample import Change, Counterexample, MessageEvent, Reason, Step
 
+pytestmark = pytest.mark.second_tier
+
 
 def render(*steps, initial=None, why=(), **options):
     run = Counterexample("safe", initial or {}, {}, steps, why, line=2)

@@ -14,12 +14,14 @@ from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
 from tests.support.fixtures.diagrams import DIAGRAMS, eventful, tall
 from tests.support.oracles.diagram_rules import broken_rules
 
+pytestmark = pytest.mark.second_tier
+
 ROOT = Path(__file__).parents[2]
 # The viewer shrinks a diagram to 55% at most, and has about 560 pixels for it in a window that is 900 high.
 WINDOW_HEIGHT = 1000
 SAMPLE = {("pbft", "no_commit"), ("paxos_duel", "duel"), ("lamport_mutex", "reordered"), ("bully_timed", "sooner")}
 FAILING_CHECKS = [
-    pytest.param(path.stem, check, marks=pytest.mark.second_tier if (path.stem, check) in SAMPLE else pytest.mark.slow)
+    pytest.param(path.stem, check, marks=() if (path.stem, check) in SAMPLE else pytest.mark.slow)
     for path in sorted((ROOT / "tests/specs/counts").glob("*.json"))
     for check, counts in json.loads(path.read_text("utf-8")).items()
     if counts["counterexamples"] and (counts["states"] < 30_000 or (path.stem, check) in SAMPLE)
@@ -88,7 +90,6 @@ def test_counterexamples_of_shipped_specs(spec, check):
         assert len(figure.frames) > 10 or layout.height <= WINDOW_HEIGHT, figure.name
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("spec", ["cristian", "berkeley", "lamport_worksheet", "vector_worksheet"])
 def test_schedules_and_timing_blocks_of_shipped_specs(spec):
     for figure in figures_of(dscheck.check(ROOT / "specs" / f"{spec}.dsc")):

@@ -239,6 +239,7 @@ SARIF = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", [*NAMES, "green", "many", "sheet"])
 def test_sarif_output_matches_the_schema(name, samples):
     data = json.loads(render_report(samples[name], "sarif"))
@@ -355,6 +356,7 @@ def test_value_text_distinguishes_kinds_of_array():
     assert typed("none", "none") == "none"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["broken", "sheet", "many"])
 def test_shiviz_output_has_valid_clocks_and_is_accepted(name, tmp_path, samples):
     file = tmp_path / "run.log"
@@ -394,6 +396,7 @@ def test_no_graph_is_reported(samples):
         render_report(samples["broken"], "dot")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("expected", ["small", "tiny"])
 def test_the_expected_violation_is_drawn_first(tmp_path, expected):
     (tmp_path / "two.dsc").write_text(f"""protocol Two

@@ -137,6 +137,7 @@ def test_a_window_counts_what_it_omits_and_starts_in_the_right_state(seed, monke
     assert_consistent(window)
 
 
+@pytest.mark.second_tier
 def test_only_the_violated_object_is_drawn_and_every_accepted_one():
     calls = [("a", "write", 1, 1, "x"), ("a", "write", 2, 2, "y"), ("b", "read", None, 1, "x")]
     accepted = report_of(sequential_trace(*calls))
@@ -175,6 +176,7 @@ def test_a_saved_report_draws_the_same_window_and_says_what_it_omits(golden, mon
     assert f"30 of {2 * total} events" in report_as_svg(report_from_json(json.dumps(data), "saved.json"))
 
 
+@pytest.mark.second_tier
 def test_an_isolation_anomaly_is_drawn_as_its_cycle():
     saved = report_as_json(dscheck.verify(TRACES / "write_skew.jsonl", isolation="serializable"))
     report = report_from_json(saved, "saved.json")

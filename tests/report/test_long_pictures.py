@@ -17,6 +17,8 @@ from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
 from tests.support.fixtures.seeded_logs import LOGS, VECTORS, calls
 
+pytestmark = pytest.mark.second_tier
+
 TRACES = Path(__file__).parents[2] / "traces"
 
 
@@ -26,7 +28,6 @@ def written(folder: Path, events) -> str:
     return str(folder / "log.jsonl")
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("form", ["svg", "html", "mermaid", "diagram"])
 def test_accepted_trace_is_drawn_directly_or_from_a_saved_report(form, tmp_path, capsys):
     trace, saved = written(tmp_path, LOGS["log-03"].events), str(tmp_path / "saved.json")
@@ -43,7 +44,6 @@ def test_python_api_draws_an_accepted_trace():
     assert ("DiagramEvent" in plain, "DiagramEvent" in drawn) == (False, True)
 
 
-@pytest.mark.second_tier
 def test_a_simulated_step_is_one_event(golden, capsys):
     assert run(["verify", str(TRACES / "lock_run.jsonl"), "--format", "mermaid"]) == 0
     golden("picture-simulated.mmd", capsys.readouterr().out)
@@ -56,7 +56,6 @@ def test_vector_clocks_alone_give_arrows(tmp_path, capsys):
     assert arrows == ["p0-)p1", "p1-)p2", "p2-)p0"]
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("read", "message"),
     [(9998, "10,000 operations on the object"), pytest.param(5, "could have returned 9998", marks=pytest.mark.slow)],
@@ -96,7 +95,6 @@ def rally(steps):
     return Diagram("rally", ("P", "Q", "R"), events, tuple(Arrow("M", start, start + 1) for start in range(steps - 1)))
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("draw", [layout_of, diagram_as_text, vector_clocks])
 def test_the_work_of_drawing_grows_linearly(draw):
     def executed_lines(diagram):

@@ -150,6 +150,7 @@ def test_the_heading_says_when_its_settings_are_only_those_of_the_met_checks(oth
     assert "Counter  met checks: D=50" in str(dscheck.check_text(f"{spec}{other}\n"))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("others", "arguments"), [("d", ()), ("de", ("--set", "TOP=4"))])
 def test_the_heading_does_not_contradict_an_override(others, arguments):
     spec = COUNTER.replace("A.n < 9", "A.n < TOP").replace("check plain", "const TOP = 4\ncheck plain")

@@ -38,6 +38,7 @@ def assert_is_recovered(report, keys):
     assert report_as_json(report_from_json(json.dumps(older), "older.json")) == saved
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("log", "keys"), [(HISTORY, {"operation"}), (OVERLAP, {"offset", "position"})], ids=["history", "overlap"]
 )

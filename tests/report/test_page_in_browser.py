@@ -15,6 +15,8 @@ from tests.support.fixtures.browser import in_view, resize, texts
 from tests.support.fixtures.diagrams import FAULTS, tall
 from tests.support.fixtures.sample_reports import SAMPLES
 
+pytestmark = pytest.mark.second_tier
+
 SPECS = Path(__file__).parents[2] / "specs"
 LANE_NAMES = ".lane-names g:not(.omitted) text.head"
 FONT_PIXELS = "(text) => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a"
@@ -173,7 +175,6 @@ def test_a_rejected_trace_opens_at_the_blamed_event(show):
     assert in_view(tab, ".event.here.guilty")
 
 
-@pytest.mark.second_tier
 def test_the_page_refers_to_no_resource():
     """The page has no URL except a namespace, and its content security policy forbids loading resources."""
     html = report_as_html(SAMPLES["broken"])

@@ -48,6 +48,12 @@ def test_format_1_is_unchanged(file):
 
 
 @pytest.mark.parametrize("name", ALL_REPORTS)
+def test_saved_report_loses_nothing(name):
+    assert report_from_json(report_as_json(ALL_REPORTS[name]), "saved.json") == ALL_REPORTS[name]
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("name", ALL_REPORTS)
 def test_report_round_trips_and_matches_its_schema(name):
     text = report_as_json(ALL_REPORTS[name])
     again = report_from_json(text, "saved.json")
@@ -65,6 +71,7 @@ def test_the_schemas_are_current(name):
     jsonschema.Draft202012Validator.check_schema(json.loads(written))
 
 
+@pytest.mark.second_tier
 def test_closed_schema_rejects_unknown_keys():
     data = to_json(SAMPLES["green"])
     data["files"][0]["checks"][0]["surprise"] = 1

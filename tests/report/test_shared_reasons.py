@@ -6,6 +6,8 @@ import dscheck
 from dscheck.report.text.status import TextOptions
 from dscheck.report.text.traces_as_text import traces_as_text
 
+pytestmark = pytest.mark.second_tier
+
 RULES = """# Not checked: the weather.
 event up = "{node} is up"
 event ask = "{node} asks"

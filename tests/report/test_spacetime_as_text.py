@@ -11,6 +11,8 @@ from dscheck.report.text.spacetime_layout import drawing_order
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
 from tests.support.fixtures.diagrams import DIAGRAMS, FAULTS, TANGLED, tall, worksheet
 
+pytestmark = pytest.mark.second_tier
+
 _TEXT = st.text(st.characters(exclude_categories=["Cs"], exclude_characters="●▶◀✗…│─├┤┼┐┘└┌┬┴╶╴╷╵"), max_size=6)
 
 
@@ -77,7 +79,6 @@ def test_empty_diagram():
     assert "P1" in diagram_as_text(Diagram("", ("P1",), ()))
 
 
-@pytest.mark.second_tier
 @given(diagrams(), st.sampled_from([20, 60, WIDTH, 400]))
 def test_every_event_and_every_message_is_reported(diagram, width):
     text = diagram_as_text(diagram, width=width)
@@ -90,7 +91,6 @@ def test_every_event_and_every_message_is_reported(diagram, width):
         assert max(map(display_width, text.splitlines())) <= max(width, display_width(text.splitlines()[0]))
 
 
-@pytest.mark.second_tier
 @given(diagrams())
 def test_diagram_has_a_dot_per_event_and_an_arrowhead_per_message(diagram):
     text = diagram_as_text(diagram, width=1000)
@@ -100,7 +100,6 @@ def test_diagram_has_a_dot_per_event_and_an_arrowhead_per_message(diagram):
     assert text.count("✗") + text.count("…") == len(diagram.arrows) - len(received)
 
 
-@pytest.mark.second_tier
 @given(diagrams())
 def test_the_row_of_an_arrow_is_that_of_its_receiver_or_just_above(diagram):
     rows = diagram_as_text(diagram, width=1000).splitlines()
@@ -115,7 +114,6 @@ def test_the_row_of_an_arrow_is_that_of_its_receiver_or_just_above(diagram):
             assert at - arriving[arrow.end] <= row <= at
 
 
-@pytest.mark.second_tier
 @given(diagrams())
 def test_causes_are_drawn_first(diagram):
     order = drawing_order(diagram)

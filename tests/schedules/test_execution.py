@@ -109,6 +109,7 @@ def entries(sheet, counts):
     return tuple(counts[lane] for lane in sheet.lanes)
 
 
+@pytest.mark.second_tier
 @given(sheets())
 def test_clock_values_agree_with_the_clock_library(sheet):
     causes = causality(sheet)

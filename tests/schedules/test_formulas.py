@@ -8,6 +8,7 @@ from dscheck.language import syntax
 from dscheck.language.parser import MAX_LEVELS
 from dscheck.schedules.execution import clocks_of, execution_of
 from dscheck.schedules.formulas import choices, evaluator_of, interpret, matcher_of, relation, value_text, vocabulary_of
+from tests.support.fixtures.tiered_cases import only_first
 from tests.support.fixtures.worksheet import WORKSHEET, schedule_of
 
 CLOCKS = WORKSHEET + "\nclock version as U\nclock matrix as M"
@@ -101,7 +102,7 @@ def test_true_formulas_of_the_worksheet(text):
     assert value(text) is True
 
 
-@pytest.mark.parametrize("text", TRUE)
+@pytest.mark.parametrize("text", only_first(TRUE))
 def test_negated_formulas_are_false(text):
     assert value(f"not ({text})") is False
 

@@ -189,6 +189,7 @@ def test_the_worksheets_of_the_corpus_are_met_without_warnings(name):
     assert (result.met, result.warnings) == (True, ())
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("claim", ["V(c) == @", "V(a) < @", "V(f) <= @", "@ >= V(d)", "@[P1] == 2"])
 @pytest.mark.parametrize("entries", ["2, 1, 0", "0, 9, 9", "2, 2, 2", "L(a), 0, 0"])
 def test_a_vector_in_parentheses_equals_one_in_brackets(claim, entries):

@@ -70,6 +70,7 @@ def solve_lines(*lines, head=LANES, **limits):
     return solve_puzzle(source, block, Limits(**limits))
 
 
+@pytest.mark.second_tier
 def test_the_vectors_of_the_worksheet_have_one_explanation():
     result = solve_lines(*VECTORS, "solve messages", "expect a -> f", "expect e || d", "expect L(f) == ?")
     solved, *claims = result.claims

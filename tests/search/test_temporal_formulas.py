@@ -9,6 +9,7 @@ from dscheck.host.memory import resident_bytes
 from dscheck.pipeline import check_text
 from dscheck.report.text.as_text import report_as_text
 from dscheck.search import automaton
+from tests.support.fixtures.tiered_cases import only_first
 
 # Every fair run climbs to 2, and may then alternate between 2 and 3 or stop at 2.
 COUNTER = """protocol Counter
@@ -226,6 +227,7 @@ def test_only_strong_fairness_makes_a_restarted_timer_expire(engine, fairness, e
     assert outcome(checked(system, engine=engine), "elected") == expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("body", "is_suggested"), [("pass", True), ("stop election", False)])
 def test_a_starved_timer_gets_the_suggestion_of_strong_fairness(body, is_suggested):
     system = CAMPAIGN.format(after=" after silence", fairness="fair").replace("stop election", body)
@@ -233,6 +235,7 @@ def test_a_starved_timer_gets_the_suggestion_of_strong_fairness(body, is_suggest
     assert any("`strong fair on timeout election`" in reason.text for reason in run.fairness) == is_suggested
 
 
+@pytest.mark.second_tier
 def test_advice_for_a_growing_channel_recommends_no_capacity_for_liveness():
     system = CAMPAIGN.format(after="", fairness="fair").replace("Fresh.leads", "true")
     advice = checked(system, limits=Limits(max_states=100)).advice
@@ -242,6 +245,7 @@ def test_advice_for_a_growing_channel_recommends_no_capacity_for_liveness():
         assert checked(remedy).statistics.complete
 
 
+@pytest.mark.second_tier
 def test_advice_for_a_growing_fifo_channel_recommends_no_duplicates():
     system = CAMPAIGN.format(after="", fairness="fair").replace("Fresh.leads", "true")
     advice = checked(f"{system}network:\n    order fifo\n", limits=Limits(max_states=100)).advice
@@ -315,11 +319,13 @@ def test_value_outside_a_computed_set_does_not_exercise_an_implication(claim):
 
 @pytest.mark.parametrize(
     "claim",
-    [
-        "eventually f for {}: not p.seen[q]",
-        "always reachable f for {}: not p.seen[q]",
-        "progress f for {}: owner == p ~> not p.seen[q] within 5",
-    ],
+    only_first(
+        [
+            "eventually f for {}: not p.seen[q]",
+            "always reachable f for {}: not p.seen[q]",
+            "progress f for {}: owner == p ~> not p.seen[q] within 5",
+        ]
+    ),
 )
 def test_goal_is_not_evaluated_for_a_value_outside_a_computed_set(claim):
     assert checked(PAIRS + claim.format(DISTINCT) + "\n").met

@@ -8,6 +8,8 @@ from dscheck.model.expressions import Collected
 from dscheck.semantics.constant_tables import with_evaluated_tables
 from tests.support.oracles.unreduced_search import systems
 
+pytestmark = pytest.mark.second_tier
+
 SPEC = """protocol Tables
 enum Colour = red | green
 const K = {x: {y: (x * y) % 7 for y in 0..9} for x in 0..9}
@@ -21,7 +23,6 @@ process P:
 """
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("guard", "is_evaluated"),
     [

@@ -1,12 +1,13 @@
-"""Tests that every shipped spec meets its expectations, with exactly the recorded state counts."""
+"""Tests that every shipped spec meets its expectations, with exactly the recorded state counts.
+
+To record a new check, run `pytest tests/specs -m "not slow" -k NAME --update-golden`.
+"""
 
 import json
 import math
 import re
 from collections.abc import Mapping
-from functools import cache
 from itertools import takewhile
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -14,11 +15,12 @@ import pytest
 import dscheck
 from dscheck import pipeline
 from dscheck.report.serialization.reports import report_as_json, report_from_json
-from dscheck.results.verdict import CheckResult, FileResult, Outcome, Report
+from dscheck.results.verdict import FileResult, Outcome, Report
+from tests.support.fixtures.spec_counts import COUNTS, SPECS, row, rows, run_check
 from tests.support.fixtures.sweeps import one_in
 
-SPECS = Path(__file__).parents[2] / "specs"
-COUNTS = Path(__file__).parent / "counts"
+pytestmark = pytest.mark.second_tier
+
 NAMES = sorted(path.stem for path in SPECS.glob("*.dsc"))
 BLOCKS = [(name, block) for name in NAMES for block, _ in pipeline.block_names(SPECS / f"{name}.dsc")]
 CHECKS = [
@@ -28,7 +30,6 @@ CHECKS = [
     if (name, check) not in BLOCKS
 ]
 SMALL = 150  # state limit for the slow reference engine
-MEDIUM = 60  # larger checks are in the second tier
 LARGE = 30_000  # larger checks run only with `-m slow`
 
 # Published message costs, as (spec, check, bound).
@@ -50,33 +51,6 @@ MESSAGE_COSTS = [
 ]
 
 
-@cache
-def run_check(name: str, check: str, engine: str = "auto") -> CheckResult:
-    """Run one check of one spec."""
-    report = dscheck.check(SPECS / f"{name}.dsc", checks=check, engine=engine)
-    assert len(report.checks) == 1, str(report)
-    return report.checks[0]
-
-
-def row(result: CheckResult) -> dict[str, Any]:
-    """Return the figures that are recorded for a check."""
-    return {
-        "outcome": str(result.outcome),
-        "states": result.statistics.states,
-        "transitions": result.statistics.transitions,
-        "depth": result.statistics.depth,
-        "counterexamples": {
-            counterexample.property: counterexample.length for counterexample in result.counterexamples
-        },
-    }
-
-
-def rows(name: str) -> dict[str, Any]:
-    """Return the recorded figures of one spec, by check."""
-    file = COUNTS / f"{name}.json"
-    return json.loads(file.read_text("utf-8")) if file.is_file() else {}
-
-
 def states_on_record(name: str, check: str) -> float:
     """Return the recorded size of a check, or infinity if it is unknown."""
     return rows(name).get(check, {}).get("states", math.inf)
@@ -89,18 +63,9 @@ def write_rows(name: str, table: Mapping[str, Any]) -> None:
     (COUNTS / f"{name}.json").write_text(f"{{\n{lines}\n}}\n", "utf-8")
 
 
-def smallest_violated_check(name: str) -> str | None:
-    """Return the cheapest check of a spec that would notice a false pass."""
-    violated = [check for check, values in rows(name).items() if values["counterexamples"]]
-    return min(violated, key=lambda check: states_on_record(name, check), default=None)
-
-
 def tier_of(name: str, check: str) -> list[pytest.MarkDecorator]:
-    """Return the marker for the size of a check. One without a record stays in the default suite, which reports it."""
-    states = states_on_record(name, check)
-    if states == math.inf or (states < MEDIUM and check == smallest_violated_check(name)):
-        return []
-    return [pytest.mark.second_tier if states < LARGE else pytest.mark.slow]
+    """Return the marker for the size of a check. One without a record is not slow, so that it is reported."""
+    return [pytest.mark.slow] if LARGE <= states_on_record(name, check) < math.inf else []
 
 
 @pytest.mark.parametrize(("name", "check"), [pytest.param(*check, marks=tier_of(*check)) for check in CHECKS])
@@ -115,7 +80,6 @@ def test_check_is_met_with_the_recorded_counts(name: str, check: str, request: p
     assert report_from_json(report_as_json(report), "saved.json") == report
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("name", dict(BLOCKS))
 def test_block_results_round_trip(name: str) -> None:
     report = dscheck.check(SPECS / f"{name}.dsc", checks=[block for owner, block in BLOCKS if owner == name])
@@ -132,7 +96,6 @@ def test_recorded_counts_have_no_stale_row() -> None:
 SMALL_CHECKS = [check for check in CHECKS if states_on_record(*check) <= SMALL and not check[1].startswith("all")]
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(("name", "check"), one_in(3, SMALL_CHECKS, map("-".join, SMALL_CHECKS)))
 def test_the_reference_semantics_gives_the_same_counts(name: str, check: str) -> None:
     if any(
@@ -159,7 +122,6 @@ def test_each_spec_has_passing_and_failing_checks() -> None:
         assert outcomes & {Outcome.VIOLATED, Outcome.DEADLOCK}, name
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(("name", "check", "bound"), MESSAGE_COSTS)
 def test_a_message_cost_holds_and_is_tight(name: str, check: str, bound: str) -> None:
     found = {prop.name: prop.outcome for prop in run_check(name, check).properties}

@@ -62,6 +62,7 @@ def test_one_per_cent_of_drift_breaks_the_bound_of_cristian() -> None:
     assert [(arrow.start, arrow.end) for arrow in drawn.arrows] == [(0, 1), (1, 2)]
 
 
+@pytest.mark.second_tier
 def test_a_lease_is_safe_up_to_the_ratio_of_the_rates() -> None:
     result = solve_block(LEASE)
     limit = Fraction(12) * Fraction(99, 101)

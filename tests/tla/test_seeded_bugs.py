@@ -12,6 +12,8 @@ import dscheck
 from tests.support.fixtures.manual import ROOT
 from tests.support.oracles.tlc import needs_tlc
 
+pytestmark = pytest.mark.slow
+
 LOWERING = Path(dscheck.__file__).parent / "model/lowering"
 
 # The module, its correct text, the wrong text, and a check on which the bug shows.
@@ -79,7 +81,6 @@ BUGS = {
 }
 
 
-@pytest.mark.slow
 @needs_tlc
 @pytest.mark.parametrize("bug", BUGS)
 def test_seeded_bug_is_detected(bug, tmp_path):

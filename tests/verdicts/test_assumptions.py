@@ -10,6 +10,7 @@ from dscheck import pipeline
 from dscheck.base.options import CheckOptions, RandomRuns
 from dscheck.report.serialization.reports import report_as_json
 from dscheck.results.verdict import BlockResult, CheckResult, Outcome
+from tests.support.fixtures.tiered_cases import only_first
 
 LOCK = """
 process Lock:
@@ -114,7 +115,7 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.parametrize("engine", only_first(ENGINES, 2))
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_assumption_does_not_hide_violations(case: Case, engine: str) -> None:
     check = result_of(spec(case.condition, ALL.format(case.settings), kind=case.kind), engine=engine)

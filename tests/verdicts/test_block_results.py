@@ -64,6 +64,7 @@ def test_only_selected_blocks_are_evaluated(selected):
     assert names(dscheck.check_text(BLOCKS + PROCESS + CHECKS, checks=selected)) == selected
 
 
+@pytest.mark.second_tier
 def test_names_list_blocks_and_checks_in_file_order(tmp_path):
     file = tmp_path / "p.dsc"
     file.write_text(BLOCKS + PROCESS + CHECKS)

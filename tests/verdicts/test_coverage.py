@@ -4,6 +4,7 @@ import pytest
 
 from dscheck.base.options import CheckOptions
 from dscheck.pipeline import check_text
+from tests.support.fixtures.tiered_cases import one_healthy
 
 SPEC = """protocol P
 message Job
@@ -49,28 +50,34 @@ def test_a_deferring_branch_is_covered_if_it_is_taken(guard, count):
 
 @pytest.mark.parametrize(
     ("faults", "unused"),
-    [
-        ("network:\n    cut up to 1 of Client", ["network.cut"]),
-        ("network:\n    heal", ["network.heal"]),
-        ("network:\n    duplicate up to 1\n    capacity 1 drop", ["network.duplicate"]),
-        ("faults:\n    crash up to 1 of Client\n    recover up to 1 of Server", ["faults.recover.Server"]),
-        ("faults:\n    torn", ["faults.torn"]),
-        (
-            f"{NO_CRASHES}check c: faults.crash.Client = 1, faults.recover.Server = 1 expect holds",
-            ["faults.recover.Server"],
-        ),
-        (f"{NO_CRASHES}check c: faults.crash.Client = 1, faults.recover.Client = 1 expect holds", []),
-        ("faults:\n    down up to 0 of Server\ncheck c: faults.crash.Server = 1 expect holds", ["faults.crash.Server"]),
-        ("faults:\n    total up to 0\ncheck c: network.loss = 1 expect holds", ["network.loss"]),
-        ("faults:\n    crash up to 0 of Server\ncheck c: faults.torn = true expect holds", ["faults.torn"]),
-        ("faults:\n    crash up to 1 of Server\ncheck c: faults.total = 0 expect holds", []),
-        (f"{IDLE}faults:\n    torn\n    crash up to 1 of Idle", ["faults.torn"]),
-        (f"{IDLE}network:\n    reset\nfaults:\n    crash up to 1 of Idle", ["network.reset"]),
-        ("faults:\n    torn\n    crash up to 1 of Client", []),
-        ("network:\n    reset\nfaults:\n    crash up to 1 of Client", []),
-        ("network:\n    cut up to 1\n    heal\n    loss up to 1\n    duplicate up to 1", []),
-        ("faults:\n    down up to 1 of Server\ncheck reliable: faults.crash = 0 expect holds", []),
-    ],
+    one_healthy(
+        [
+            ("network:\n    cut up to 1 of Client", ["network.cut"]),
+            ("network:\n    heal", ["network.heal"]),
+            ("network:\n    duplicate up to 1\n    capacity 1 drop", ["network.duplicate"]),
+            ("faults:\n    crash up to 1 of Client\n    recover up to 1 of Server", ["faults.recover.Server"]),
+            ("faults:\n    torn", ["faults.torn"]),
+            (
+                f"{NO_CRASHES}check c: faults.crash.Client = 1, faults.recover.Server = 1 expect holds",
+                ["faults.recover.Server"],
+            ),
+            (f"{NO_CRASHES}check c: faults.crash.Client = 1, faults.recover.Client = 1 expect holds", []),
+            (
+                "faults:\n    down up to 0 of Server\ncheck c: faults.crash.Server = 1 expect holds",
+                ["faults.crash.Server"],
+            ),
+            ("faults:\n    total up to 0\ncheck c: network.loss = 1 expect holds", ["network.loss"]),
+            ("faults:\n    crash up to 0 of Server\ncheck c: faults.torn = true expect holds", ["faults.torn"]),
+            ("faults:\n    crash up to 1 of Server\ncheck c: faults.total = 0 expect holds", []),
+            (f"{IDLE}faults:\n    torn\n    crash up to 1 of Idle", ["faults.torn"]),
+            (f"{IDLE}network:\n    reset\nfaults:\n    crash up to 1 of Idle", ["network.reset"]),
+            ("faults:\n    torn\n    crash up to 1 of Client", []),
+            ("network:\n    reset\nfaults:\n    crash up to 1 of Client", []),
+            ("network:\n    cut up to 1\n    heal\n    loss up to 1\n    duplicate up to 1", []),
+            ("faults:\n    down up to 1 of Server\ncheck reliable: faults.crash = 0 expect holds", []),
+        ],
+        healthy=[],
+    ),
 )
 def test_a_budget_that_cannot_be_used_is_reported(faults, unused):
     assert [text.split()[0] for text in warnings(faults=faults)] == unused

@@ -6,6 +6,8 @@ import pytest
 
 import dscheck
 
+pytestmark = pytest.mark.second_tier
+
 POLL = """protocol Poll
 message Ask
 process Chair:
@@ -21,7 +23,6 @@ final: true
 """
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("bound", "numbers"),
     [

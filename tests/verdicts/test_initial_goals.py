@@ -6,6 +6,7 @@ from dscheck.base.limits import OutOfTime
 from dscheck.base.options import CheckOptions
 from dscheck.pipeline import check_text
 from dscheck.verdicts.vacuity import initial_goals
+from tests.support.fixtures.tiered_cases import one_healthy
 
 SPEC = """protocol Work
 const N = 1
@@ -36,22 +37,25 @@ def warned(claim, start="= 0", check="expect holds", fair="fair ", selected=()):
 
 @pytest.mark.parametrize(
     ("claim", "start", "is_trivial"),
-    [
-        (f"{COST} {IDLE}", "= 0", True),
-        (f"{COST} {IDLE}", "= 1", False),
-        (f"chance p: {IDLE}", "= 0", True),
-        (f"chance p: {IDLE}", "in 0..1", False),
-        (f"eventually p: {IDLE}", "= 0", True),
-        (f"eventually p: {IDLE}", "in 0..1", False),
-        ("eventually p: all(q.left < 2 for q in Node)", "in 0..1", True),
-        ("eventually p for q in Node: q.left == 0", "= 0", True),
-        ("eventually p for q in Node: q.left == 0", "= self", False),
-        ("progress p: forall q in Node: eventually q.left == 0", "= 0", True),
-        (f"always eventually p: {IDLE}", "= 0", False),
-        (f"eventually always p: {IDLE}", "= 0", False),
-        (f"progress p: Node[0].begun ~> {IDLE}", "= 0", False),
-        (f"eventually p: FIXED implies {IDLE}", "= 0", False),
-    ],
+    one_healthy(
+        [
+            (f"{COST} {IDLE}", "= 0", True),
+            (f"{COST} {IDLE}", "= 1", False),
+            (f"chance p: {IDLE}", "= 0", True),
+            (f"chance p: {IDLE}", "in 0..1", False),
+            (f"eventually p: {IDLE}", "= 0", True),
+            (f"eventually p: {IDLE}", "in 0..1", False),
+            ("eventually p: all(q.left < 2 for q in Node)", "in 0..1", True),
+            ("eventually p for q in Node: q.left == 0", "= 0", True),
+            ("eventually p for q in Node: q.left == 0", "= self", False),
+            ("progress p: forall q in Node: eventually q.left == 0", "= 0", True),
+            (f"always eventually p: {IDLE}", "= 0", False),
+            (f"eventually always p: {IDLE}", "= 0", False),
+            (f"progress p: Node[0].begun ~> {IDLE}", "= 0", False),
+            (f"eventually p: FIXED implies {IDLE}", "= 0", False),
+        ],
+        healthy=False,
+    ),
 )
 def test_a_goal_must_be_true_in_every_initial_state_and_instance(claim, start, is_trivial):
     assert warned(claim, start) == [is_trivial]

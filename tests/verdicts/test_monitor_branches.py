@@ -3,6 +3,7 @@
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import default, tiered
 
 # In the bodies, `;` separates lines.
 SPEC = """protocol Monitor
@@ -39,28 +40,30 @@ def dead_branches(body, claim, settings=""):
 
 @pytest.mark.parametrize(
     ("body", "claim"),
-    [
-        (FLAG, NONE_BAD),
-        (FLAG, "all(is_fine(p) and p.n < 2 for p in Node)"),
-        (FLAG, "not any(p.bad for p in Node)"),
-        (FLAG, "count(p in Node if p.bad) == 0"),
-        (FLAG, "len({p for p in Node if p.bad}) < 1"),
-        (FLAG, "{p for p in Node if p.bad} == {}"),
-        (f"{FLAG}, n = 1", NONE_BAD),
-        ("if n == 0:;    pass;else:;    bad = true", NONE_BAD),
-        (f"{FLAG};    alarm = n == 0", NONE_BAD),
-        (f"{FLAG};    assert n == 0", NONE_BAD),
-        (f"{FLAG};    if alarm:;        n = 0", NONE_BAD),
-        ("if n == 1:;    let m = 1 - n;    bad = true;    n = m", NONE_BAD),
-        ("if n == 1:;    if alarm:;        bad = true;    else:;        fail()", f"{NONE_BAD} and p.state == fine"),
-        ("if n == 1:;    assert false", "true"),
-        ("if n == 1:;    health.bad = true;    health.level = n", "forall p in Node: not p.health.bad"),
-        ("if n == 1:;    alarm = true", "not alarm"),
-        ("if n == 1:;    seen = true", "forall p in Node: not p.seen"),
-        ("if n == 1:;    fail()", "forall p in Node: p.state != broken"),
-        ("if n == 1:;    health.bad = true", "forall p in Node: not p.health.bad"),
-        ("for q in Node:;    if n == 1:;        blames[q] = true", "forall p, q in Node: not p.blames[q]"),
-    ],
+    tiered(
+        [
+            default(FLAG, NONE_BAD),
+            (FLAG, "all(is_fine(p) and p.n < 2 for p in Node)"),
+            (FLAG, "not any(p.bad for p in Node)"),
+            (FLAG, "count(p in Node if p.bad) == 0"),
+            (FLAG, "len({p for p in Node if p.bad}) < 1"),
+            (FLAG, "{p for p in Node if p.bad} == {}"),
+            (f"{FLAG}, n = 1", NONE_BAD),
+            ("if n == 0:;    pass;else:;    bad = true", NONE_BAD),
+            (f"{FLAG};    alarm = n == 0", NONE_BAD),
+            (f"{FLAG};    assert n == 0", NONE_BAD),
+            (f"{FLAG};    if alarm:;        n = 0", NONE_BAD),
+            ("if n == 1:;    let m = 1 - n;    bad = true;    n = m", NONE_BAD),
+            ("if n == 1:;    if alarm:;        bad = true;    else:;        fail()", f"{NONE_BAD} and p.state == fine"),
+            ("if n == 1:;    assert false", "true"),
+            ("if n == 1:;    health.bad = true;    health.level = n", "forall p in Node: not p.health.bad"),
+            ("if n == 1:;    alarm = true", "not alarm"),
+            ("if n == 1:;    seen = true", "forall p in Node: not p.seen"),
+            ("if n == 1:;    fail()", "forall p in Node: p.state != broken"),
+            ("if n == 1:;    health.bad = true", "forall p in Node: not p.health.bad"),
+            ("for q in Node:;    if n == 1:;        blames[q] = true", "forall p, q in Node: not p.blames[q]"),
+        ]
+    ),
 )
 def test_a_monitor_gets_no_warning(body, claim):
     assert dead_branches(body, claim) == 0

@@ -8,6 +8,7 @@ from dscheck.engines.native.walks import coverage_of_walks
 from dscheck.search.exploration import Coverage
 from dscheck.verdicts.vacuity.implicit_premises import RUN_ENDS, with_implicit_premises
 from tests.support.fixtures.native import machine, system_of
+from tests.support.fixtures.tiered_cases import one_healthy
 
 COPY = """protocol Copy
 message Row, Ping, Ack
@@ -97,7 +98,7 @@ FINALS = [
 ]
 
 
-@pytest.mark.parametrize(("on_ack", "final", "settings", "expected"), FINALS)
+@pytest.mark.parametrize(("on_ack", "final", "settings", "expected"), one_healthy(FINALS, healthy=[]))
 def test_final_that_is_never_evaluated(on_ack, final, settings, expected):
     assert final_cautions(copy(on_ack, final, settings)) == expected
 
@@ -124,6 +125,7 @@ def test_partitions_agree_on_final(on_ack, final, settings, expected, tmp_path):
         assert final_cautions(copy(on_ack, final, settings, store="compact", disk=tmp_path)) == expected
 
 
+@pytest.mark.second_tier
 def test_suggested_liveness_property_finds_the_hang():
     [warning] = copy(GOES_ON, COPIED, "network.loss = 2").warnings
     suggested = warning.detail.splitlines()[1].strip("`")
@@ -157,13 +159,16 @@ def test_run_that_ends_by_waiting_too_long(guard, expected):
 
 @pytest.mark.parametrize(
     ("on_ack", "declarations", "expected"),
-    [
-        (STOPS, COPIED, True),
-        (STOPS, "", True),
-        (STOPS, "final: true", False),
-        (STOPS, f"{COPIED}\neventually writes: Primary.written", False),
-        (GOES_ON, COPIED, False),  # It has the warning instead.
-    ],
+    one_healthy(
+        [
+            (STOPS, COPIED, True),
+            (STOPS, "", True),
+            (STOPS, "final: true", False),
+            (STOPS, f"{COPIED}\neventually writes: Primary.written", False),
+            (GOES_ON, COPIED, False),  # It has the warning instead.
+        ],
+        healthy=False,
+    ),
 )
 def test_remark_on_a_timer_that_restarts_itself(on_ack, declarations, expected):
     assert remarks_on_endless_runs(copy(on_ack, declarations)) == expected
@@ -204,25 +209,32 @@ check one: expect holds
 
 @pytest.mark.parametrize(
     ("claim", "added", "warnings"),
-    [
-        ("invariant old_ones: forall x in P.seen: x <= P.n", "{}", 1),
-        ("invariant old_ones: forall x in P.seen: x <= P.n", "{n}", 0),
-        ("invariant old_ones: P.n == 0 implies forall x in P.seen: x <= P.n", "{n}", 1),
-        ("invariant old_ones: P.n > 2 implies forall x in P.seen: x <= P.n", "{n}", 1),
-        ("invariant old_ones: forall x in P.seen: x > 0 implies x <= P.n", "{}", 1),
-        ("invariant old_ones: P.n < 3 and forall x in P.seen: x <= P.n", "{}", 0),
-        ("invariant is_empty: forall x in P.seen: false", "{}", 0),
-        ("eventually always old_ones: forall x in P.seen: x <= P.n", "{}", 1),
-        ("progress old_ones for k in 1..2: P.n == k ~> forall x in P.seen: x <= P.n", "{}", 1),
-        ("progress old_ones for k in 1..2: P.n == k ~> forall x in P.seen: x <= P.n", "{n}", 0),
-        ("final: forall x in P.seen: x <= P.n", "{}", 1),
-        ("final: forall x in P.seen: x <= P.n", "{n}", 0),
-        ("final: forall p in 1..2: P.n == 2 implies forall x in P.seen: x <= p + P.n", "{}", 1),
-        ("final: forall x in {1, 2} - P.seen: x < P.n", "{n}", 0),  # The set has to drain.
-        ("const NEW = false\nfinal: forall p in 1..2: P.n == p and NEW implies forall x in P.seen: x <= P.n", "{}", 0),
-        ("step stay: forall x in old(P.seen): x in P.seen", "{}", 1),
-        ("step stay: forall x in old(P.seen): x in P.seen", "{n}", 0),
-    ],
+    one_healthy(
+        [
+            ("invariant old_ones: forall x in P.seen: x <= P.n", "{}", 1),
+            ("invariant old_ones: forall x in P.seen: x <= P.n", "{n}", 0),
+            ("invariant old_ones: P.n == 0 implies forall x in P.seen: x <= P.n", "{n}", 1),
+            ("invariant old_ones: P.n > 2 implies forall x in P.seen: x <= P.n", "{n}", 1),
+            ("invariant old_ones: forall x in P.seen: x > 0 implies x <= P.n", "{}", 1),
+            ("invariant old_ones: P.n < 3 and forall x in P.seen: x <= P.n", "{}", 0),
+            ("invariant is_empty: forall x in P.seen: false", "{}", 0),
+            ("eventually always old_ones: forall x in P.seen: x <= P.n", "{}", 1),
+            ("progress old_ones for k in 1..2: P.n == k ~> forall x in P.seen: x <= P.n", "{}", 1),
+            ("progress old_ones for k in 1..2: P.n == k ~> forall x in P.seen: x <= P.n", "{n}", 0),
+            ("final: forall x in P.seen: x <= P.n", "{}", 1),
+            ("final: forall x in P.seen: x <= P.n", "{n}", 0),
+            ("final: forall p in 1..2: P.n == 2 implies forall x in P.seen: x <= p + P.n", "{}", 1),
+            ("final: forall x in {1, 2} - P.seen: x < P.n", "{n}", 0),  # The set has to drain.
+            (
+                "const NEW = false\nfinal: forall p in 1..2: P.n == p and NEW implies forall x in P.seen: x <= P.n",
+                "{}",
+                0,
+            ),
+            ("step stay: forall x in old(P.seen): x in P.seen", "{}", 1),
+            ("step stay: forall x in old(P.seen): x in P.seen", "{n}", 0),
+        ],
+        healthy=0,
+    ),
 )
 def test_forall_over_a_set_that_stays_empty(claim, added, warnings):
     text = SETS.format(claim=claim, added=added)

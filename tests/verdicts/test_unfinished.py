@@ -54,6 +54,7 @@ def test_an_unknown_result_names_the_obstacle_and_the_alternative(parts, prevent
     assert set(re.findall("N = every|timed = false", notes)) == suggested
 
 
+@pytest.mark.second_tier
 def test_a_check_that_filled_all_memory_is_not_repeated():
     assert "--search guided" in next_step(CheckOptions(), SearchEnd.MAX_MEMORY)
     assert not next_step(CheckOptions(limits=Limits(max_memory=10**7)), SearchEnd.MAX_MEMORY)

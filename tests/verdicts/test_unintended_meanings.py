@@ -13,7 +13,7 @@ def result_of(text):
     return result
 
 
-@pytest.mark.parametrize("percent", [95, 100])
+@pytest.mark.parametrize("percent", [95, pytest.param(100, marks=pytest.mark.second_tier)])
 @pytest.mark.parametrize(
     "members",
     [

@@ -7,6 +7,7 @@ import pytest
 import dscheck
 from dscheck.results.verdict import strictly
 from dscheck.verdicts.running_check import RunningCheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 SPEC = """protocol Store
 const SPARES = 1
@@ -31,25 +32,28 @@ def result_of(declared, settings):
 
 @pytest.mark.parametrize(
     ("declared", "settings", "unused"),
-    [
-        ("down up to 1 of Server", "", ["faults.down.Server"]),
-        ("down up to 1 of Server", "faults.crash.Server = 0", []),
-        ("", "faults.down.Server = 1, faults.crash.Server = 0", ["faults.down.Server"]),
-        ("recover up to 1 of Server", "", []),
-        ("recover up to 1 of Spare", "", ["faults.recover.Spare"]),
-        ("crash up to 1 of Spare", "", []),
-        ("crash up to 1 of Spare", "SPARES = 0", ["faults.crash.Spare"]),
-        ("byzantine up to 1 of Spare", "SPARES = 0", ["faults.byzantine.Spare"]),
-        ("", "network.loss = 1, network.duplicate = 1", ["network.loss", "network.duplicate"]),
-        ("", "network.duplicate = unlimited", ["network.duplicate"]),
-        ("", "network.cut = 1, network.heal = 1", ["network.cut"]),
-        ("", "network.heal = 1", ["network.heal"]),
-        ("", "network.loss = 1, faults.total = 0", []),
-        ("", "faults.total = 2", ["faults.total"]),
-        ("", "faults.total = 2, faults.crash = 0", []),
-        ("", "faults.total = 0", []),
-        ("total up to 2", "", []),
-    ],
+    one_healthy(
+        [
+            ("down up to 1 of Server", "", ["faults.down.Server"]),
+            ("down up to 1 of Server", "faults.crash.Server = 0", []),
+            ("", "faults.down.Server = 1, faults.crash.Server = 0", ["faults.down.Server"]),
+            ("recover up to 1 of Server", "", []),
+            ("recover up to 1 of Spare", "", ["faults.recover.Spare"]),
+            ("crash up to 1 of Spare", "", []),
+            ("crash up to 1 of Spare", "SPARES = 0", ["faults.crash.Spare"]),
+            ("byzantine up to 1 of Spare", "SPARES = 0", ["faults.byzantine.Spare"]),
+            ("", "network.loss = 1, network.duplicate = 1", ["network.loss", "network.duplicate"]),
+            ("", "network.duplicate = unlimited", ["network.duplicate"]),
+            ("", "network.cut = 1, network.heal = 1", ["network.cut"]),
+            ("", "network.heal = 1", ["network.heal"]),
+            ("", "network.loss = 1, faults.total = 0", []),
+            ("", "faults.total = 2", ["faults.total"]),
+            ("", "faults.total = 2, faults.crash = 0", []),
+            ("", "faults.total = 0", []),
+            ("total up to 2", "", []),
+        ],
+        healthy=[],
+    ),
 )
 def test_an_unused_fault_gets_a_warning(declared, settings, unused):
     warnings = [warning.text for warning in result_of(declared, settings).warnings if warning.kind == "vacuity"]

@@ -11,6 +11,8 @@ from dscheck.editors.lsp.names import name_at
 from dscheck.editors.lsp.references import completions, rename_spans
 from tests.support.fixtures.sweeps import one_in
 
+pytestmark = pytest.mark.second_tier
+
 SPECS = sorted((Path(__file__).resolve().parents[3] / "specs").glob("*.dsc"))
 TEXT = """protocol Uses
 message Go(n: 0..1)
@@ -29,7 +31,6 @@ invariant n: A.n == 0 or B.mode == idle
 """
 
 
-@pytest.mark.second_tier
 def test_references_and_rename_follow_one_binding(client):
     client.open(TEXT)
     found = client.at("references", TEXT, "A.^n", context={"includeDeclaration": False})
@@ -69,7 +70,6 @@ def test_a_name_that_would_change_the_spec_is_refused(word, new):
         rename_spans(document, name_at(document.parsed, TEXT.index(word)), new)
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("line", "typed", "offered", "not_offered"),
     [
@@ -87,7 +87,6 @@ def test_completion_in_an_incomplete_line(client, line, typed, offered, not_offe
     assert {item["label"] for item in client.at("completion", text, typed)} & (offered | not_offered) == offered
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("path", one_in(25, [(spec,) for spec in SPECS], [spec.stem for spec in SPECS]))
 def test_every_declared_name_can_be_renamed(path):
     document = analyse_document(SourceFile.read(path))
@@ -100,7 +99,6 @@ def test_every_declared_name_can_be_renamed(path):
             assert symbol.named in rename_spans(document, named, "other_name")
 
 
-@pytest.mark.second_tier
 def test_a_rename_of_a_name_that_a_scenario_binds_is_refused():
     text = """protocol Till
 process Till:

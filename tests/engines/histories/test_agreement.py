@@ -5,7 +5,9 @@ import pytest
 from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.oracles.history_proofs import DECIDED, compare_seed
 
-_QUICK = pytest.param(range(6), id="quick", marks=pytest.mark.second_tier)
+pytestmark = pytest.mark.second_tier
+
+_QUICK = pytest.param(range(6), id="quick")
 
 
 @pytest.mark.parametrize("seeds", [_QUICK, *slow_blocks(range(1000), 50)])

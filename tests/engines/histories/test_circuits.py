@@ -1,5 +1,6 @@
 """The circuit of a step has exactly the effects and failures that the reference semantics has, in arbitrary states."""
 
+from functools import cache
 from random import Random
 from typing import get_args
 
@@ -64,22 +65,28 @@ def outcomes(circuit, condition, outputs):
     return found
 
 
+@cache
+def true_atoms_of_slot(slot, value, domain):
+    bits = atoms_of(Values(Circuit()), slot, value, domain)
+    return frozenset(atom for atom, bit in bits.items() if bit == TRUE)
+
+
 def true_atoms(system, state):
     atoms = set()
     for (variable, indices), value in zip(layout_of(system).slots, state, strict=True):
         slot = Slot(variable.name, indices)
-        bits = atoms_of(Values(Circuit()), slot, value, variable.domain)
-        atoms |= {atom for atom, bit in bits.items() if bit == TRUE}
+        atoms |= true_atoms_of_slot(slot, value, variable.domain)
         if variable.role == "up" and not value:
             atoms.add(crash_of(slot))
     return frozenset(atoms)
 
 
-def arbitrary_state(problem, random):
-    state = list(random.choice(initial_states(problem.system)[0]))
-    written = {
-        effect.variable for rule in problem.system.rules for effect in effects_in(rule.body) if hasattr(effect, "mark")
-    }
+def written_variables(system):
+    return {effect.variable for rule in system.rules for effect in effects_in(rule.body) if hasattr(effect, "mark")}
+
+
+def arbitrary_state(problem, starts, written, random):
+    state = list(random.choice(starts))
     for position, (variable, _) in enumerate(layout_of(problem.system).slots):
         if variable.name in problem.growing:
             state[position] = frozenset(label for label in labels_of(variable.domain) if random.random() < 0.6)
@@ -128,8 +135,9 @@ def test_step_agrees_with_the_reference_semantics(member, settings):
     }
     random = Random(0)
     steps = steps_of(problem, start)
+    written = written_variables(problem.system)
     for _ in range(30):
-        assert_same_steps(problem, random.choice(steps), arbitrary_state(problem, random))
+        assert_same_steps(problem, random.choice(steps), arbitrary_state(problem, states, written, random))
 
 
 @pytest.mark.second_tier

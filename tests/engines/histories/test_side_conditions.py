@@ -17,6 +17,7 @@ from dscheck.model.lowering.context import TRUE
 from dscheck.model.system import TimeLimit
 from dscheck.results.verdict import Outcome
 from dscheck.semantics.replay import replay
+from tests.support.fixtures.tiered_cases import only_first
 from tests.support.generators.history_protocols import protocol
 from tests.support.oracles.history_proofs import result_of_proof, system_of
 
@@ -327,7 +328,7 @@ HOLDING = {
 }
 
 
-@pytest.mark.parametrize("text", HOLDING.values(), ids=HOLDING)
+@pytest.mark.parametrize("text", only_first(HOLDING.values()), ids=HOLDING)
 def test_invariant_is_proved(text):
     assert isinstance(result_of_proof(system_of(text)), Proved)
 

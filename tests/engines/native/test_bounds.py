@@ -21,7 +21,7 @@ DRIVER = Path(__file__).with_name("bounds_driver.c")
 FAILS, OVERFLOWS = 1 << 60, 1 << 59
 OPEN, FOUND, ABSENT, UNDECIDABLE, WITHOUT_VALUE = range(5)
 
-pytestmark = pytest.mark.skipif(shutil.which("gcc") is None, reason="gcc is not there")
+pytestmark = [pytest.mark.second_tier, pytest.mark.skipif(shutil.which("gcc") is None, reason="gcc is not there")]
 
 
 @dataclass(frozen=True)
@@ -294,7 +294,6 @@ def assert_same(driver: Path, case: Case) -> Outcome:
     return found
 
 
-@pytest.mark.second_tier
 @given(cases())
 @settings(deadline=None, max_examples=80, suppress_health_check=list(HealthCheck))
 def test_rounds_agree_with_python(driver: Path, case: Case) -> None:
@@ -362,7 +361,6 @@ SHAPES = [
 ]
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(("case", "state", "length"), SHAPES)
 def test_special_graph_shapes_agree_with_python(careful: Path, case: Case, state: int, length: int | None) -> None:
     history, results = assert_same(careful, case)
@@ -371,14 +369,12 @@ def test_special_graph_shapes_agree_with_python(careful: Path, case: Case, state
         assert len(results[0]) == 2 + 2 * length
 
 
-@pytest.mark.second_tier
 def test_final_rounds_can_be_interrupted(driver: Path) -> None:
     outcome, end = by_driver(driver, line(3, limit=100, back=True), rounds=10)
     assert end == "end"
     assert outcome[0][-1] == [OPEN]
 
 
-@pytest.mark.second_tier
 def test_an_overflow_ends_the_check(driver: Path) -> None:
     case = line(3, limit=OVERFLOWS)
     assert by_driver(driver, case)[1] == "overflow"

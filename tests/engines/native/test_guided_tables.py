@@ -8,6 +8,8 @@ from dscheck.engines.native.guided.search import GuidedSearch
 from dscheck.engines.thresholds import FIRST_GUIDED_ROUND
 from tests.support.fixtures.manual import ROOT
 
+pytestmark = pytest.mark.second_tier
+
 STATES = 3 * FIRST_GUIDED_ROUND
 
 
@@ -18,7 +20,6 @@ def totals_of(job, small_table_states):
     return search.totals.rounds, search.totals.states, search.totals.transitions, search.totals.depth
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(("name", "check", "reduce"), [("raft_log", "restart", "symmetry"), ("pbft", "four", "none")])
 def test_the_size_of_the_tables_changes_no_count(name, check, reduce, monkeypatch):
     new_search = exploration._new_search

@@ -298,6 +298,7 @@ class TestSearch:
             assert search.wait(1000) is Status.STOPPED
 
 
+@pytest.mark.second_tier
 def test_the_output_of_show_c_is_an_image_that_the_runtime_loads(cache_of_module, runtime):
     system = ricart_agrawala(2)
     library = load_library(Recipe("image", (("image.c", bytecode_as_c(system)),), texts("**/*.h"), ("-fPIC",)))

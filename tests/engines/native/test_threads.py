@@ -17,6 +17,7 @@ from dscheck.engines.strategy.pacing import AutoReductions
 from dscheck.engines.zone_merging import ZoneMerging
 from tests.support.fixtures.native import system_of
 from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec
 from tests.support.oracles.runtime_library import ROOT
 
@@ -51,6 +52,7 @@ process A[4] ordered:
     on timeout tick:
         x += 1
 """
+WORKERS = pytest.mark.parametrize("workers", tiered([(2,), default(3), (8,)]))
 
 
 def grid(properties):
@@ -101,12 +103,12 @@ def has_shared(searches):
     ],
     ids=["safety", "fingerprints", "depth", "bounds", "liveness"],
 )
-def test_workers_find_the_runs_of_one(properties, store, limits, searches):
+@WORKERS
+def test_workers_find_the_runs_of_one(properties, store, limits, workers, searches):
     system = grid(properties)
     alone = run_search(request_for(system, 1, store, limits))
     assert alone.violations
-    for workers in (2, 3, 8):
-        assert untimed(run_search(request_for(system, workers, store, limits))) == untimed(alone)
+    assert untimed(run_search(request_for(system, workers, store, limits))) == untimed(alone)
     assert has_shared(searches)
 
 
@@ -122,7 +124,8 @@ def test_workers_evaluate_bounds_like_the_reference(properties, searches):
 
 
 @pytest.mark.parametrize("properties", [SAFETY, LIVENESS], ids=["safety", "liveness"])
-def test_a_budget_decides_from_complete_levels(properties, searches):
+@WORKERS
+def test_a_budget_decides_from_complete_levels(properties, workers, searches):
     system = grid(properties)
     complete = run_search(request_for(system, 1, limits=Limits(max_depth=13)))
     budget = complete.statistics.states + 600  # most of the level in which `low` fails
@@ -131,8 +134,7 @@ def test_a_budget_decides_from_complete_levels(properties, searches):
     assert (alone.statistics.transitions, alone.fired) == (complete.statistics.transitions, complete.fired)
     assert "low" not in alone.violations
     assert alone.depths.get("low", 13) == 13
-    for workers in (2, 3, 8):
-        assert untimed(run_search(request_for(system, workers).limited_to(budget))) == untimed(alone)
+    assert untimed(run_search(request_for(system, workers).limited_to(budget))) == untimed(alone)
     assert has_shared(searches)
 
 

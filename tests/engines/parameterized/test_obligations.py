@@ -239,7 +239,8 @@ SAFE_WITH_COUNTERS = [
         pytest.param(COUNTERS, FAILING_WITH_COUNTERS, SAFE_WITH_COUNTERS, id="counters"),
     ],
 )
-def test_only_a_body_that_never_fails_is_proved_safe(spec, failing, safe):
+def test_only_a_body_that_never_fails_is_proved_safe(spec, failing, safe, monkeypatch):
+    monkeypatch.setattr(obligations_module, "atoms_of", lambda *_: [])  # They are costly, and only clauses use them.
     claims = {f"`Node a{number}` cannot fail": body for number, body in enumerate((*failing, *safe))}
     actions = "".join(f"action a{number}:\n{indent(body, '    ')}\n" for number, body in enumerate(claims.values()))
     results = Queries(spec.replace("ACTIONS", indent(actions, "    "))).proved(claims)

@@ -9,6 +9,7 @@ import dscheck
 from dscheck.engines.probabilistic import solving
 from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.markov import with_bounds_only
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.oracles.unreduced_search import systems
 
 CASES = sorted((Path(__file__).resolve().parents[2] / "cases" / "chance").glob("*.dsc"))
@@ -76,7 +77,7 @@ def test_case_meets_its_expectations(case, engine):
     assert report.ok, str(report)
 
 
-@pytest.mark.parametrize(("old", "new", "code", "expected"), CHANGED)
+@pytest.mark.parametrize(("old", "new", "code", "expected"), one_healthy(CHANGED, healthy=0, column=2))
 def test_report_text_and_exit_code(old, new, code, expected):
     report = dscheck.check_text(COIN.replace(old, new))
     assert expected in " ".join(str(report).split())

@@ -10,6 +10,7 @@ from dscheck.report.serialization.reports import report_as_json, report_from_jso
 from dscheck.tla.export import export_check
 from tests.support.fixtures.markov import assert_encloses, exact_extremes, with_bounds_only
 from tests.support.fixtures.parsing import parse_text
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.oracles.tlc import plan_of
 
 TRIES = """protocol Tries
@@ -75,13 +76,14 @@ check it: expect mean moves <= 901
 """
 
 
-@pytest.mark.parametrize(("old", "new", "code", "message"), CHANGED)
+@pytest.mark.parametrize(("old", "new", "code", "message"), one_healthy(CHANGED, healthy=0, column=2))
 def test_reports(old, new, code, message):
     report = dscheck.check_text(TRIES.replace(old, new))
     assert message in " ".join(str(report).split())
     assert report.exit_code() == code
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["mean", "until", "infinity"])
 def test_the_keywords_remain_usable_as_names(name):
     text = TRIES.replace("done", name).replace("tries", name).replace("K = 1", "K = 1\ndef f(mean) = (\nmean)")

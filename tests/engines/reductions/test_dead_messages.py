@@ -172,6 +172,7 @@ def test_only_large_searches_are_reduced_automatically(small, states, monkeypatc
     assert explore_system(system, "reference").statistics.states == states
 
 
+@pytest.mark.second_tier
 def test_the_reduction_is_skipped_if_no_sampled_message_is_dead():
     text = (Path(__file__).parents[3] / "specs" / "quorum_lock.dsc").read_text("utf-8")
     system = systems(text)[0]

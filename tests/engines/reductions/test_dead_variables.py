@@ -16,6 +16,7 @@ from dscheck.model.system import Definition
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import initial_states, rule_transitions
 from tests.support.fixtures.sweeps import assert_exercised, slow_blocks
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.oracles.unreduced_search import agree, compared, systems
 
 SPECS = sorted((Path(__file__).resolve().parents[3] / "specs").glob("*.dsc"))
@@ -50,7 +51,7 @@ CASES = [
 ]
 
 
-@pytest.mark.parametrize(("more", "claim", "note", "states"), CASES)
+@pytest.mark.parametrize(("more", "claim", "note", "states"), one_healthy(CASES, healthy=BOTH, column=2))
 def test_dead_variable_is_reset(more, claim, note, states):
     (system,) = systems(TEMPLATE.format(more=more, claim=claim))
     _, less = compared(system, "values")

@@ -207,9 +207,13 @@ COSTLY = {"reply order", "counts a lost message", "late conflict", "start hook w
     "name", [pytest.param(name, marks=[pytest.mark.second_tier] * (name in COSTLY)) for name in SPECS]
 )
 def test_proof_alone_misses_no_violation(name):
-    system = system_of(SPECS[name])
-    assert exact_search(system).violations
-    assert not proofs_among(attempts_alone(system))
+    assert not proofs_among(attempts_alone(system_of(SPECS[name])))
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("name", SPECS)
+def test_exact_search_finds_the_violation(name):
+    assert exact_search(system_of(SPECS[name])).violations
 
 
 def test_commuting_delivery_is_eager():

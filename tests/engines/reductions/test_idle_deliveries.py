@@ -15,6 +15,7 @@ from dscheck.model.expressions import Apply, Failure, Literal, Narrow, Read
 from dscheck.model.lowering.context import TRUE
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import initial_states
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.oracles.unreduced_search import systems
 
 TEMPLATE = """protocol Idle
@@ -51,22 +52,25 @@ def seems_idle(system, **how):
 
 @pytest.mark.parametrize(
     ("body", "is_idle"),
-    [
-        ("x = v", True),
-        ("y = v", False),
-        ("answer = false", False),
-        ("x = zero(x)", False),
-        ("s = s + {v}", True),
-        ("s = t + {v}", False),
-        ("x = max(x, w)", True),
-        ("x = max(y, w)", False),
-        ("if x == 0 or y == 1:;     y = 1", True),
-        ("if x == 0 or y == 0:;     y = 1", False),
-        ("if x == 1 or y == 1:;     y = 1", False),
-        ("if x == 0 implies y == 1:;     y = 1", False),
-        ("for k in s:;     if k == 1:;         y = 1", False),
-        ("send A(v, w) to Q", False),
-    ],
+    one_healthy(
+        [
+            ("x = v", True),
+            ("y = v", False),
+            ("answer = false", False),
+            ("x = zero(x)", False),
+            ("s = s + {v}", True),
+            ("s = t + {v}", False),
+            ("x = max(x, w)", True),
+            ("x = max(y, w)", False),
+            ("if x == 0 or y == 1:;     y = 1", True),
+            ("if x == 0 or y == 0:;     y = 1", False),
+            ("if x == 1 or y == 1:;     y = 1", False),
+            ("if x == 0 implies y == 1:;     y = 1", False),
+            ("for k in s:;     if k == 1:;         y = 1", False),
+            ("send A(v, w) to Q", False),
+        ],
+        healthy=True,
+    ),
 )
 def test_delivery_is_idle_only_if_it_changes_nothing(body, is_idle):
     assert seems_idle(system_with(f"on A(v, w):; {body}")) == is_idle

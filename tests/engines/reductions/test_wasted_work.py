@@ -41,6 +41,7 @@ def test_all_gives_up_a_long_analysis_only_for_a_small_search(reduce, small, is_
     assert any("prioritises" in note for note in result.notes) == is_applied
 
 
+@pytest.mark.second_tier
 def test_long_analysis_needs_more_credit(monkeypatch):
     def effort():
         reports = []
@@ -53,6 +54,7 @@ def test_long_analysis_needs_more_credit(monkeypatch):
     assert effort() > usual
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("sent", "lost_states", "kinds"),
     [("Tick", 10, {"Tick", "Done"}), ("Tick", 10**6, {"Tick"}), ("Done", 10**6, {"Done", "Tick"})],

@@ -300,6 +300,7 @@ def test_collision_risk_survives_a_larger_exact_search_that_does_not_finish():
     assert merge(small, large).assumptions == small.assumptions != ()
 
 
+@pytest.mark.second_tier
 def test_liveness_with_many_symmetric_processes_restarts_early_with_symmetry():
     text = (Path(__file__).parents[3] / "bench/models/many_fair_steps.dsc").read_text("utf-8")
     (check,) = check_text(text, CheckOptions(constants={"N": "12"})).files[0].checks

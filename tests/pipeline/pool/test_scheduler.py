@@ -147,6 +147,7 @@ def wait_for_second_core(_):
     return "proved"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("threads", [2, 3])
 def test_tasks_that_all_wait_for_a_second_core_take_turns(threads):
     tasks = [Toy(wait_for_second_core) for _ in range(4)]
@@ -165,6 +166,7 @@ def wait_for(file, _):
     wait_until(Path(file).exists)
 
 
+@pytest.mark.second_tier
 def test_a_running_task_gets_the_threads_of_one_that_ends(tmp_path):
     large, small = Toy(watch_threads, tmp_path / "seen"), Toy(wait_for, tmp_path / "seen")
     run([large, small], threads=4)
@@ -172,6 +174,7 @@ def test_a_running_task_gets_the_threads_of_one_that_ends(tmp_path):
     assert small.usage.thread_ratio >= 1.9
 
 
+@pytest.mark.second_tier
 def test_few_workers_start_if_the_memory_is_small():
     tasks = [Toy(process_id) for _ in range(4)]
     run(tasks, threads=4, memory=999 * 10**6)

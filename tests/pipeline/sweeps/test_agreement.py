@@ -17,6 +17,8 @@ from tests.support.generators.protocols.specs import random_liveness_spec, rando
 from tests.support.generators.protocols.timed import random_timed_spec
 from tests.support.oracles.sweep_cells import compare_cells
 
+pytestmark = pytest.mark.second_tier
+
 SPECS = Path(__file__).parents[3] / "specs"
 # Each cell is compiled three times, so the specs are small. The sweep itself adds the faults.
 PLAIN = Features(collections=False, depth=1)
@@ -35,7 +37,7 @@ GENERATORS = UNTIMED * 4 + COSTLY
 @pytest.mark.parametrize(
     "seeds",
     [
-        pytest.param((0,), id="one", marks=pytest.mark.second_tier),
+        pytest.param((0,), id="one"),
         pytest.param((3, 4), id="few", marks=pytest.mark.slow),
         *slow_blocks(range(5, 305), 12),
     ],

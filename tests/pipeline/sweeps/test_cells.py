@@ -145,6 +145,7 @@ def test_a_pass_keeps_its_vacuity_warning(tmp_path):
     assert [warning.kind for warning in row.warnings] == ["vacuity"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("final", "crashed"), [("Server.total >= 1", ("Server",)), ("up(Server) and Server.total >= 1", ())]
 )
@@ -162,6 +163,7 @@ def test_a_table_knows_whether_it_would_notice_a_standstill(tmp_path, final, che
     assert table.checks_progress is checks_progress
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("key", "value"), [("network.duplicate", 1), ("network.loss", 1)])
 def test_the_regression_check_is_met(tmp_path, key, value):
     table = swept(tmp_path, ADD, "one", vary={key: [0, value]}, constants={"LIMIT": 2})
@@ -170,6 +172,7 @@ def test_the_regression_check_is_met(tmp_path, key, value):
     assert report.checks[0].counterexamples
 
 
+@pytest.mark.second_tier
 def test_a_key_may_begin_with_the_name_of_the_check(tmp_path):
     table = swept(tmp_path, ADD, "own", vary={"own.network.loss": [1]}, constants={"own.LIMIT": 3})
     assert table.rows[0].settings == {"network.loss": "1"}

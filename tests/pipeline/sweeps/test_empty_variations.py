@@ -5,6 +5,7 @@ import pytest
 import dscheck
 from dscheck.cli.commands import run
 from tests.support.fixtures.sweep_specs import HANDOVER, PROVED_HANDOVER, outcomes, swept
+from tests.support.fixtures.tiered_cases import one_healthy
 
 COPIES = """protocol Copies
 const F = 1
@@ -62,13 +63,19 @@ def test_a_constant_that_only_a_proof_reads_changes_something(tmp_path):
 
 @pytest.mark.parametrize(
     ("step", "expected"),
-    [
-        ("Node[1] crashes", [False, True]),
-        ("Node.last crashes", [False, False]),
-        ("Node[N - 1] crashes", [False, False]),
-        ("Node.first crashes", [True, True]),
-        ("given Node.last.input = 1\n    given Node[N / 2].input = 1\n    Node[max(0, N-1)] crashes", [False, False]),
-    ],
+    one_healthy(
+        [
+            ("Node[1] crashes", [False, True]),
+            ("Node.last crashes", [False, False]),
+            ("Node[N - 1] crashes", [False, False]),
+            ("Node.first crashes", [True, True]),
+            (
+                "given Node.last.input = 1\n    given Node[N / 2].input = 1\n    Node[max(0, N-1)] crashes",
+                [False, False],
+            ),
+        ],
+        healthy=[False, False],
+    ),
 )
 def test_a_row_in_which_no_step_follows_the_scenario_has_a_warning(tmp_path, step, expected):
     table = swept(tmp_path, SUCCESSION.replace("STEP", step), "later", vary={"N": [2, 3]})

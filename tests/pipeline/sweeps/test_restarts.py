@@ -8,6 +8,7 @@ from dscheck.pipeline.lowering import lower_plan
 from dscheck.pipeline.sweeps.restarts import restart_effects
 from dscheck.pipeline.sweeps.rows import Origin
 from tests.support.fixtures.sweep_specs import ADD, swept
+from tests.support.fixtures.tiered_cases import one_healthy, only_first
 
 RESTART = {"faults.crash.Node": "1", "faults.recover.Node": "1"}
 SPEC = """protocol Restart
@@ -89,20 +90,23 @@ def effects(settings=RESTART, **parts):
     return restart_effects(checked, lower_plan(checked, Origin(checked, None).plan(settings)))
 
 
-@pytest.mark.parametrize("name", [*ERASED, *KEPT])
+@pytest.mark.parametrize("name", [*ERASED, *only_first(KEPT)])
 def test_a_variable_is_named_if_only_a_restart_sets_it_back(name):
     assert effects(**(ERASED | KEPT)[name]).resets["p"] == (("Node.x",) if name in ERASED else ())
 
 
 @pytest.mark.parametrize(
     ("hooks", "idle"),
-    [
-        ("on start:\n        start tick", ("Node",)),
-        ("on start:\n        send Ping to Peer", ("Node",)),
-        ("on start:\n        x = 1", ()),
-        ("on start:\n        if FIXED:\n            start tick", ()),
-        ("on start:\n        start tick\n    on recover:\n        start tick", ()),
-    ],
+    one_healthy(
+        [
+            ("on start:\n        start tick", ("Node",)),
+            ("on start:\n        send Ping to Peer", ("Node",)),
+            ("on start:\n        x = 1", ()),
+            ("on start:\n        if FIXED:\n            start tick", ()),
+            ("on start:\n        start tick\n    on recover:\n        start tick", ()),
+        ],
+        healthy=(),
+    ),
 )
 def test_a_process_is_named_if_a_restart_leaves_it_idle(hooks, idle):
     assert effects(hooks=hooks).idle == idle

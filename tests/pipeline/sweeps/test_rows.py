@@ -7,6 +7,7 @@ from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.pipeline.sweeps.rows import origin_of, plan_rows
 from tests.support.fixtures.sweep_specs import ADD, DEADLINE, outcomes, swept
+from tests.support.fixtures.tiered_cases import one_healthy
 
 PAIR = """protocol Pair
 const N = 2 in 1..4
@@ -51,31 +52,38 @@ def test_each_row_adds_one_fault():
 
 @pytest.mark.parametrize(
     ("declarations", "row", "has_effect"),
-    [
-        ("faults:\n    crash up to 1\n", "crash.Node=2", True),
-        ("faults:\n    crash up to 2\n", "crash.Node=3", False),
-        ("faults:\n    crash up to 2\n    recover up to 1\n", "crash.Node=3", True),
-        ("faults:\n    crash up to 1\n    down up to 1\n    recover up to 0\n", "crash.Node=2", False),
-        ("faults:\n    crash up to 1\n    total up to 1\n", "crash.Node=2", False),
-        ("faults:\n    crash up to 1\n    total up to 1\n", "crash.Node=1 recover.Node=1", True),
-        ("faults:\n    crash up to 1\n    recover up to 1\n    total up to 1\n", "crash.Node=2 recover.Node=2", False),
-        ("faults:\n    crash up to 1\n    total up to 1\n", "loss=1", True),
-        ("faults:\n    crash up to 1\n    total up to 1\n", "total=2", False),
-        ("faults:\n    crash up to 2\n    total up to 1\n", "total=2", True),
-        ("faults:\n    total up to 0\n", "duplicate=1", False),
-        ("faults:\n    down up to 1\n", "down.Node=2", True),
-        ("faults:\n    down up to 2\n", "down.Node=3", False),
-        ("faults:\n    down up to 1\n    crash up to 1\n", "down.Node=2", False),
-        ("faults:\n    down up to 0\n    crash up to 1\n", "crash.Node=1 recover.Node=1", None),
-        ("faults:\n    down up to 1\n", "crash.Node=1", None),
-        ("faults:\n    byzantine up to 0\n", "byzantine.Node=1", True),
-        ("faults:\n    byzantine up to 2\n", "byzantine.Node=3", False),
-        ("faults:\n    pause up to 1\n", "pause.Node=2", True),
-        ("", "byzantine.Node=1", None),
-        ("network:\n    duplicate\n", "duplicate=1", None),
-        ("network:\n    cut up to 1\n", "cut=2", False),
-        ("network:\n    cut up to 1\n    heal\n", "cut=2", True),
-    ],
+    one_healthy(
+        [
+            ("faults:\n    crash up to 1\n", "crash.Node=2", True),
+            ("faults:\n    crash up to 2\n", "crash.Node=3", False),
+            ("faults:\n    crash up to 2\n    recover up to 1\n", "crash.Node=3", True),
+            ("faults:\n    crash up to 1\n    down up to 1\n    recover up to 0\n", "crash.Node=2", False),
+            ("faults:\n    crash up to 1\n    total up to 1\n", "crash.Node=2", False),
+            ("faults:\n    crash up to 1\n    total up to 1\n", "crash.Node=1 recover.Node=1", True),
+            (
+                "faults:\n    crash up to 1\n    recover up to 1\n    total up to 1\n",
+                "crash.Node=2 recover.Node=2",
+                False,
+            ),
+            ("faults:\n    crash up to 1\n    total up to 1\n", "loss=1", True),
+            ("faults:\n    crash up to 1\n    total up to 1\n", "total=2", False),
+            ("faults:\n    crash up to 2\n    total up to 1\n", "total=2", True),
+            ("faults:\n    total up to 0\n", "duplicate=1", False),
+            ("faults:\n    down up to 1\n", "down.Node=2", True),
+            ("faults:\n    down up to 2\n", "down.Node=3", False),
+            ("faults:\n    down up to 1\n    crash up to 1\n", "down.Node=2", False),
+            ("faults:\n    down up to 0\n    crash up to 1\n", "crash.Node=1 recover.Node=1", None),
+            ("faults:\n    down up to 1\n", "crash.Node=1", None),
+            ("faults:\n    byzantine up to 0\n", "byzantine.Node=1", True),
+            ("faults:\n    byzantine up to 2\n", "byzantine.Node=3", False),
+            ("faults:\n    pause up to 1\n", "pause.Node=2", True),
+            ("", "byzantine.Node=1", None),
+            ("network:\n    duplicate\n", "duplicate=1", None),
+            ("network:\n    cut up to 1\n", "cut=2", False),
+            ("network:\n    cut up to 1\n    heal\n", "cut=2", True),
+        ],
+        healthy=True,
+    ),
 )
 def test_a_row_has_no_effect_if_its_fault_cannot_occur(declarations, row, has_effect):
     assert rows_of(declarations).get(row) is has_effect

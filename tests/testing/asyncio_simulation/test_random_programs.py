@@ -10,7 +10,10 @@ import pytest
 
 from tests.support.fixtures.asyncio_systems import explore_node
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the simulated sockets follow Linux")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform != "linux", reason="the simulated sockets follow Linux"),
+]
 ACTIONS = ("yield", "sleep", "soon", "threadsafe", "later", "at", "timeout", "set", "wait", "cancel", "pause", "resume")
 DELAYS = (0.1, 0.2, 0.3, 0.1001, 0.47, 0.73, 1.19)
 SENDS = ("write", "write", "eof", "close", "abort")
@@ -125,7 +128,6 @@ def is_explored(seed):
     return False
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", sorted(set(range(20)) - OUTSIDE_THE_MODEL))
 def test_the_real_order_is_explored(seed):
     assert is_explored(seed)

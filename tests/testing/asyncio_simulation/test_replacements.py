@@ -10,6 +10,8 @@ import pytest
 
 from tests.support.fixtures.asyncio_systems import explore_node
 
+pytestmark = pytest.mark.second_tier
+
 ITEMS = queue.SimpleQueue()
 take_item = ITEMS.get
 
@@ -55,7 +57,6 @@ def names_of_functions():
     return [function.__name__ for function in (datetime.now, date.today, socket.getaddrinfo)]
 
 
-@pytest.mark.second_tier
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
 @pytest.mark.parametrize(
     "observe",

@@ -7,6 +7,8 @@ import pytest
 
 from dscheck import SimulationFailure, assert_explored
 
+pytestmark = pytest.mark.second_tier
+
 NOTE = r"shared object, at .*test_shared_objects.py:\d+"
 
 
@@ -45,7 +47,6 @@ def scenario_with(wake, *, is_shared=True, fails=False):
     return scenario
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("is_shared", [True, False])
 @pytest.mark.parametrize("wake", [directly, by_timer, from_a_job])
 def test_waking_is_noted_only_between_nodes(wake, is_shared):
@@ -58,7 +59,6 @@ def test_a_failure_has_the_note():
         assert_explored(scenario_with(directly, fails=True), bound=0, samples=0)
 
 
-@pytest.mark.second_tier
 def test_adding_and_restarting_nodes_shares_nothing():
     def scenario(world):
         async def launcher(node):

@@ -17,7 +17,7 @@ from dscheck import SimulationUnknown, assert_explored
 from dscheck.testing.asyncio_simulation.isolation import entered
 from tests.support.fixtures.asyncio_systems import explore_node
 
-pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="needs POSIX signals")
+pytestmark = [pytest.mark.second_tier, pytest.mark.skipif(sys.platform == "win32", reason="needs POSIX signals")]
 
 
 def interrupt_from_outside(number):
@@ -27,7 +27,6 @@ def interrupt_from_outside(number):
         pass
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("in_job", [False, True])
 @pytest.mark.parametrize("error", [KeyboardInterrupt(), pytest.fail.Exception("time is up"), TimeoutError()])
 def test_the_exception_of_an_outer_handler_ends_the_simulation(error, in_job):
@@ -53,7 +52,6 @@ def test_the_exception_of_an_outer_handler_ends_the_simulation(error, in_job):
         signal.signal(signal.SIGUSR1, previous)
 
 
-@pytest.mark.second_tier
 def test_the_handler_of_a_signal_from_a_job_runs_on_the_loop():
     async def main(node):
         threads = []
@@ -64,13 +62,11 @@ def test_the_handler_of_a_signal_from_a_job_runs_on_the_loop():
     explore_node(main)
 
 
-@pytest.mark.second_tier
 def test_ending_the_process_is_unknown():
     with pytest.raises(SimulationUnknown, match=r"os\._exit\(\) cannot be simulated"):
         explore_node(lambda node: os._exit(1))
 
 
-@pytest.mark.second_tier
 def test_each_node_has_its_own_handlers():
     async def main(node):
         calls = []
@@ -87,7 +83,6 @@ def test_each_node_has_its_own_handlers():
     assert signal.getsignal(signal.SIGINT) is before
 
 
-@pytest.mark.second_tier
 def test_an_alarm_for_the_handler_of_a_node_is_unknown():
     async def main(node):
         signal.signal(signal.SIGALRM, print)
@@ -97,7 +92,6 @@ def test_an_alarm_for_the_handler_of_a_node_is_unknown():
         explore_node(main)
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("set_timer", [signal.alarm, lambda seconds: signal.setitimer(signal.ITIMER_REAL, seconds)])
 def test_an_alarm_for_an_outer_handler_is_unknown(set_timer):
     async def main(seconds):
@@ -112,7 +106,6 @@ def test_an_alarm_for_an_outer_handler_is_unknown(set_timer):
         signal.setitimer(signal.ITIMER_REAL, *previous)
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "send",
     [signal.raise_signal, _thread.interrupt_main, lambda number: signal.pthread_kill(threading.get_ident(), number)],
@@ -136,7 +129,6 @@ def test_a_signal_that_a_node_sends_to_itself_reaches_its_handler(installer, sen
     assert assert_explored(scenario, samples=0).runs
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "steps",
     [
@@ -179,7 +171,6 @@ def test_the_loop_calls_back_when_a_real_one_does(steps):
     explore_node(main)
 
 
-@pytest.mark.second_tier
 def test_an_outer_handler_of_a_signal_from_a_node_runs_in_the_simulation():
     async def main(node):
         signal.raise_signal(signal.SIGWINCH)
@@ -193,7 +184,6 @@ def test_an_outer_handler_of_a_signal_from_a_node_runs_in_the_simulation():
         signal.signal(signal.SIGWINCH, previous)
 
 
-@pytest.mark.second_tier
 def test_the_signal_of_a_job_wakes_the_loop():
     async def main(node):
         stop = asyncio.Event()
@@ -228,7 +218,6 @@ assert alarm(0)
 """
 
 
-@pytest.mark.second_tier
 def test_a_signal_that_would_bypass_the_handlers_is_unknown():
     expected = {
         "os.killpg(os.getpgrp(), SIGWINCH)": "unknown",

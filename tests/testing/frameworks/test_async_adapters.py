@@ -17,6 +17,7 @@ from dscheck.test_generation.covering import cover_actions
 from dscheck.test_generation.labelled import SpecRuns
 from dscheck.testing.assumption_log import collecting
 from tests.support.fixtures import discarded_assertions
+from tests.support.fixtures.tiered_cases import default, tiered
 
 SPEC = """protocol Count
 process Counter:
@@ -106,8 +107,27 @@ def test_actions_beyond_the_state_limit_are_covered(spec):
         dscheck.drive(Counter(), spec, case.steps)
 
 
-@pytest.mark.parametrize("method", ["add", "stop"])
-@pytest.mark.parametrize("program", [*discarded_assertions.DISCARDING, discarded_assertions.in_callback])
+DISCARDING = [*discarded_assertions.DISCARDING, discarded_assertions.in_callback]
+# `stop` is watched like any other method, so the default suite only varies where the assertion fails.
+DISCARDING_IN_STOP = {
+    discarded_assertions.in_task,
+    discarded_assertions.in_callback,
+    discarded_assertions.by_catch_all,
+    discarded_assertions.through_pytest_fail,
+    discarded_assertions.in_an_executor_job,
+    discarded_assertions.in_an_async_generator,
+    discarded_assertions.in_a_finalizer,
+}
+
+
+@pytest.mark.parametrize(
+    ("program", "method"),
+    tiered(
+        default(program, method) if method == "add" or program in DISCARDING_IN_STOP else (program, method)
+        for program in DISCARDING
+        for method in ("add", "stop")
+    ),
+)
 def test_a_discarded_assertion_fails_the_test(spec, program, method):
     counter = Counter()
     setattr(counter, method, lambda *_: program())

@@ -9,6 +9,8 @@ import pytest
 import dscheck
 from dscheck.traces.recorder import save_trace
 
+pytestmark = pytest.mark.second_tier
+
 LOW, HIGH = IntEnum("Level", "LOW HIGH")
 Job = make_dataclass("Job", ["level", "rank"])
 SPEC = """protocol Levels
@@ -26,7 +28,6 @@ process P[2]:
 """
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("declaration", "right", "wrong"),
     [

@@ -85,6 +85,7 @@ def test_unknown_is_a_failure_that_says_so(specs, run):
     assert len(specs) == 1
 
 
+@pytest.mark.second_tier
 def test_the_summary_has_one_line_per_failure(specs, run):
     run("specs/mutex.dsc::two").stdout.fnmatch_lines(
         ["FAILED specs/mutex.dsc::two - not met: mutual_exclusion is violated"]
@@ -98,6 +99,7 @@ def test_a_node_id_selects_a_check(specs, run):
     assert len(specs) == 2
 
 
+@pytest.mark.second_tier
 def test_stop_at_the_first_failure(specs, run):
     run("-x").assert_outcomes(failed=1)
 
@@ -131,6 +133,7 @@ def test_settings_of_the_native_engine(specs, run, pytester, monkeypatch):
     run("-k", "sweep", "--dscheck-engine", "reference").stdout.fnmatch_lines(["*not of `reference`*"])
 
 
+@pytest.mark.second_tier
 def test_concurrent_workers_share_machine_resources(specs, run, monkeypatch):
     monkeypatch.setattr(plugin_options, "usable_cores", lambda: 8)
     monkeypatch.setattr(plugin_options, "default_memory_limit", lambda: 4000)
@@ -194,6 +197,7 @@ def test_an_interrupted_check_stops_the_run(specs, run, monkeypatch, samples):
         run()
 
 
+@pytest.mark.second_tier
 def test_item_has_its_location_and_statistics(specs, pytester):
     items, _ = pytester.inline_genitems("-p", PLUGIN, "specs")
     assert items[0].reportinfo()[1:] == (39, "mutex.dsc: two")

@@ -12,6 +12,8 @@ import pytest
 from dscheck.host.cache_folder import cache_folder
 from tests.support.fixtures.network_namespaces import ISOLATED, QUIET_RAY, can_isolate
 
+pytestmark = pytest.mark.second_tier
+
 SHARE_OF_SAMPLE = 0.1
 ON_RAY = Path(__file__).with_name("on_ray.py")
 
@@ -23,7 +25,6 @@ def slow_functions():
     return [pytest.param("slow", f"{ON_RAY}::{name}", id=name, marks=pytest.mark.slow) for name in names]
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(("tier", "tests"), [pytest.param("not slow", ON_RAY, id="not slow"), *slow_functions()])
 def test_on_ray(tier, tests, tmp_path, pytestconfig):
     if find_spec("ray") is None:
