@@ -71,3 +71,21 @@ def test_a_constant_may_be_called_deadlock():
     (plan,) = plans_of(read_spec(SourceFile("spec", text + "check a: deadlock = 3 expect deadlock\n")), {})
     assert plan.configuration.deadlock
     assert plan.configuration.constants["N"] == 3
+
+
+@pytest.mark.parametrize("value", ["fast", "SPEED", "green", "1"])
+def test_an_enum_constant_takes_only_members_of_its_own_enum(value):
+    enums = "enum Colour = red | blue\nenum Speed = slow | fast\nconst COLOUR = red\nconst SPEED = slow\n"
+    (plan,) = plans(enums, {"COLOUR": "blue"})
+    assert plan.configuration.constants["COLOUR"].name == "blue"
+    with pytest.raises(SpecError):
+        plans(enums, {"COLOUR": value})
+
+
+@pytest.mark.parametrize("setting", ["deadlock = false", "only = {}"])
+def test_a_check_inherits_no_setting_of_a_scenario_that_skips_properties(setting):
+    text = "invariant low: A.x == 0\nscenario s: N = 3{}\n    A go\ncheck c: from s expect holds\n"
+    (inheriting,) = plans(text.format(f", {setting}"))
+    (plain,) = plans(text.format(""))
+    assert inheriting.configuration.constants["N"] == 3
+    assert inheriting.configuration == plain.configuration

@@ -44,6 +44,24 @@ def test_awkward_systems(name):
     agree(SYSTEMS[name], LIMITS.get(name))
 
 
+LOOK_UP = """protocol LookUp
+process P:
+    var sets: map[0..1, set[0..1]] = {{0: {{}}, 1: {{}}}}
+    var key: 0..2 = 2
+    var member: 0..2 = 2
+    var found: bool = false
+    action look:
+        found = member in sets[{}]
+    action change:
+        key = 2, member = 2
+"""
+
+
+@pytest.mark.parametrize(("key", "fails"), [("key", True), ("1", False)])
+def test_a_missing_key_fails_even_if_its_set_could_not_have_the_member(key, fails):
+    assert bool(natively(system_of(LOOK_UP.format(key))).violations) == fails
+
+
 def generated(texts, most: int) -> int:
     """Compare the generated protocols that are small enough, and return their number."""
     compared = 0

@@ -1,9 +1,12 @@
 """The proof by finite runs accepts quorums of ordinary votes, and alone refuses every stall."""
 
+from types import SimpleNamespace
+
 import pytest
 
 from dscheck.base.diagnostics import Refused
 from dscheck.engines.reductions.applicability import require_local_analysis
+from dscheck.engines.reductions.interface import ProofAttempt, ProofFailed
 from dscheck.engines.reductions.progress_proofs import new_attempt
 from dscheck.results.verdict import Outcome
 from tests.support.generators.ballot_polls import BALLOTS, poll
@@ -49,3 +52,16 @@ def test_proof_refuses_a_general_formula():
 def test_partial_order_reduction_refuses_a_tally():
     with pytest.raises(Refused, match="quorum"):
         require_local_analysis(system_of(rest=""), "order")
+
+
+@pytest.mark.parametrize("field", ["violations", "unevaluated"])
+def test_a_fact_that_is_false_or_has_no_value_refutes_the_proof(field):
+    def result_with(name):
+        return SimpleNamespace(**{"violations": {}, "unevaluated": {}, field: {name: None}})
+
+    attempt = ProofAttempt(system_of(), frozenset({"fact"}))
+    attempt.require_unrefuted(result_with("another property"))
+    assert not attempt.has_failed
+    with pytest.raises(ProofFailed):
+        attempt.require_unrefuted(result_with("fact"))
+    assert attempt.has_failed

@@ -4,7 +4,7 @@ import random
 import sys
 import threading
 from collections import Counter, OrderedDict, deque
-from importlib import invalidate_caches
+from importlib import import_module, invalidate_caches
 from types import SimpleNamespace
 
 import pytest
@@ -571,6 +571,22 @@ def test_a_model_file_does_not_get_a_module_that_an_earlier_one_imported(name, f
         assert finding_of(trace, f"{tmp_path / folder / 'm.py'}:M").outcome == "rejected"
     finally:
         sys.modules.pop(name, None)
+
+
+@pytest.mark.parametrize("module", ["loaded_limits", "loaded_parts.limits"], ids=["module", "namespace package"])
+def test_a_model_file_gets_its_neighbour_although_the_program_has_loaded_that_name(module, tmp_path, monkeypatch):
+    for folder, size in ("library", 1), ("model", 2):
+        file = tmp_path / folder / f"{module.replace('.', '/')}.py"
+        file.parent.mkdir(parents=True)
+        file.write_text(f"N = {size}\n")
+    (model := tmp_path / "model" / "m.py").write_text(f"from {module} import N\nclass M:\n    def size(_): return N\n")
+    monkeypatch.syspath_prepend(tmp_path / "library")
+    try:
+        assert import_module(module).N == 1
+        assert finding_of(sequential_trace(("a", "size", None, 1)), f"{model}:M").outcome == "rejected"
+    finally:
+        for name in module, module.partition(".")[0]:
+            sys.modules.pop(name, None)
 
 
 @pytest.mark.second_tier

@@ -10,6 +10,8 @@ import dscheck
 from dscheck.cli.commands import run
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.logs.go_tests.replays import find_replays
+from dscheck.traces.logs.syntax.files.sources import LineBlock
 from dscheck.traces.runner.cached_tests import _completed
 from tests.support.fixtures.tiered_cases import default, tiered
 
@@ -173,6 +175,28 @@ CASES = {
 @pytest.mark.parametrize(("records", "rules", "outcome"), tiered(CASES.values()), ids=CASES)
 def test_only_the_order_within_a_package_is_trusted(tmp_path, records, rules, outcome):
     assert outcome_of(written(tmp_path, records), rules) == outcome
+
+
+CACHED = "ok  \tdepot\t(cached)\n"
+
+
+@pytest.mark.parametrize(
+    ("steps", "replays"),
+    [
+        (["start", "run", CACHED, "pass", "start"], [1, 1, 1, 1, 0]),
+        (["start", "run", "start", "run", CACHED], [0, 0, 1, 1, 1]),
+        (["start", "ok  \tchild\t0.1s\n", "run", CACHED], [1, 1, 1, 1]),
+        (["run", "ok  \tdepot\t0.1s\n", "run", CACHED], [0, 0, 1, 1]),
+        (["run", "FAIL\tdepot\t0.1s\n", "run", CACHED], [0, 0, 1, 1]),
+    ],
+    ids=["last record", "interrupted call", "summary of a child", "fresh call", "failed call"],
+)
+def test_a_replay_has_all_records_of_its_call_and_no_others(steps, replays):
+    """A step is an action, or else the text of an output."""
+    fields = ({"Action": "output", "Output": step} if "\n" in step else {"Action": step} for step in steps)
+    text = "".join(compact({"Time": "", "Action": "", "Package": "depot"} | one) + "\n" for one in fields)
+    found = find_replays([LineBlock(text.encode(), 1, len(steps))])
+    assert [found.at(line) for line in range(1, len(steps) + 1)] == replays
 
 
 WRAPPERS = {

@@ -58,6 +58,32 @@ def test_untranslated_value_in_long_log_gets_warning() -> None:
     assert any("PROMOTED" in note for note in trace.notes)
 
 
+def doubted_lines(messages: list[str]) -> list[int]:
+    data = "".join(f"10:00:01 INFO {message}\n" for message in messages).encode()
+    with fast_path(AT_ONCE):
+        (trace,) = read_source(Source("service.log", [data]), service_log.NAME, ReadOptions())
+    return [doubt.place.line for doubt in trace.unparsed]
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "node=a role=leader term=3 term=#",
+        '{"msg":"x","node":"a","role":"leader","term":3,"term":#}',
+        "node=a role=leader term=3 new_term=#",
+        'node=a role=leader term=3 msg="elected leader at term #"',
+    ],
+    ids=["repeated key", "repeated member", "other key", "message"],
+)
+def test_a_plan_does_not_hide_a_second_term(line: str) -> None:
+    assert doubted_lines([line.replace("#", term) for term in "3334"]) == [4]
+
+
+def test_a_plan_does_not_hide_a_name_with_two_readings() -> None:
+    locks = ["x1.", "x1.", "x1.", "x2.", '"x2."']
+    assert doubted_lines([f"node=a hold=true lock={lock}" for lock in locks]) == [5]
+
+
 def test_pipe_reports_progress() -> None:
     reports: list[str] = []
     with progress_to(reports.append):
