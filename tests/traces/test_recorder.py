@@ -17,7 +17,7 @@ from types import SimpleNamespace
 import pytest
 
 import dscheck
-from tests.support.fixtures.tiered_cases import one_healthy
+from tests.support.fixtures.tiered_cases import one_healthy, only_first
 
 
 @pytest.fixture(params=["memory", "stream"])
@@ -177,6 +177,104 @@ def test_a_forked_process_can_record_only_to_a_file(tmp_path, streams):
     else:
         with pytest.raises(RuntimeError, match="stream_to"):
             recorder.save(tmp_path / "run.jsonl")
+
+
+def test_a_trace_is_refused_if_another_process_has_recorded_to_memory(monkeypatch):
+    recorder = dscheck.TraceRecorder()
+    child = os.getpid() + 1
+    with monkeypatch.context() as forked:
+        forked.setattr(os, "getpid", lambda: child)
+        with pytest.raises(RuntimeError, match="stream_to"):
+            recorder.event("worker", "start")
+    with pytest.raises(RuntimeError, match="stream_to"):
+        _ = recorder.trace
+
+
+class Pending:
+    def __await__(self):
+        yield
+
+
+def ended(transaction):
+    transaction.ok()
+    return transaction
+
+
+REFUSED = {
+    "unknown order": (lambda _: dscheck.TraceRecorder(order="sorted"), ValueError),
+    "result that was not awaited": (lambda recorder: recorder.call("a", "read").ok(Pending()), TypeError),
+    "read that was not awaited": (lambda recorder: recorder.transaction("a").read("x", Pending()), TypeError),
+    "result of a transaction": (lambda recorder: recorder.transaction("a").ok(1), TypeError),
+    "write after the commit": (lambda recorder: ended(recorder.transaction("a")).write("x", 1), RuntimeError),
+    "delivery of a name": (lambda recorder: recorder.receive("a", "Ping"), KeyError),
+    "delivery of a future id": (
+        lambda recorder: recorder.receive("b", "m9" + recorder.send("a", "b", "Ping")[2:]),
+        KeyError,
+    ),
+    "reply to a name": (lambda recorder: recorder.reply("a", "b", "Pong", to="Ping"), KeyError),
+}
+
+
+@pytest.mark.parametrize("name", REFUSED)
+def test_a_call_that_would_record_something_else_is_refused(name):
+    misuse, error = REFUSED[name]
+    with pytest.raises(error):
+        misuse(dscheck.TraceRecorder())
+
+
+def test_a_completion_without_an_invocation_does_not_pass():
+    recorder = dscheck.TraceRecorder()
+    recorder.operation("a", "ok", "read", 1)
+    assert not dscheck.verify(recorder).ok
+
+
+def test_only_undelivered_messages_are_under_way():
+    recorder = dscheck.TraceRecorder()
+    first, second = (recorder.send("a", "b", "Ping") for _ in range(2))
+    recorder.receive("b", first)
+    recorder.event("b", "rest")
+    assert recorder.under_way == (second,)
+
+
+def test_a_send_passes_on_no_clock_that_lacks_a_foreign_message():
+    recorder = dscheck.TraceRecorder()
+    recorder.receive("a", dscheck.TraceRecorder().send("c", "a", "Ping"))
+    recorder.receive("b", recorder.send("a", "b", "Ping"))
+    assert recorder.trace.events[-1].vector is None
+
+
+def test_a_stream_is_saved_to_another_file(tmp_path):
+    with dscheck.TraceRecorder(stream_to=tmp_path / "run.jsonl") as recorder:
+        recorder.leader("a", 1)
+        recorder.leader("b", 1)
+        recorder.save(tmp_path / "copy.jsonl")
+    assert dscheck.verify(tmp_path / "copy.jsonl").outcome == "rejected"
+
+
+def test_entries_without_indices_are_counted():
+    recorder = dscheck.TraceRecorder()
+    recorder.apply("a", "x")
+    recorder.apply("b", "y")
+    assert dscheck.verify(recorder).outcome == "rejected"
+
+
+class OneLock:
+    """Equal to every other instance, but with a text of its own and without weak references."""
+
+    __slots__ = ()
+
+    def __eq__(self, other):
+        return isinstance(other, OneLock)
+
+    def __hash__(self):
+        return 0
+
+
+def test_equal_locks_without_weak_references_have_one_name():
+    recorder = dscheck.TraceRecorder()
+    for node, lock in {"a": OneLock(), "b": OneLock()}.items():
+        recorder.acquire(node, lock)
+    assert len({event.lock for event in recorder.trace.events}) == 1
 
 
 def test_initial_values_are_copied():
@@ -586,8 +684,7 @@ def test_a_recorder_refuses_a_header_field_that_it_cannot_apply(header):
         dscheck.TraceRecorder(**header)
 
 
-@pytest.mark.second_tier
-@pytest.mark.parametrize("member", [{"BOSS": "leader"}, {"LEADER": "L"}, {"PRIMARY": 1}])
+@pytest.mark.parametrize("member", only_first([{"BOSS": "leader"}, {"LEADER": "L"}, {"PRIMARY": 1}]))
 def test_a_leader_is_recognised_by_the_name_or_the_value_of_an_enum_member(recorder, member):
     recorder.leader(1, term=1)
     recorder.role(2, *Enum("Role", member), term=1)

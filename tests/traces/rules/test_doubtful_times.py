@@ -68,6 +68,8 @@ def test_skew_widens_a_duration_between_two_nodes(tmp_path):
         ("forall a in ask: elapsed(a) < 5s", "shop"),
         ("max(b.ts - a.ts for a in ask for b in stop) < 5s", "shop"),
         (ORDER, "depot"),
+        ("forall a in ask: max(1s for b in stop if b == a, default = elapsed(a)) < 5s", "shop"),
+        ("forall a in ask: elapsed(a) < 5s and remaining(a) < 5s", "shop"),
     ],
 )
 def test_times_of_a_cached_go_test_prove_nothing(tmp_path, formula, second_package):

@@ -16,6 +16,7 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.inputs import Inputs
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.traces.runner.program_logs import validate_with_habits
+from dscheck.traces.runner.rule_runs import rule_run_for
 from dscheck.traces.runner.specs import TraceSpecs
 from dscheck.traces.runner.trace_inputs import trace_sources
 from dscheck.traces.runner.validation import require_valid_header, require_valid_options
@@ -111,6 +112,21 @@ def test_a_variable_stands_for_a_field_that_the_event_lacks(event, form, field, 
     assert getattr(promoted, field) == value
 
 
+@pytest.mark.parametrize(
+    ("variables", "is_noted"),
+    [('{"state":"leader"}', True), ('{"is_leader":true}', True), ('{"state":"idle"}', False)],
+)
+def test_a_leader_in_a_variable_that_no_check_reads_is_noted(variables, is_noted):
+    notes = with_promoted_variables(trace_in(f"a vars={variables}"), {}).notes
+    assert any("No check reads" in note for note in notes) == is_noted
+
+
+def test_a_rule_file_without_rules_is_refused(tmp_path):
+    (tmp_path / "rules.dsc").write_text('event lost = "lost"\n')
+    with pytest.raises(WrongQuestion):
+        rule_run_for([], VerifyOptions(rules=tmp_path / "rules.dsc"))
+
+
 SPEC = """protocol Door
 const LENIENT = false
 process A:
@@ -196,6 +212,21 @@ process A:
 def test_a_spec_is_no_model_of_a_trace_with_steps_and_other_operations(tmp_path, spec, events, is_model):
     (tmp_path / "spec.dsc").write_text(spec)
     assert TraceSpecs(VerifyOptions()).is_object(str(tmp_path / "spec.dsc"), trace_in(events), "run") == is_model
+
+
+@pytest.mark.parametrize(
+    ("header", "unused"),
+    [
+        ({"init": {"valeu": 1}}, "`valeu` of the header's `init`"),
+        ({"settings": {"faults.crash": 1}}, "`faults.crash` of the header's `settings`"),
+    ],
+    ids=["init", "settings"],
+)
+def test_a_setting_that_a_model_lacks_is_noted(tmp_path, header, unused):
+    (tmp_path / "spec.dsc").write_text(REGISTER)
+    trace = trace_in("A write 1", **header)
+    notes = TraceSpecs(VerifyOptions()).setting_notes(str(tmp_path / "spec.dsc"), trace, "run", as_model=True)
+    assert unused in " ".join(notes)
 
 
 SENDS = {"interleaves_sends": True}

@@ -14,7 +14,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, unknown
 from dscheck.traces.runner import cached_tests, rule_runs, stacks, two_times
 from dscheck.traces.runner.deciding import Decider
 from dscheck.traces.runner.inputs import Inputs
-from dscheck.traces.verdict import TraceReport, TraceResult
+from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 
 CHECK = "single-leader"
 ACCEPTED = accepted(CHECK, "2 terms")
@@ -111,3 +111,7 @@ def test_internal_error_in_one_file_is_reported_beside_an_acceptance(owner, meth
     found = dscheck.verify(files, merge=False)
     assert [one.outcome for one in found.traces] == ["accepted"]
     assert [error.is_fault for error in found.errors] == [True]
+
+
+def test_an_internal_error_is_not_reported_as_invalid_input():
+    assert TraceReport("1", (), (Unreadable("run.log", 0, "KeyError", is_fault=True),)).exit_code() == 4

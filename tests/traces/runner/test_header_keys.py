@@ -5,6 +5,7 @@ import json
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import default, tiered
 
 EVENTS = [{"node": "a", "kind": "send", "msg": "m"}, {"node": "b", "kind": "recv", "msg": "m"}]
 OWN = [("release", "1.4"), ("release", 14), ("workflow", "ci"), ("checksum", "9f"), ("session_id", 7), ("lock", "db")]
@@ -21,9 +22,10 @@ MISSPELT += [
     ("checks", 1),
 ]
 MISSPELT += [("constant", {}), ("mode", "register")]
+OWN_CASES = tiered([default(*OWN[0]), *OWN[1:]])
 
 
-@pytest.mark.parametrize(("key", "value"), OWN + MISSPELT)
+@pytest.mark.parametrize(("key", "value"), [*OWN_CASES, *MISSPELT])
 def test_only_a_misspelt_setting_prevents_an_acceptance(tmp_path, key, value):
     path = tmp_path / "run.jsonl"
     path.write_text("\n".join(map(json.dumps, [{"format": "dscheck-trace/1", key: value}, *EVENTS])))
