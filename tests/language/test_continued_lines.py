@@ -11,6 +11,7 @@ HEAD = "protocol P\n\n"
 SYMBOLS = ["+", "-", "*", "/", "%", "&", "..", "==", "!=", "<", "<=", ">", ">=", "->", "||", "~>"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("operator", [*SYMBOLS, "and", "or", "implies", "iff", "in", "not in", "and exists p in S:"])
 def test_a_break_after_an_operator_changes_nothing(operator):
     start = f"{HEAD}progress p: a {operator}"

@@ -36,6 +36,7 @@ def test_each_page_has_a_title_and_a_reason() -> None:
         assert len(reason) > 40, page.stem
 
 
+@pytest.mark.second_tier
 def test_pages_and_codes_are_the_same() -> None:
     used = {
         code

@@ -192,6 +192,7 @@ def test_long_property_breaks_before_its_condition() -> None:
     assert format_spec(SourceFile("x.dsc", text.replace(":\n    ", ": "))) == text
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("written", "canonical"),
     [

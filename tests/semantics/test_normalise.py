@@ -77,6 +77,7 @@ def test_normal_forms(normaliser, domains, raw, normal) -> None:
     assert function(normal) == normal
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("of", [ricart_agrawala(2), ZOO["clocks"]], ids=["stamps", "stamps and vectors"])
 def test_normal_states_take_the_same_steps(of) -> None:
     """A raw run and its normalised shadow: same labels, and successors that differ by the shift alone."""

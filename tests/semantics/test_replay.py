@@ -50,6 +50,7 @@ def test_a_wrong_step_is_not_confirmed(schedule: Schedule, number: int) -> None:
         {"rule": (step.rule + 1) % 5},
         {"successor": schedule.initial},
         {"counts": (7, 7)},
+        {"bindings": ()},
         {"successor": None, "failed": FAILED},
     )
     for forgery in forgeries:
