@@ -179,6 +179,34 @@ VIOLATED = {
             ordered=True,
         ),
     ),
+    "a value of a map overflows": (
+        "range",
+        spec([SET_FLAG, "action fill:\n    table = {x: (3 if flag else 0) for x in 0..1}"], size=1),
+    ),
+    "a key of a map overflows": (
+        "range",
+        spec([COUNT_UP, "action act:\n    table = {x: 0 for x in 0..2 if x == level}"], size=1),
+    ),
+    "a condition selects between maps": (
+        "safe",
+        spec(
+            [SET_FLAG, "action fill:\n    table = {x: 2 for x in 0..1} if flag else {x: level for x in 0..1}"],
+            "invariant safe: all(get(n.table, 0, 0) < 2 for n in Node)",
+            size=1,
+        ),
+    ),
+    "`none` is a member of a set": (
+        "safe",
+        spec(
+            ["var picks: set[0..1?] = {}", "action act:\n    picks += {pick}"],
+            "invariant safe: all(x != none for n in Node for x in n.picks)",
+            size=1,
+        ),
+    ),
+    "the only possible operands fail": (
+        "division",
+        spec([SET_FLAG, "action divide:\n    level = 1 / (0 if flag else 1)"], size=1),
+    ),
     "an echo has an origin": (
         "safe",
         spec([PING_ONCE, "on Ping(v) when level < 2:\n    level += 1\n    send Ping(v) to others"], LOW_LEVEL),
@@ -234,6 +262,18 @@ REFUSED = {
     "no invariant": spec([SET_FLAG], "reachable goal: any(n.flag for n in Node)"),
     "possible values": spec(["var wide: 0..9999 = 0", "action act:\n    wide = 1"]),
 }
+
+
+def test_counterexample_to_an_awaited_property_is_preferred():
+    members = [
+        "action act(v in 0..2) when not flag:\n    flag = true, level = v",
+        "action fail when flag:\n    assert level != 0",
+    ]
+    invariants = "\n".join(f"invariant not_{v}: all(n.level != {v} for n in Node)" for v in (1, 2))
+    problem = problem_of(system_of(spec(members, invariants, size=1)))
+    for name in ("not_1", "not_2", "assertion"):
+        (result,) = proof.prove(problem, {name})
+        assert name in result.violations
 
 
 @pytest.mark.parametrize(("reason", "text"), REFUSED.items(), ids=REFUSED)

@@ -1,11 +1,16 @@
 """The summaries of a native search that decide whether an abstraction has proved a check."""
 
+import time
 from types import SimpleNamespace
 
 import pytest
 
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import Limits, NativeOptions
+from dscheck.engines.native.explore import explore_natively
 from dscheck.engines.native.ffi import BoundStatus
 from dscheck.engines.native.findings import FindingNumbers, failures_of, has_only_goals
+from dscheck.engines.request import Request
 from dscheck.model.expressions import FAILURES
 from dscheck.search.queries import queries_of
 from tests.support.fixtures.native import system_of
@@ -46,3 +51,27 @@ def test_a_failure_in_a_step_or_a_formula_is_no_proof(group):
     search = search_with(queries, (BoundStatus.NO_RUN,) * 2, getattr(FindingNumbers(queries), group))
     assert failures_of(queries, search) == {next(iter(FAILURES))}
     assert not has_only_goals(queries, search)
+
+
+ABSTRACTIONS = {
+    "everything holds": ("", "eventually ends: A.done", SearchEnd.EXHAUSTED),
+    "a cycle avoids the goal": ("", "eventually ends: not A.done and A.bit == 1", SearchEnd.FOUND),
+    "one initial state fails": ("on start:\n        choose b in 0..1:\n            assert b == 0", "", SearchEnd.FOUND),
+}
+
+
+@pytest.mark.parametrize(("member", "claim", "end"), ABSTRACTIONS.values(), ids=ABSTRACTIONS)
+def test_a_proof_needs_no_lasso_and_no_failing_start(member, claim, end):
+    members = ["var done: bool = false", "var bit: 0..1 = 0", "fair action finish when not done:\n        done = true"]
+    text = "\n    ".join(["protocol P\nprocess A:", *members, member]) + f"\n{claim}\nfinal: true\n"
+    request = Request(
+        system_of(text),
+        "native",
+        Limits(),
+        lambda _: False,
+        None,
+        NativeOptions(workers=1),
+        time.monotonic(),
+        is_abstract=True,
+    )
+    assert explore_natively(request).end is end

@@ -28,7 +28,7 @@ class Queries:
         self._preamble = "\n".join(preamble(self.obligations.vocabulary, ranked=False))
         self._prover = Prover()
 
-    def _refutes(self, script, *formulas):
+    def refutes(self, script, *formulas):
         text = with_named_sets(script + as_text(and_(*formulas)), self.obligations.vocabulary)
         return self._prover.is_unsatisfiable(self._preamble + text, ATTEMPT) is True
 
@@ -38,13 +38,13 @@ class Queries:
         for script, _, goals in self.obligations._queries(clauses):
             for wrong, (itself, claim) in goals.items():
                 if results.get(claim):
-                    results[claim] = self._refutes(script, itself, wrong, *map(self.obligations.formula, given))
+                    results[claim] = self.refutes(script, itself, wrong, *map(self.obligations.formula, given))
         return results
 
     def implies(self, literals, formula):
         """Return whether the formula is proved for the states in which some processes satisfy the literals."""
         script = "\n".join(map(as_text, self.obligations.lines))
-        return self._refutes(script, not_(self.obligations.formula(tuple(literals))), not_(formula))
+        return self.refutes(script, not_(self.obligations.formula(tuple(literals))), not_(formula))
 
 
 # --- statements and expressions ---------------------------------------------------------------------------------------
@@ -228,6 +228,41 @@ SAFE_WITH_COUNTERS = [
     "votes = N\nassert votes == N",
     "votes = 0\nfor q in s:\n    votes += 1\nassert (votes == 0) == (s == {})",
 ]
+CONVERSIONS = """protocol P
+const N = 2
+const LIMIT = 1
+enum Colour = red | green
+const FAVOURITE = green
+record Entry(bit: 0..1, who: Node?)
+record Bits(low: bool, high: bool)
+def same(n: int) = n
+process Node[N] ordered:
+    var x: 0..3 = 0
+    var b: bool = false
+    var peer: Node = self
+    var s: set[Node] = {}
+    var maybe: set[Node?] = {}
+    var entries: set[Entry] = {}
+    var m: map[Node, 0..1] = {}
+ACTIONS
+check all: N = every, LIMIT = N expect holds
+"""
+FAILING_WITH_CONVERSIONS = [
+    "assert LIMIT <= 2",
+    "peer = self if b else N",
+    "assert all(not (v.low and v.high) for v in Bits)",
+]
+SAFE_WITH_CONVERSIONS = [
+    "assert LIMIT == N and FAVOURITE == green and same(x + 9) > 8",
+    "assert x + (1 if b else N) > x",
+    "assert (self if b else x) == x or b",
+    "assert ((self, 0) < (0, 1)) == (self == 0)",
+    "maybe = {none}\nassert none in maybe and self not in maybe",
+    "entries = {Entry(1, self)}\nassert Entry(1, self) in entries and Entry(1, none) not in entries",
+    "m = {q: 1 for q in s}\nassert (self in m) == (self in s)",
+    "assert (sum(1 if q in s else 0 for q in Node) == 0) == (s == {})",
+    "assert (1 if false else 2) == 2 and (1 if true else 2) == 1 and not (false and m[self] == 0)",
+]
 
 
 @pytest.mark.parametrize(
@@ -237,6 +272,7 @@ SAFE_WITH_COUNTERS = [
         pytest.param(PLAIN, [], SAFE, id="safe"),
         pytest.param(MAJORITIES, FAILING_WITH_MAJORITIES, SAFE_WITH_MAJORITIES, id="majorities"),
         pytest.param(COUNTERS, FAILING_WITH_COUNTERS, SAFE_WITH_COUNTERS, id="counters"),
+        pytest.param(CONVERSIONS, FAILING_WITH_CONVERSIONS, SAFE_WITH_CONVERSIONS, id="conversions"),
     ],
 )
 def test_only_a_body_that_never_fails_is_proved_safe(spec, failing, safe, monkeypatch):
@@ -245,6 +281,16 @@ def test_only_a_body_that_never_fails_is_proved_safe(spec, failing, safe, monkey
     actions = "".join(f"action a{number}:\n{indent(body, '    ')}\n" for number, body in enumerate(claims.values()))
     results = Queries(spec.replace("ACTIONS", indent(actions, "    "))).proved(claims)
     assert [body for claim, body in claims.items() if results[claim] != (body in safe)] == []
+
+
+def test_a_counted_set_depends_on_the_variables_that_are_bound_around_it():
+    sizes = "count(q in Node if q in p.s) {} count(q in Node if q in r.s)"
+    invariants = f"invariant alike: forall p, r in Node: {sizes.format('==')}\n"
+    invariants += f"invariant reflexive: forall p, r in Node: p != r or {sizes.format('<=')}"
+    queries = Queries(MAJORITIES.replace("ACTIONS", invariants))
+    script = "\n".join(map(as_text, queries.obligations.lines))
+    formulas = [queries.obligations.invariants[name] for name in ("`alike`", "`reflexive`")]
+    assert [queries.refutes(script, not_(formula)) for formula in formulas] == [False, True]
 
 
 def test_a_process_set_without_a_maximum_has_no_axiom_about_its_size():
@@ -547,6 +593,34 @@ def test_quiet_is_excluded_only_by_a_step_that_is_certainly_possible():
     assert [(literals, queries.implies(literals, moving)) for literals, _ in BUSY] == BUSY
     assert [literals for literals, _ in BUSY if not queries.implies(literals, not_(resting))] == []
     assert not queries.implies(["Node₁.mode == 1"], moving)
+
+
+REPEATED = """protocol P
+const N = 2
+message Vote kept
+process Node[N]:
+    var mode: 0..3 = 0
+    var done: bool = false
+    var other: bool = false
+    on Vote when false:
+        pass
+    fair action constant when mode == 1:
+        done = true
+        send Vote to self
+    fair action copying when mode == 2:
+        other = false
+        done = other
+        other = true
+        send Vote to self
+invariant moving: not quiet
+check all: N = every expect holds
+"""
+
+
+def test_quiet_is_excluded_by_a_change_to_a_constant_but_not_to_a_variable():
+    queries = Queries(REPEATED)
+    states = [[f"Node₁.mode == {mode}", "not Node₁.done", "Node₁.other"] for mode in (1, 2)]
+    assert [queries.implies(state, queries.obligations.invariants["`moving`"]) for state in states] == [True, False]
 
 
 BLOCKED = """protocol P

@@ -194,6 +194,12 @@ MISREPRESENTED = [
     ({"member": "var n: 0..N = 0", "body": "for r in Node:\n    n += 1\n    n += 1"}, "each iteration"),
     ({"member": "var n: 0..N = 0", "body": "for r in Node:\n    if n == 0:\n        n += 1"}, "each iteration"),
     ({"body": "for r in Node:\n    send Ping to r"} | SIGNED, "outside the loop"),
+    ({"body": "assert len(sorted(peers)) < 9"}, "with quantifiers"),
+    ({"body": "assert sum(2 if p == q else 0 for p in Node) < 2"}, "count processes instead"),
+    ({"body": "assert x / 0 < 2"}, "fixed number"),
+    ({"body": "assert self % x < 9"}, "fixed number"),
+    ({"member": "var y: 0..N / -1 + 9 = 0"}, "use only"),
+    ({"top": "record Group(who: set[Node])", "claim": "all(g.who <= Node for g in Group)"}, "collection as a field"),
 ]  # fmt: skip
 
 
