@@ -108,3 +108,17 @@ def test_block_is_selected_by_name():
     assert dscheck.check_text(spec, checks="two").ok
     with pytest.raises(ValueError, match="there is no check 'three'"):
         dscheck.check_text(spec, checks="three")
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("bisect", "problem"), [({"N": (1, 2), "F": (0, 1)}, "one key"), ({"N": range(1, 5, 3)}, "step 1")]
+)
+def test_a_bisection_that_would_be_misread_is_refused(bisect, problem):
+    with pytest.raises(ValueError, match=problem):
+        dscheck.sweep("a.dsc", bisect=bisect)
+
+
+def test_an_empty_list_of_traces_is_refused():
+    with pytest.raises(ValueError, match="no trace was given"):
+        dscheck.read_traces([])

@@ -344,3 +344,8 @@ def test_optimum_of_a_product_is_deterministic(goal, value, seed):
     finally:
         z3.set_param("smt.random_seed", 0)
     assert claim(found, "q").value == value
+
+
+def test_a_false_antecedent_is_found_behind_a_name() -> None:
+    result = solve_block("at a\nat b after a\nlet safe = T(b) < T(a) implies false\nexpect safe")
+    assert (result.met, [warning.kind for warning in result.warnings]) == (True, ["vacuity"])

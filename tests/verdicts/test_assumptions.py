@@ -247,6 +247,7 @@ def test_a_proof_that_is_not_finished_decides_nothing(expect: str, monkeypatch: 
     assert "because lease_math, which is not decided" in check.assumptions[0]
 
 
+@pytest.mark.second_tier
 def test_disabled_assumption_needs_no_proof() -> None:
     check = result_of(spec(NOBODY, "check all: assumptions = false expect holds", claim="12"))
     assert check.met

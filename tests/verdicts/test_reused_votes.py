@@ -19,8 +19,6 @@ from dscheck.verdicts.vacuity import reused_votes
 from tests.support.fixtures.manual import ROOT
 from tests.support.oracles.tlc import plan_of
 
-pytestmark = pytest.mark.second_tier
-
 # In the cases, `|` separates the members of a process, and `;` the lines of a member.
 DEFAULTS = {
     "messages": "Ask, Ok",
@@ -179,6 +177,7 @@ def remarks(text):
 
 
 @pytest.mark.parametrize("name", REUSED)
+@pytest.mark.second_tier
 def test_reuse_gets_one_remark_at_the_handler(name):
     text = spec(**REUSED[name])
     (remark,) = remarks(text)
@@ -186,44 +185,52 @@ def test_reuse_gets_one_remark_at_the_handler(name):
 
 
 @pytest.mark.parametrize("name", NOT_REUSED)
+@pytest.mark.second_tier
 def test_healthy_rounds_get_no_remark(name):
     assert remarks(spec(**NOT_REUSED[name])) == ()
 
 
+@pytest.mark.second_tier
 def test_numbered_rounds_need_no_random_runs(monkeypatch):
     monkeypatch.delattr(reused_votes, "_RandomRuns")
     assert remarks(spec(**NOT_REUSED["numbered"])) == ()
 
 
+@pytest.mark.second_tier
 def test_reuse_beyond_the_depth_bound_gets_no_remark():
     (check,) = dscheck.check_text(spec(rest="check c: expect holds within 5 steps")).checks
     assert check.met
     assert check.warnings == ()
 
 
+@pytest.mark.second_tier
 def test_random_runs_stop_at_their_work_limit(monkeypatch):
     monkeypatch.setattr(reused_votes, "_WORK", 10)
     assert remarks(spec()) == ()
 
 
+@pytest.mark.second_tier
 def test_remark_is_the_same_on_a_slow_machine(monkeypatch):
     expected = remarks(spec())
     monkeypatch.setattr(time, "process_time", count(step=100).__next__)
     assert remarks(spec()) == expected != ()
 
 
+@pytest.mark.second_tier
 def test_ordinary_votes_with_too_many_quorums_are_not_delivered():
     system = lower_plan(*plan_of(spec(**REUSED["each"] | {"size": 7})))
     subjects = {rule.about for rule in reused_votes._affordable_rules(system)}
     assert subjects & {"Ask", "Ok"} == {"Ask"}
 
 
+@pytest.mark.second_tier
 def test_each_check_of_a_file_gets_the_remark():
     text = spec(size=2, rest="check a: expect holds\ncheck b: faults.crash.Server = 1 expect holds")
     checks = dscheck.check_text(text).checks
     assert [[warning.kind for warning in check.warnings] for check in checks] == [["remark"]] * 2
 
 
+@pytest.mark.second_tier
 def test_remark_leaves_a_strict_check_met():
     (check,) = check_text(spec(size=2), CheckOptions(strict=True)).checks
     assert check.met
@@ -240,6 +247,7 @@ def test_remark_leaves_a_strict_check_met():
         (NOT_REUSED["numbered"], "Client.won < 2", []),
     ],
 )
+@pytest.mark.second_tier
 def test_counterexample_names_the_quorum_and_the_request(changes, invariant, steps):
     (check,) = dscheck.check_text(spec(**changes, size=2, rest=f"invariant safe: {invariant}")).checks
     reasons = "\n".join(reason.text for reason in check.counterexamples[0].why)
@@ -268,6 +276,7 @@ def phases(number):
     return f"protocol Phases\n{messages}process Node[2]:\n{answers}{boss}"
 
 
+@pytest.mark.second_tier
 def test_compiling_many_handlers_counts_as_work(monkeypatch):
     compiled = []
     compile_rule = reused_votes.Steps._compiled
@@ -277,6 +286,7 @@ def test_compiling_many_handlers_counts_as_work(monkeypatch):
     assert 0 < len(compiled) < len(system.rules) / 2
 
 
+@pytest.mark.second_tier
 def test_the_time_limit_ends_the_search_for_a_remark_and_keeps_the_verdict(monkeypatch):
     def endless(*_):
         while True:
@@ -287,3 +297,9 @@ def test_the_time_limit_ends_the_search_for_a_remark_and_keeps_the_verdict(monke
     text = phases(1).replace("phase = 0\n        send Ask0 to Node", "phase = 1") + "final: true\n"
     [check] = check_text(text, CheckOptions()).checks
     assert check.met
+
+
+def test_a_pass_with_reused_votes_has_the_remark(monkeypatch):
+    monkeypatch.setattr(reused_votes, "_STEPS", 40)
+    (check,) = dscheck.check_text(spec(size=2)).checks
+    assert (check.met, [warning.kind for warning in check.warnings]) == (True, ["remark"])

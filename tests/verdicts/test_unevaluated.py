@@ -103,15 +103,10 @@ def test_final_that_is_never_evaluated(on_ack, final, settings, expected):
     assert final_cautions(copy(on_ack, final, settings)) == expected
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "options",
-    [
-        {"engine": "reference"},
-        *(
-            pytest.param(options, marks=pytest.mark.second_tier)
-            for options in [{"engine": "definition"}, {"store": "compact"}, {"reduce": "all"}, {"reduce": "none"}]
-        ),
-    ],
+    [{"engine": "reference"}, {"engine": "definition"}, {"store": "compact"}, {"reduce": "all"}, {"reduce": "none"}],
 )
 @pytest.mark.parametrize(("on_ack", "final", "settings", "expected"), FINALS[:4])
 def test_engines_agree_on_final(on_ack, final, settings, expected, options):

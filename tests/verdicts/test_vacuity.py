@@ -90,6 +90,14 @@ HIDING = {
             "left: its left side `p.x == 0` is never true",
         ],
     ),
+    "a dead branch that may do no harm": (
+        (
+            "process A:\n    var x: 0..2 = 0\n    var bad: bool = false\n    action go when x == 0:\n"
+            "        if x == 2:\n            assert x == 2\n            if bad:\n                assert false\n"
+            "        x = 1\n"
+        ),
+        ["this branch never runs"],
+    ),
     "quiet": (
         (
             "message M\nprocess A:\n    on start:\n        send M to self\n    on M:\n        send M to self\n"

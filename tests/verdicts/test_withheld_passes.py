@@ -12,12 +12,15 @@ from dscheck.model.constraints import CONSTRAINT
 from dscheck.model.lowering.assumptions import released_name
 from dscheck.model.lowering.context import TRUE
 from dscheck.model.system import Assumption
-from dscheck.results.verdict import Outcome, PropertyResult, Statistics
+from dscheck.results.verdict import Outcome, PropertyResult, Statistics, verdict_code
 from dscheck.search.exploration import Exploration, Loop, Violation
 from dscheck.semantics.replay import Schedule
+from dscheck.verdicts.check_results import skipped_result
 from dscheck.verdicts.expectations import after_pruning, evaluate_expectation, without_longer_runs, without_releases
 from dscheck.verdicts.hidden_runs import without_hidden_runs
 from dscheck.verdicts.ignored_drift import without_ignored_drift
+from dscheck.verdicts.one_property import decided_by
+from tests.support.fixtures.running_checks import running_check
 
 HOLDS, VIOLATED, UNKNOWN = Outcome.HOLDS, Outcome.VIOLATED, Outcome.UNKNOWN
 COUNTS = Statistics(9, 9, 3, 0.0, 0, complete=False)
@@ -121,10 +124,41 @@ def test_only_an_outcome_with_a_run_survives_missing_runs(cause, kind, outcome, 
         (PLAIN, searched(p=("invariant", HOLDS)), None, UNKNOWN),
         (VIOLATES_P, searched(p=("reachable", VIOLATED)), None, UNKNOWN),
         (VIOLATES_P, violated(run_of(1)), True, VIOLATED),
+        (PLAIN, searched(p=("reachable", VIOLATED)), None, UNKNOWN),
+        (PLAIN, violated(run_of(1)), False, VIOLATED),
     ],
-    ids=["no violation", "no witness", "a counterexample"],
+    ids=["no violation", "no witness", "a counterexample", "a missed goal", "a surprise"],
 )
 def test_only_a_run_decides_a_check_that_ignores_drift(expectation, exploration, met, outcome):
     system = SimpleNamespace(timing=SimpleNamespace(ignored_drift=("Node",)))
     verdict = without_ignored_drift(verdict_of(expectation, exploration), system, exploration)
     assert (verdict.met, verdict.properties[0].outcome) == (met, outcome)
+
+
+@pytest.mark.parametrize(
+    ("is_proved", "outcome", "met"), [(None, VIOLATED, False), (False, VIOLATED, False), (False, HOLDS, False)]
+)
+def test_a_doubtful_proof_hides_no_violation(is_proved, outcome, met):
+    block = SimpleNamespace(name="block", met=is_proved, outcome=UNKNOWN, claims=(), line=1)
+    assumed = [Assumption("t", "true", "block", TRUE)]
+    verdict = evaluate_expectation(PLAIN, searched(t=("assumption", outcome)), Limits(), assumed, {"block": block})
+    assert (verdict.met, verdict.outcome) == (met, VIOLATED)
+    assert outcome is HOLDS or verdict.properties[0].outcome is VIOLATED
+
+
+def result_with(**fields):
+    check = running_check("protocol P\nprocess A:\n    var x: bool = false\n")
+    blank = skipped_result(check.checked, check.plan, check.options, "", KeyboardInterrupt())
+    return replace(blank, **{"outcome": HOLDS, "met": True, "interrupted": False} | fields)
+
+
+@pytest.mark.parametrize(("name", "met"), [("good", True), ("bad", False), ("open", None), ("absent", None)])
+def test_a_selected_property_alone_decides(name, met):
+    outcomes = {"good": HOLDS, "bad": VIOLATED, "open": UNKNOWN}
+    properties = tuple(PropertyResult(one, "invariant", outcome) for one, outcome in outcomes.items())
+    assert decided_by(result_with(properties=properties), name).met is met
+
+
+@pytest.mark.parametrize(("outcome", "met", "code"), [(HOLDS, True, 3), (VIOLATED, True, 0), (VIOLATED, False, 1)])
+def test_only_a_violation_stands_after_an_interrupt(outcome, met, code):
+    assert verdict_code(result_with(outcome=outcome, met=met, interrupted=True)) == code
