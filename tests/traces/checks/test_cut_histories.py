@@ -178,6 +178,29 @@ def test_short_history_is_rejected_if_declared_complete(tmp_path, operations, ou
     assert verify(tmp_path, serial(*operations), initial=None).outcome == "rejected"
 
 
+CERTAIN = {
+    "queue: older value after a newer": (CASES["older value after a newer"][0], {}),
+    "queue: loss in a drain": (CASES["loss in a drain"][0], {}),
+    "counter: falls": ([(1, "read", None, 5), (1, "add", 2, 2), (1, "read", None, 6)], {}),
+    "set: element from nowhere": (CASES["element from nowhere"][0], {}),
+    "lock: two holders": (CASES["two holders"][0], {}),
+    "register: stale read despite gaps": (
+        [(1, "write", 1, 1), (1, "write", 2, 2), (2, "read", None, 1)],
+        {"gaps": True},
+    ),
+    "transactions: overwritten value": ([txn(1, ["w", "x", 1]), txn(1, ["r", "x", 7])], {}),
+    "transactions: lost append": (
+        [txn(1, ["append", "v", 1]), txn(1, ["append", "v", 2]), txn(1, ["r", "v", [7, 2]])],
+        {},
+    ),
+}
+
+
+@pytest.mark.parametrize(("operations", "options"), CERTAIN.values(), ids=CERTAIN)
+def test_violation_that_no_missing_operation_explains_is_rejected(tmp_path, operations, options):
+    assert verify(tmp_path, serial(*operations), **options).outcome == "rejected"
+
+
 def test_no_cut_excuses_a_duplicated_element(tmp_path):
     events = serial((1, "add", 2, 2), (2, "read", None, [1, 2, 2]))
     assert verify(tmp_path, events, workload="set").outcome == "rejected"

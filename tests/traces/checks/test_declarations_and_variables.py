@@ -463,7 +463,9 @@ LEASES = {
     "instant at a renewal": (LEASE, [acquire("a", 0), acquire("a", 10), release("a", 20), *INSTANT], 1),
     "instant at a late renewal": (LEASE | {"lease": 10}, [acquire("a", 0), *INSTANT, acquire("a", 10)], 0),
     "release at a renewal": (LEASE, [acquire("a", 0), acquire("a", 10), release("a", 10), acquire("b", 10)], 0),
-    "untimed release after a renewal": (LEASE, [acquire("a", 0), acquire("a", 10), release("a"), acquire("b", 10)], 3),
+    "untimed release after a renewal": default(
+        LEASE, [acquire("a", 0), acquire("a", 10), release("a"), acquire("b", 10)], 3
+    ),
     "held after another lease began": (
         LEASE,
         [

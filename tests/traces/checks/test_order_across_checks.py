@@ -6,7 +6,7 @@ import random
 import pytest
 
 import dscheck
-from tests.support.fixtures.tiered_cases import one_healthy
+from tests.support.fixtures.tiered_cases import default, one_healthy, tiered
 
 MS = {"clock": {"unit": "ms"}}
 SECONDS = {"clock": {"unit": "s"}}
@@ -171,10 +171,15 @@ def test_gaps_excuse_only_knowledge_that_a_missing_event_explains(verify, clock,
     assert verify("causality", GAPS, events).outcome.value == outcome
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("check", "outcome"),
-    [("sequential-consistency", "rejected"), ("session-guarantees", "rejected"), ("linearizability", "unknown")],
+    tiered(
+        [
+            ("sequential-consistency", "rejected"),
+            ("session-guarantees", "rejected"),
+            default("linearizability", "unknown"),
+        ]
+    ),
 )
 def test_a_total_order_does_not_override_sequence_numbers(verify, check, outcome):
     events = [*operation("a", "read", 0, seq=3), *operation("a", "write", 1, seq=1)]

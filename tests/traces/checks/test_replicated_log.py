@@ -223,3 +223,16 @@ def test_check_does_not_apply_to_a_trace_without_entries(tmp_path):
     path.write_text('{"node": "n1", "action": "tick"}\n', encoding="utf-8")
     finding = replicated_log.check(dscheck.read_trace(path), VerifyOptions())
     assert finding.outcome is TraceOutcome.NOT_ASKED
+
+
+def test_log_without_entries_is_unknown() -> None:
+    finding = finding_of([{"node": "n0", "action": "recover"}])
+    assert (finding.outcome, finding.kind) == ("unknown", "nothing checked")
+
+
+def test_null_is_no_entry() -> None:
+    assert finding_of([{"node": node, "entry": None, "index": 1} for node in "ab"]).outcome == "unknown"
+
+
+def test_acceptance_says_that_equal_entries_hide_their_order() -> None:
+    assert any("are equal" in one for one in finding_of(records_of("a a | a a")).assumptions)

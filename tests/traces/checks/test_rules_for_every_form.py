@@ -227,7 +227,6 @@ ASSUMPTIONS = {
 }
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("words", ASSUMPTIONS)
 def test_acceptance_states_what_it_rests_on(words):
     check, header, events, options = ASSUMPTIONS[words]

@@ -7,6 +7,7 @@ import pytest
 import dscheck
 from dscheck.testing.pytest_support.expected_trace import WrongSidecar, expected_of
 from dscheck.traces.errors import TraceError
+from dscheck.traces.events.durations import in_unit
 
 
 def write_trace(folder, **header):
@@ -36,3 +37,9 @@ def test_sidecar_durations(tmp_path):
     sidecar.write_text('skew = "soon"')
     with pytest.raises(WrongSidecar, match="not a duration"):
         expected_of(path, path)
+
+
+@pytest.mark.parametrize("duration", [-1, 1.5, "0.5ns"])
+def test_duration_is_not_rounded_or_negative(duration):
+    with pytest.raises(ValueError, match=r"not a duration|whole number"):
+        in_unit(duration, "ms")

@@ -129,7 +129,6 @@ def test_recorded_value_matches_its_spec_value(recorded: Any, value: Any, domain
     assert agree(recorded, value, domain)
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("recorded", "value", "domain"),
     [
@@ -165,6 +164,18 @@ def test_recorded_value_matches_its_spec_value(recorded: Any, value: Any, domain
         ("nil", None, Optional(Enum(("nil", "x")))),
         ("Node[1]", 2, NODE),
         ({"tag": "Stop", "value": {}}, ("Go", 1, 3), MESSAGE),
+        ({"n": 2}, ("Go", 1, 3), MESSAGE),
+        ([1, 3], ("Go", 1, 3), MESSAGE),
+        (True, 1, NODE),
+        (7, "c1", PERSON),
+        ([2], (2, 1), PAIR),
+        ([1], (1, 2), List(Int(0, 3), 3)),
+        ("12", (1, 2), List(Int(0, 3), 3)),
+        (1, (1, 2), List(Int(0, 3), 3)),
+        ([1, 0], (1, 0, 2), Vector("Node", 3)),
+        ([1, 0, 1], (1, 0, 2), Vector("Node", 3)),
+        ({"a": 1, "c": 3}, (1, 0, 2), Vector("Node", 3)),
+        ({"a": 1, "c": 2, "stranger": 1}, (1, 0, 2), Vector("Node", 3)),
     ],
 )
 def test_recorded_value_does_not_match_another_spec_value(recorded: Any, value: Any, domain: Domain) -> None:
@@ -223,6 +234,22 @@ def test_candidate_values_agree_with_matching(domain: Domain, data: st.DataObjec
     assert found is not None
     assert len(set(found)) == len(found)
     assert set(found) == {value for value in every if agree(recorded, value, domain)}
+
+
+@pytest.mark.parametrize(
+    ("recorded", "value", "domain", "report"),
+    [
+        ({"tag": "c1", "value": 7}, "c1", PERSON, "report_unread"),
+        ("c1(7)", "c1", PERSON, "report_unread"),
+        ({"tag": "Some", "value": 1, "other": 2}, 1, Optional(Int(0, 3)), "report_unread"),
+        ({"tag": "Pair", "value": {"x": 2}, "other": 2}, (2, 1), PAIR, "report_unread"),
+        (2, (1, 2), List(Int(0, 3), 3), "report_partial"),
+    ],
+)
+def test_match_that_leaves_a_part_unchecked_is_reported(recorded, value, domain, report) -> None:
+    reported = []
+    assert TypedValues(NAMES, **{report: reported.append}).agrees(recorded, value, domain)
+    assert reported
 
 
 def test_too_many_values_are_not_listed() -> None:

@@ -44,6 +44,8 @@ ILLEGAL = [
     ("set", "add 1 -> false; read -> [1]"),
     ("set", "read -> [1]"),
     ("set", "add 1 | add 2 | read -> [1] | read -> [2]"),
+    ("set", "add 1; add 1 -> true; read -> [1]"),
+    ("set", "add 1; remove 1 ?; read -> []; read -> [1]"),
     ("element-set", "add 1; contains 1 -> false"),
     ("element-set", "contains 1 -> true"),
     ("element-set", "add 1; add 1 -> true"),
@@ -58,6 +60,7 @@ ILLEGAL = [
     ("queue", "enqueue 1; dequeue"),
     ("queue", "enqueue 1; dequeue -> 1; dequeue -> 1"),
     ("stack", "push 1; pop"),
+    ("stack", "push 1; push 2; push 3; pop ?; pop -> 1; pop -> 2"),
     ("stack", "push 1; push 2; pop -> 1; pop -> 2"),
     ("multi-register", 'txn -> [["w","x",1],["r","x",2]]'),
 ]
@@ -129,7 +132,9 @@ UNCLEAR = [
     ("register", "write 1 -> false; read -> 1", {"ignored_results": ("write",)}),
     ("cas-register", "cas [null,1] -> 7; read -> 1", {}),
     ("cas-register", 'write "a"; cas "ab"; read -> "b"', {}),
+    ("cas-register", "write 1; cas [1,2,3]; read -> 2", {}),
     ("kv", "append; read -> [null]", {}),
+    ("counter", 'add "1"; read -> 1', {}),
     ("kv", "write 1; delete -> 7; read", {}),
     ("counter", 'add 1 -> "busy"; read -> 1', {}),
     ("counter", 'add 2 -> 2; add 1 -> 3; add 1 -> "busy"; read -> 4', {}),
@@ -151,6 +156,8 @@ UNCLEAR = [
     ("queue", "enqueue 1; drain -> [1,null]", {}),
     ("multi-register", 'txn [["w","x",1]] -> "aborted"; txn -> [["r","x",1]]', {}),
     ("multi-register", 'txn -> [["r","x",1]]', {"initial": {"x": 1, ":x": 2}}),
+    ("multi-register", 'txn -> [["r","x",null]]', {"initial": 1}),
+    ("multi-register", 'txn ["rxy"] -> ["rxy"]', {}),
 ]
 
 
@@ -196,3 +203,38 @@ def test_sequential_search_that_reaches_its_limit_is_unknown(monkeypatch):
     monkeypatch.setattr(sequential, "NODES", 1)
     trace = replace(history("write 1; write 2; read -> 1"), has_header=True)
     assert sequential.run(trace, VerifyOptions()).outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("model", "text", "initial", "is_linearizable"),
+    [
+        ("queue", "dequeue -> 1; dequeue", [1, 1], False),
+        ("queue", "dequeue -> 1; dequeue -> 1", [1, 1], True),
+        ("set", "add 1 -> true; read -> [1]", [1], False),
+        ("kv", 'append "a"; append "a"; read -> "a"', None, False),
+        ("kv", 'append "a"; append "a"; read -> "aa"', None, True),
+    ],
+)
+def test_repeated_value_is_not_taken_for_a_unique_one(model, text, initial, is_linearizable):
+    assert decide([only_partition(model, text, initial)])[0].linearizable is is_linearizable
+
+
+def with_field(trace, name, *values):
+    """Give both events of each operation of a sequential history its value of a field."""
+    events = (replace(event, **{name: values[at // 2]}) for at, event in enumerate(trace.events))
+    return replace(trace, events=tuple(events))
+
+
+CAVEATS = {
+    "two locks": (with_field(history("write 1; read -> 1"), "lock", "L", "M"), "differ in `lock`"),
+    "two databases": (history('txn@a -> [["w","x",1]]; txn@b -> [["r","x",1]]'), "one database"),
+    "echoed token": (history("acquire 0 -> 1; release 0 -> 0"), "echoes"),
+    "echoed flags": (history("add 1 -> 1; add 0 -> 0; read -> [0,1]"), "echoes"),
+}
+
+
+@pytest.mark.parametrize(("trace", "phrase"), CAVEATS.values(), ids=CAVEATS)
+def test_acceptance_states_how_it_read_the_history(trace, phrase):
+    finding = check(trace)
+    assert finding.outcome == "accepted"
+    assert any(phrase in assumption for assumption in finding.assumptions)

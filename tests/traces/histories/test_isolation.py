@@ -14,7 +14,11 @@ from dscheck.report.diagrams.dependency_cycle import cycle_of
 from dscheck.traces.checks import dependency_graph
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.event import TraceHeader
+from dscheck.traces.events.history import history_of
 from dscheck.traces.histories.isolation import origin_search
+from dscheck.traces.histories.isolation.observations import transactions_of
+from dscheck.traces.histories.isolation.origins import Origins
+from dscheck.traces.histories.isolation.session_order import SessionOrder
 from dscheck.traces.options import ISOLATION_LEVELS, VerifyOptions
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
 from tests.support.fixtures.tiered_cases import one_healthy
@@ -621,3 +625,22 @@ def test_real_histories(pattern, levels):
         folder = Path(os.environ.get("DSCHECK_HISTORIES") or pytest.skip("DSCHECK_HISTORIES is not set"))
     paths = folder.glob(pattern)
     assert {sum(finding_of(path, "serializable").data["levels"].values()) for path in paths} == {levels}
+
+
+REPEATED_VALUES = {
+    "write skew in snapshots": ("r x null, w y 1; r y null, w x 1; w x 1; r x 1", "snapshot-isolation", None, True),
+    "lost update": ("r x null, w x 1; r x null, w x 1; r x 1", "snapshot-isolation", None, False),
+    "indeterminate write": ("w x 1; info: w x 1; w x 2; r x 1", "strict-serializable", None, True),
+    "fractured list": ("append x 1, w y 1; append x 1, w y 2; r x [1], r y null", "read-atomic", None, False),
+    "own append hides another": ("append x 1, r x [1]; append x 1, r x [1]", "read-committed", None, False),
+    "effect before its cause": ("w x 1; w x 1; r x 1, w y 1; r y 1, r x null", "causal", "abcd", False),
+    "own write is missed": ("w x 1; w x 1; r x 1; r x null", "causal", "abca", False),
+}
+
+
+@pytest.mark.parametrize(("text", "level", "processes", "exists"), REPEATED_VALUES.values(), ids=REPEATED_VALUES)
+def test_origins_of_repeated_values_exist_only_if_the_level_holds(text, level, processes, exists):
+    table = history_of(parsed(text, processes).events)
+    origins = Origins(table, list(transactions_of(table)), {})
+    sessions = SessionOrder(table) if processes else None
+    assert (origin_search.find_attribution(origins, table, sessions, level, None) is not None) is exists

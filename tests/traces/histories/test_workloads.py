@@ -132,6 +132,7 @@ def test_workload_lists_its_observations(workload, initial, calls, outcome, obse
         ("counter", "add Infinity ?; add 1; read -> 5", None, "unknown"),
         ("counter", "decrement 1; read -> 1", None, "rejected"),
         ("counter", "add 1 !", None, "unknown"),
+        ("counter", "increment; read -> 0", None, "rejected"),
         ("queue", "dequeue -> 1; enqueue 1", None, "rejected"),
         ("queue", "enqueue ?; enqueue 1; drain -> [1]", None, "unknown"),
         ("set", 'add "a"; read -> "a"', None, "unknown"),

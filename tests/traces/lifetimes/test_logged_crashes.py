@@ -214,3 +214,18 @@ def test_conversion_keeps_the_verdict_or_is_refused(tmp_path, log, is_refused):
         assert f"is {outcome}" in str(result.exception)
     else:
         assert dscheck.verify(converted).outcome == outcome
+
+
+def test_unfamiliar_line_before_a_restart_warns(tmp_path):
+    start = "node=a Starting server"
+    log = f"all.log: @0 node=a loads, @0 {start}, {TAKEOVER.removeprefix('all.log: ')}, @7 node=a replays, @8 {start}"
+    report = verified_files(tmp_path, log)
+    assert report.outcome == "accepted"
+    assert any(finding.warnings for finding in report.traces[0].findings)
+
+
+def test_concurrent_processes_of_a_host_may_be_rivals(tmp_path):
+    claims = (f"@{at} host=a role=leader pid={pid}" for at, pid in enumerate([7, 8, 7, 8], 1))
+    report = verified_files(tmp_path, f"all.log: @0 host=b role=follower pid=5, {', '.join(claims)}")
+    assert report.outcome == "unknown"
+    assert "taken for one node" in str(report)
