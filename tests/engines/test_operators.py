@@ -239,7 +239,17 @@ OPERANDS: list[tuple[str, tuple[Domain, ...], object]] = [
     ("narrow set", (Set(SMALL),), lambda n: Narrow(n, Set(NATURAL), FAILS)),
     ("narrow id", (SMALL,), lambda n: Narrow(n, Id("Node", 2), FAILS)),
     ("narrow enum", (Enum(("a", "b")),), lambda n: Narrow(n, Enum(("a",)), FAILS)),
+    ("narrow to a wider range", (NATURAL,), lambda n: Narrow(n, Int(-9, 9), FAILS)),
+    ("constant sum", (SMALL,), lambda _: over_constants("sum", X)),
+    ("constant maximum", (SMALL,), lambda _: over_constants("max", X)),
+    ("sum with a constant condition", (SMALL,), lambda n: over_constants("sum", n)),
+    ("sum of one term", (SMALL,), lambda n: over_constants("sum", n, below=1)),
 ]
+
+
+def over_constants(kind: str, element: Expression, below: int = 2) -> Collected:
+    condition = Apply("<", (X, Literal(below, NATURAL)), BOOL)
+    return Collected(kind, "x", Literal(frozenset({0, 1, 2}), Set(NATURAL)), condition, element, Int(-9, 9), FAILS)
 
 
 def narrow(number: Expression) -> Narrow:

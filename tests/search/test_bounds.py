@@ -5,9 +5,12 @@ import random
 import pytest
 
 from dscheck.base.options import Limits
+from dscheck.engines.strategy import explore_system
 from dscheck.results.verdict import Outcome
 from dscheck.search.breadth_first import explore
 from tests.support.fixtures.graphs import ExplicitGraph, bound_query, no_value, questions
+from tests.support.fixtures.tiered_cases import only_first
+from tests.support.oracles.unreduced_search import systems
 
 
 def decide(
@@ -39,7 +42,7 @@ def first_violation(graph: ExplicitGraph, factor: int, most: int) -> int | None:
     return None
 
 
-@pytest.mark.parametrize("seed", range(150))
+@pytest.mark.parametrize("seed", only_first(range(150), 50))
 def test_bounds_report_the_earliest_violation(seed: int) -> None:
     chance = random.Random(seed)
     nodes, factor = chance.randrange(1, 7), chance.choice((1, 1, -1))
@@ -121,3 +124,16 @@ def test_an_undefined_limit_is_not_checked() -> None:
     exploration = decide(weighed((0, 1, 1), limit=no_value))
     assert exploration.outcomes["bound"] is Outcome.UNKNOWN
     assert "bound" in exploration.unevaluated
+
+
+def test_a_counter_outside_the_bound_does_not_make_it_tight() -> None:
+    graph = ExplicitGraph([0], {0: [(0, 1, (0, 1))]}, queried=[lambda _: True, lambda _: 0])
+    assert decide(graph, "tight", (1, 0)).outcomes["tight"] is Outcome.VIOLATED
+
+
+@pytest.mark.parametrize("claim", ["P.x == 1 implies fired(go) <= 0", "fired(go) <= 1 - P.x"])
+def test_condition_and_limit_are_evaluated_in_every_state(claim: str) -> None:
+    (system,) = systems(
+        f"protocol Once\nprocess P:\n    var x: 0..1 = 0\n    action go when x == 0: x = 1\nbound it: {claim}\n"
+    )
+    assert explore_system(system, "reference").outcomes["it"] is Outcome.VIOLATED

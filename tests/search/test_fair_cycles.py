@@ -25,18 +25,23 @@ def graph_of(random: Random) -> tuple[StepGraph, list[Step]]:
     for start, _, taken, _ in steps:
         if random.randrange(6):
             enabled[start] |= taken
+    strong = [random.random() < 0.5 for _ in range(obligations)]
+    clocks = [random.choice([0, 0, 0, 1, 2, 3]) for _ in range(obligations)]
+    return step_graph(steps, enabled, strong, clocks), steps
+
+
+def step_graph(steps: list[Step], enabled: list[frozenset[int]], strong: list[bool], clocks: list[int]) -> StepGraph:
     sets = list(dict.fromkeys([*enabled, *(step[2] for step in steps)]))
-    graph = StepGraph(
-        first=[sum(step[0] < state for step in steps) for state in range(size + 1)],
+    return StepGraph(
+        first=[sum(step[0] < state for step in steps) for state in range(len(enabled) + 1)],
         targets=[step[1] for step in steps],
         takes=[sets.index(step[2]) for step in steps],
         moves=[step[3] for step in steps],
         enabled=[sets.index(obligations) for obligations in enabled],
         sets=[tuple(sorted(obligations)) for obligations in sets],
-        strong=[random.random() < 0.5 for _ in range(obligations)],
-        clocks=[random.choice([0, 0, 0, 1, 2, 3]) for _ in range(obligations)],
+        strong=strong,
+        clocks=clocks,
     )
-    return graph, steps
 
 
 def is_fair(graph: StepGraph, states: set[int], steps: list[Step]) -> bool:
@@ -136,3 +141,40 @@ def test_the_shorter_of_two_paths_is_reported() -> None:
 def test_states_that_were_not_expanded_are_not_entered() -> None:
     graph = StepGraph([0, 1], [1], [0], [0], [1], [(), (0,)], [False], [0])
     assert find_lasso(graph, [(0, 0)], bytes([1])) is None
+
+
+NONE, WEAK, STRONG, STAMPED = frozenset(), frozenset({0}), frozenset({1}), frozenset({2})  # STAMPED has clock 1.
+BOTH = WEAK | STRONG
+THERE, BACK = (0, 1, WEAK, 0), (1, 0, WEAK, 0)
+# The steps, the obligations that each state enables, and whether a fair run exists.
+GRAPHS = {
+    "only cycle starves a strong obligation": ([THERE, BACK], [BOTH, WEAK], False),
+    "inner cycle avoids a strong obligation": (
+        [THERE, BACK, (1, 2, WEAK, 0), (2, 1, WEAK, 0)],
+        [BOTH, WEAK, WEAK],
+        True,
+    ),
+    "strong obligation of the first state needs a detour": (
+        [THERE, (0, 2, STRONG, 0), BACK, (2, 0, WEAK, 0)],
+        [BOTH, WEAK, WEAK],
+        True,
+    ),
+    "strong obligation of a later state needs a detour": (
+        [THERE, BACK, (1, 2, STRONG, 0), (2, 0, WEAK, 0)],
+        [WEAK, BOTH, WEAK],
+        True,
+    ),
+    "cycle shifts the clock in a key": ([(0, 0, NONE, 0), (0, 0, NONE, 1)], [STAMPED], True),
+    "cycle shifts another clock": ([(0, 0, NONE, 2)], [STAMPED], False),
+    "cycle passes a state that was not expanded": ([(0, 2, WEAK, 0), THERE, BACK], [WEAK, WEAK], True),
+}
+
+
+@pytest.mark.parametrize(("steps", "enabled", "exists"), GRAPHS.values(), ids=GRAPHS)
+def test_lasso_meets_every_kind_of_obligation(steps: list[Step], enabled: list[frozenset[int]], exists: bool) -> None:
+    graph = step_graph(steps, enabled, strong=[False, True, False], clocks=[0, 0, 1])
+    allowed = [True] * len(graph)
+    lasso = find_lasso(graph, [(0, 0)], bytes(allowed))
+    assert (lasso is not None) == exists
+    if lasso is not None:
+        confirm(graph, steps, lasso, {0}, allowed)

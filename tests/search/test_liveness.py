@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from dscheck.base.internal_errors import NotConfirmed
-from dscheck.base.limits import SearchEnd
+from dscheck.base.limits import LimitReached, SearchEnd
 from dscheck.base.options import Limits
 from dscheck.base.source import SourceFile
 from dscheck.engines.strategy import explore_system
@@ -14,6 +14,7 @@ from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.model.system import System
 from dscheck.results.verdict import Outcome
+from dscheck.search import breadth_first, cycle_schedule
 from dscheck.search.exploration import Exploration, Loop
 from dscheck.verdicts.counterexamples import counterexample_of
 
@@ -130,3 +131,53 @@ def test_the_counterexample_explains_each_fairness_obligation() -> None:
 def test_the_native_engine_agrees_or_falls_back() -> None:
     found = explore_system(system_of(TURNS), "native")
     assert found.outcomes["left"] is Outcome.VIOLATED
+
+
+@pytest.mark.parametrize(
+    ("interrupt", "end"),
+    [(KeyboardInterrupt(), SearchEnd.INTERRUPTED), (LimitReached(SearchEnd.TIMEOUT), SearchEnd.TIMEOUT)],
+    ids=["Ctrl-C", "timeout"],
+)
+def test_complete_graph_proves_nothing_if_its_cycles_were_not_checked(interrupt, end, monkeypatch) -> None:
+    def stop(*_):
+        raise interrupt
+
+    monkeypatch.setattr(breadth_first, "check_liveness", stop)
+    found = explored(TURNS)
+    assert (found.end, found.outcomes["left"]) == (end, Outcome.UNKNOWN)
+
+
+@pytest.mark.parametrize(("goal", "end"), [("A.n == 15", SearchEnd.FOUND), ("A.n == 1", SearchEnd.EXHAUSTED)])
+def test_only_a_lasso_ends_a_search_early(goal, end, monkeypatch) -> None:
+    monkeypatch.setattr(cycle_schedule, "FIRST_CYCLE_CHECK", 4)
+    text = COUNTER.replace("action stay", "fair action stay").replace("pass", "n = 1").replace("A.n == 15", goal)
+    assert explore_system(system_of(text), "reference", stop_at=lambda name: name == "far").end is end
+
+
+WAITING = "protocol Waiting\nmessage M\nprocess A:\n    var x: 0..1 = 0\n    on M when x == 1: pass\n    {}\n{}\n"
+SPIN = "fair action spin: x = 1 - x"
+NEVER = "eventually it: A.x == 2"
+# The steps and the rest of a spec in which some fair run violates `it`.
+STALLS = {
+    "failing step precedes the cycle": (f"action bad: assert x == 2\n    {SPIN}", NEVER),
+    "failing parameter of an unfair action": (f"action bad(k in {{1 / x}}): pass\n    {SPIN}", NEVER),
+}
+
+
+@pytest.mark.parametrize("parts", STALLS.values(), ids=STALLS)
+def test_python_engine_finds_the_fair_run(parts) -> None:
+    system = system_of(WAITING.format(*parts))
+    found = explore_system(system, "reference", stop_at=lambda _: False)
+    assert counterexample_of(system, found.violations["it"]).loop_from is not None
+
+
+@pytest.mark.parametrize("order", ["unordered", "fifo"])
+def test_fairness_does_not_force_a_loss(order) -> None:
+    network = f"network:\n    order {order}\n    loss up to 1\n"
+    assert explored(WAITING.format("on start: send M to A", network + NEVER)).violations["it"].length == 0
+
+
+@pytest.mark.parametrize("divisor", ["k", "(1 - k)"], ids=["first", "last"])
+def test_one_undefined_instance_leaves_the_property_unknown(divisor) -> None:
+    found = explored(WAITING.format(SPIN, f"eventually it for k in 0..1: A.x / {divisor} == 2"))
+    assert (found.outcomes["it"], found.outcomes["division"]) == (Outcome.UNKNOWN, Outcome.VIOLATED)

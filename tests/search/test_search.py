@@ -1,6 +1,7 @@
 """The search visits each state once, finds shortest counterexamples and respects its limits."""
 
 import random
+from dataclasses import replace
 from itertools import pairwise
 
 import pytest
@@ -11,13 +12,14 @@ from dscheck.base.progress import Progress
 from dscheck.results.verdict import Outcome
 from dscheck.search.breadth_first import explore
 from tests.support.fixtures.graphs import BROKEN, ExplicitGraph, no_value, questions
+from tests.support.fixtures.tiered_cases import only_first
 
 
 def chain(length: int) -> dict[int, list]:
     return {node: [(0, node + 1, ())] for node in range(length)}
 
 
-@pytest.mark.parametrize("seed", range(40))
+@pytest.mark.parametrize("seed", only_first(range(40), 15))
 def test_counts_and_distances_of_random_graphs(seed: int) -> None:
     chance = random.Random(seed)
     nodes = chance.randrange(1, 30)
@@ -204,3 +206,37 @@ def test_an_undefined_final_condition_precedes_an_earlier_failing_step() -> None
     exploration = explore(ExplicitGraph([0], steps, queried=[no_value]), questions(final=(0,)))
     violation = exploration.violations["range"]
     assert (violation.length, violation.formula) == (1, "deadlock")
+
+
+def test_a_limit_among_the_initial_states_rules_out_no_violation() -> None:
+    graph = ExplicitGraph([0, 1, 2], {}, always_true=[lambda node: node != 2])
+    exploration = explore(graph, questions(invariants=("avoided",)), Limits(max_states=2))
+    assert (exploration.end, exploration.outcomes["avoided"]) == (SearchEnd.MAX_STATES, Outcome.UNKNOWN)
+    assert exploration.depths.get("avoided", -1) == -1
+
+
+def test_a_limit_of_no_steps_checks_the_initial_states() -> None:
+    graph = ExplicitGraph([0], chain(1), always_true=[lambda node: node == 0])
+    exploration = explore(graph, questions(invariants=("zero",)), Limits(max_depth=0))
+    assert (exploration.outcomes["zero"], exploration.depths["zero"]) == (Outcome.UNKNOWN, 0)
+
+
+def test_a_very_long_channel_ends_the_search_without_a_proof() -> None:
+    graph = ExplicitGraph([""], {"m" * length: [(0, "m" * (length + 1), ())] for length in range(5)})
+    exploration = explore(graph, replace(questions(), channels=(0,), max_channel_length=2))
+    assert (exploration.end, exploration.outcomes["range"]) == (SearchEnd.LONG_CHANNEL, Outcome.UNKNOWN)
+
+
+def test_each_step_property_has_its_own_outcome() -> None:
+    graph = ExplicitGraph([0], chain(2), along=[lambda old, new: old < new, lambda _, new: new < 2])
+    outcomes = explore(graph, questions(steps=("grows", "small"))).outcomes
+    assert (outcomes["grows"], outcomes["small"]) == (Outcome.HOLDS, Outcome.VIOLATED)
+
+
+@pytest.mark.parametrize(("undefined", "fails"), [(2, True), (4, False)], ids=["same level", "later level"])
+def test_final_states_are_evaluated_through_the_level_of_the_first_deadlock(undefined: int, fails: bool) -> None:
+    steps = {0: [(0, 1, ()), (0, 2, ()), (0, 3, ())], 3: [(0, 4, ())]}
+    graph = ExplicitGraph([0], steps, queried=[lambda node: node == undefined and no_value(node)])
+    violations = explore(graph, questions(final=(0,))).violations
+    assert violations["deadlock"].length == 1
+    assert ("range" in violations) == fails

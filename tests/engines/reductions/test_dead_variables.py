@@ -126,6 +126,7 @@ USES = {
     ),
     "failing operand": (" when 1 / (3 - x) == 1 and mode == busy and n == 0: pass", BUSY),
     "known branch": (WAITING + "assert (x if mode == waiting else 0) != 3", BUSY),
+    "known else branch": (WAITING + "assert (0 if mode == busy else x) != 3", BUSY),
     "unknown branch": (WAITING + "assert (0 if n == 1 else x) != 3", BUSY),
     "failing test": (WAITING + "assert (1 if 1 / (3 - x) == 1 and mode == busy else 0) == 0", BUSY),
     "optional becomes none": (": held = spare", "held == none"),

@@ -62,6 +62,11 @@ CONFLICTS = {
     "repaired invariant": (SEE, "", "invariant it: Sink.seen or Source.level == 0"),
     "repaired comparison": (SEE, "", "invariant it: Sink.count_seen >= Source.level"),
     "repaired upper limit": (SEE, "", "invariant it: 1 - Sink.count_seen <= Source.level"),
+    "conflict in a loop": (
+        "for k in 0..1:\n            if k == phase:\n                seen = true",
+        "action a when not seen: phase = 2",
+        "",
+    ),
     "observed Boolean": (SEE, "", "invariant it: Sink.seen == (Source.level == 0)"),
     "observed integer": (SEE, "", "invariant it: Sink.count_seen == Source.level"),
 }

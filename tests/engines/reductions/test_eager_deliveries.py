@@ -125,6 +125,12 @@ TRAPS = {
         "go": "if not seen and crashed(Source):\n            send Pong to Source",
         "rest": "faults:\n    crash up to 1 of Source\nbound b: sent(Pong) <= 0",
     },
+    "field of a message": {
+        "messages": ", Pong(is_late: bool)",
+        "source": "on Pong(is_late):\n        got = is_late",
+        "go": "send Pong(not seen) to Source",
+        "final": "not Source.got",
+    },
     "choice": {"ping": "choose late in {false, phase == 1}:\n            assert not late"},
 }
 REPLY_ORDER = """protocol ReplyOrder
@@ -241,3 +247,10 @@ def test_handler_without_one_local_outcome_is_not_analysed(parts, monkeypatch):
     rest = "shared var flag: bool = false\nprocess Third:\n    action idle: pass"
     text = late(**parts, source="action a when not flag:\n        flag = true", rest=rest)
     assert not RankedAbstractions(system_of(text)).eager().precedences
+
+
+def test_proof_with_all_orders_shows_what_never_runs():
+    system = system_of(late(sink="action never when phase == 2:\n        if seen:\n            phase = 0"))
+    coverage = RankedAbstractions(system).restored(exact_search(system), is_eager=False).only_abstract
+    assert {rule.name for at, rule in enumerate(system.rules) if at not in coverage.rules} == {"never"}
+    assert not coverage.branches

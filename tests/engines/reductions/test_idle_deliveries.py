@@ -76,6 +76,15 @@ def test_delivery_is_idle_only_if_it_changes_nothing(body, is_idle):
     assert seems_idle(system_with(f"on A(v, w):; {body}")) == is_idle
 
 
+@pytest.mark.parametrize(("body", "is_idle"), [("x = v", True), ("y = v", False)])
+def test_first_effect_counts_if_a_timed_message_has_no_deadline(body, is_idle):
+    timed = "process R:\n    timer tick = 1\n    on start: start tick\n    on timeout tick: pass"
+    system = system_with(f"on A(v, w): {body}", timed)
+    (inbox,) = inboxes_of(system, only_proves=True)
+    assert seems_idle(system, only_proves=True) == is_idle
+    assert written_by((_sweep_all(system, inbox.channel),)) == {inbox.channel.name}
+
+
 def test_crash_of_the_sender_may_give_a_delivery_an_effect():
     system = system_with("on A(v, w) from p:; if crashed(p):;     y = 1", "faults:\n    crash up to 1 of P")
     assert not seems_idle(system)

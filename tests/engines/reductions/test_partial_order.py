@@ -249,6 +249,7 @@ RACES = {
         "on A: pass",
         messages="message A",
     ),
+    "a premise is never true": two(RAISE, MARK, "reachable first: P.x == 1\ninvariant it: P.x == 2 implies P.y == 0"),
     "a timeout is released": two(
         RAISE, f"timer t | on start: start t | on timeout t: pass | {MARK}", "assume t waits until P.x == 1"
     ),

@@ -211,6 +211,13 @@ def test_failure_that_may_depend_on_the_order_discards_a_timed_result(end, is_un
         reduction.lift(replace(result, end=end, unevaluated=unevaluated), None)
 
 
+def test_unfinished_timed_result_with_such_a_failure_claims_no_depth():
+    system = system_of(BEGINNING.format(2))
+    result = replace(searched(system, "none", 100), end=SearchEnd.MAX_STATES, depths={"range": 1})
+    reduction = SymmetryReduction(system, SearchProblem(system, bool, symmetric_sets=["P"]))
+    assert not reduction.lift(result, None).depths
+
+
 @pytest.mark.parametrize("mistake", ["state", "counts", "failure"])
 def test_run_that_the_real_system_lacks_is_refused(mistake):
     system = system_of(BEGINNING.format(2))

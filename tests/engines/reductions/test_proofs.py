@@ -157,3 +157,12 @@ def test_violation_before_a_limit_ends_the_attempts():
 def test_exact_search_before_the_proof_confirms_its_coverage():
     taken = Coverage(rules=frozenset({0}))
     assert not decide([proof(taken)], unfinished(SearchEnd.MAX_STATES), first=[HeadStart(100)]).only_abstract
+
+
+def test_exact_search_within_the_budget_refutes_a_goal():
+    assert decide([proof(GOAL)], searched()[1]).outcomes["high"] is Outcome.VIOLATED
+
+
+def test_whole_search_refutes_a_goal_after_the_confirmation_has_filled_the_memory():
+    result = decide([proof(GOAL)], unfinished(SearchEnd.MAX_MEMORY), searched()[1], is_basic=True)
+    assert result.outcomes["high"] is Outcome.VIOLATED

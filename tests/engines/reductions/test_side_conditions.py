@@ -7,9 +7,11 @@ import pytest
 
 import dscheck
 from dscheck.base.diagnostics import Refused
+from dscheck.base.internal_errors import NotConfirmed
 from dscheck.base.options import Limits
 from dscheck.engines.reductions import dead_guesses
 from dscheck.engines.reductions.dead_messages import inboxes_of
+from dscheck.engines.reductions.interface import lift_runs
 from dscheck.engines.reductions.progress_proofs import new_attempt
 from dscheck.engines.strategy import explore_system
 from dscheck.model.lowering import preconditions, rules
@@ -45,6 +47,7 @@ VALUES = {
     "a write that can fail stays": two("action go: x += 1", MARK, ""),
     "a write flows into a test": two(f"{RAISE}; y = 1 | action check: assert y == 0", MARK, ""),
     "a write flows into a property": two("action go: y = x, x = 1", MARK, "invariant it: P.y == 0"),
+    "a cycle follows a stem": two(f"fair {RAISE}; y = 1 | fair action spin when x > 0: x = 3 - x", MARK, SERVED),
 }
 DEAD = {
     "a later message revives it": two(TELL_BOTH, "on A: if x == 1:;     y = 1 | on B: x = 1", NEVER),
@@ -114,6 +117,16 @@ DEAD = {
         f"{IGNORE} | on B: y = 1 | action go when x < 2: x += 1 | action end when x == 2: y = 2",
         FIFO + "reachable it: 1 / (2 - Q.y) == 1",
     ),
+    "a final condition fails in silence": two(TELL, IGNORE, "", final="final: 1 / Q.y == 1"),
+    "a step fails behind a dead message": two(
+        TELL_BOTH, f"{IGNORE} | on B: choose k in {{0, 1}}:;     assert k == 0", FIFO
+    ),
+    "a fault could remove the dead message": two(
+        TELL_BOTH, f"{IGNORE} | on B: y = 1", f"{FIFO}    loss up to 1\n{NEVER}"
+    ),
+    "a handler compares two fields of a record": two(
+        "on start: send A(Pair(0, 1)) to Q", "on A(pair): if pair.low == x and pair.high > y:;     y = 1", NEVER
+    ).replace("message A", "record Pair(low: 0..1, high: 0..1)\nmessage A(pair: Pair)"),
     "a running timer enables nothing": two(
         f"timer t | {TELL}; start t | on timeout t when y == 1: pass", IGNORE, SERVED
     ),
@@ -169,6 +182,31 @@ def test_the_result_is_that_of_the_unreduced_search(reduce, text):
     with unfiltered_guesses():
         whole, _ = compared(*systems(text), reduce)
     assert whole.statistics.complete
+
+
+@pytest.mark.parametrize("name", ["two orders count differently", "a step lowers the sum"])
+def test_the_python_engine_keeps_the_orders_that_a_bound_needs(name):
+    assert "it" in compared(*systems(ORDER[name]), "order", engine="reference")[1].violations
+
+
+def test_the_python_engine_takes_only_the_prioritised_steps_that_are_enabled():
+    (system,) = systems(two(TELL_BOTH, f"on A: x = 1 | on B: assert x == 1 | {MARK}", ""))
+    assert "assertion" in compared(system, "order", engine="reference")[1].violations
+
+
+def test_a_restored_run_takes_the_step_that_counts():
+    mark = f"{MARK}; choose k in {{0, 1}}:;     if k == 1:;         send A to Q"
+    (system,) = systems(two(RAISE, f"{IGNORE} | {mark}", "bound it: sent(A) <= 0"))
+    with unfiltered_guesses():
+        violation = explore_system(system, reduce="dead").violations["it"]
+    assert violation.schedule.steps[-1].counts == (1,)
+
+
+def test_a_run_that_the_real_system_lacks_is_not_lifted():
+    (real,) = systems(two("action lift when x == 1: x = 2", MARK, "invariant it: P.x == 0"))
+    (reduced,) = systems(two(RAISE, MARK, "invariant it: P.x == 0"))
+    with pytest.raises(NotConfirmed):
+        lift_runs(real, reduced, explore_system(reduced, "definition"), lambda state: state)
 
 
 @pytest.mark.second_tier

@@ -210,6 +210,9 @@ BODIES = {
     "two elements": "s += {a, a + b}, m -= {zero, b}",
     "literal sets": "assert s != {} and s == {0, 2} and m != {} and absent == none and given != none and given == 2",
     "large set": "assert len(large) == 1 and any(k == 50 for k in large)",
+    "membership": "assert b in s and a not in s and b in m and a not in m and a in items and zero not in items",
+    "optional member": "assert given in s and absent not in s",
+    "set of optionals": "assert {absent, given} - {b} == {absent} and s + {absent} != s",
     "maps": "m[a] = m[b], m -= {zero}",
     "quantifiers": "assert all(k < 3 for k in s) and any(k == b for k in s)\n yes = all(k < b for k in s)",
     "aggregates": "a = max(k for k in s), b = min(k for k in t), zero = sum(k for k in s if k > 0)",
@@ -298,6 +301,8 @@ def test_reads_distinguish_the_processes_and_the_state_before_a_step(terms):
     [
         ("turn = a", "changes"),
         ("for k in large:\n            a = 0", "unrolled"),
+        ("for k in {given}:\n            a = 0", "unrolled"),
+        ("for k in [j for j in large]:\n            a = 0", "unrolled"),
         ("choose k in {0: 1, 1: 1} by chance:\n            a = k", "probabilistic"),
     ],
 )

@@ -346,3 +346,21 @@ def test_initial_state_without_its_images_is_not_dropped(monkeypatch):
     (system,) = systems("protocol P\nshared var who: Node? = none\nprocess Node[2]:\n    on start: who = self\n")
     with pytest.raises(Refused):
         Symmetry(replace(system, symmetric=frozenset({"Node"})), ["Node"])
+
+
+def test_python_engine_restores_the_step_that_counts():
+    (system,) = systems("""protocol Alike
+message M
+process Node[2]:
+    var done: bool = false
+    action first(k in 0..1) when not done:
+        done = true
+        if k == 1:
+            send M to Sink
+    action second when not done: done = true
+process Sink:
+    on M: pass
+final: true
+bound it: fired(second) <= 0
+""")
+    assert "it" in compared(system, "symmetry", engine="reference")[1].violations

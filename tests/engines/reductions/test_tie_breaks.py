@@ -176,3 +176,26 @@ def test_expression_that_escapes_the_test_of_issuers_is_refused():
     ):
         with pytest.raises(Prevented):
             _Issuers(clock).rewrite(tree)
+
+
+def test_set_without_an_order_has_no_tie_breaking_clock():
+    text = TEMPLATE.replace("3] ordered", "3]").replace("Node) ordered", "Node)").format(claim="true", members="")
+    with pytest.raises(Refused, match="ordered"):
+        tie_breaking_clock(system_of(text))
+
+
+def test_tie_in_a_message_fails_the_proof():
+    system = system_of("""protocol Told
+message Picked(ts: stamp)
+process Node[2] ordered:
+    clock lamport
+    var mine: stamp? = none
+    action pick when mine == none:
+        choose q in others:
+            mine = now
+            send Picked(now) to q
+    on Picked(ts):
+        assert mine != ts
+final: true
+""")
+    assert attempts_alone(system)["ties"].failed_in_abstraction

@@ -305,3 +305,13 @@ def test_liveness_with_many_symmetric_processes_restarts_early_with_symmetry():
     text = (Path(__file__).parents[3] / "bench/models/many_fair_steps.dsc").read_text("utf-8")
     (check,) = check_text(text, CheckOptions(constants={"N": "12"})).files[0].checks
     assert (check.met, check.statistics.states) == (True, 40)
+
+
+def test_depth_of_safety_alone_does_not_count_for_a_failure_that_liveness_may_cause():
+    (system,) = systems(MIXED.format(most=16).replace("w.done == 4)", "1 / w.done == 0)"))
+    safety = replace(system, properties=tuple(prop for prop in system.properties if prop.name != "ends"))
+    checked = explore_system(safety, "definition", Limits(max_depth=1))
+    assert {"bounded", "division"} <= checked.depths.keys()
+    assert restarts._without_claims_about_liveness(system, checked).depths.keys() & {"bounded", "division"} == {
+        "bounded"
+    }
