@@ -9,7 +9,6 @@ from dscheck.engines.strategy import explore_system
 from dscheck.results.verdict import Outcome
 from dscheck.search.breadth_first import explore
 from tests.support.fixtures.graphs import ExplicitGraph, bound_query, no_value, questions
-from tests.support.fixtures.tiered_cases import only_first
 from tests.support.oracles.unreduced_search import systems
 
 
@@ -42,7 +41,7 @@ def first_violation(graph: ExplicitGraph, factor: int, most: int) -> int | None:
     return None
 
 
-@pytest.mark.parametrize("seed", only_first(range(150), 50))
+@pytest.mark.parametrize("seed", range(150))
 def test_bounds_report_the_earliest_violation(seed: int) -> None:
     chance = random.Random(seed)
     nodes, factor = chance.randrange(1, 7), chance.choice((1, 1, -1))

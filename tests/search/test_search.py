@@ -12,14 +12,13 @@ from dscheck.base.progress import Progress
 from dscheck.results.verdict import Outcome
 from dscheck.search.breadth_first import explore
 from tests.support.fixtures.graphs import BROKEN, ExplicitGraph, no_value, questions
-from tests.support.fixtures.tiered_cases import only_first
 
 
 def chain(length: int) -> dict[int, list]:
     return {node: [(0, node + 1, ())] for node in range(length)}
 
 
-@pytest.mark.parametrize("seed", only_first(range(40), 15))
+@pytest.mark.parametrize("seed", range(40))
 def test_counts_and_distances_of_random_graphs(seed: int) -> None:
     chance = random.Random(seed)
     nodes = chance.randrange(1, 30)
