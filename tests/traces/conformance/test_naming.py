@@ -72,3 +72,8 @@ def test_a_number_is_no_index_if_the_nodes_are_numbered_from_one():
 def test_more_numbered_nodes_than_processes_are_refused():
     with pytest.raises(UnknownName):
         numbered_nodes(steps_of("free").system, ["p1", "p2", "p3"], {})
+
+
+def test_numbers_that_fit_neither_from_zero_nor_from_one_are_assigned_in_order():
+    names = numbered_nodes(system_of("ewd998", "three"), ["p0", "p3"], {})
+    assert (names["p0"], names["p3"]) == ("Node[0]", "Node[1]")
