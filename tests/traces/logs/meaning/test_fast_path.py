@@ -170,3 +170,55 @@ def test_long_text_log_is_mostly_counted(mapping: str, event: str, monkeypatch: 
     (trace,) = read_source(Source("server.log", [data]), None, ReadOptions(mapping=mapping))
     assert (len(trace.events), trace.skipped) == (40, 1960)
     assert len({*read}) < USUAL.lines + 100
+
+
+def among_irrelevant(*lines: str) -> str:
+    noise = "served path=/\n" * 3
+    return "node=a role=leader term=1\n" + noise + "".join(f"{line}\n" for line in lines) + noise + "\n"
+
+
+# Lines without the usual words of an event, which still matter, and the mapping to read them with.
+NOT_IRRELEVANT = {
+    "escaped keys": ([r'{"msg":"x","n\u006fde":"b","r\u006fle":"le\u0061der"}'], None),
+    "escaped colours": (["no#033[0mde=b ro#033[0mle=lea#033[0mder"], None),
+    "cut record": (['{"msg":"x","no'], None),
+    "open quote": (['msg="served'], None),
+    "stack trace": (["Traceback (most recent call last):", '  File "a.py"', "KeyError: 3", "  role=leader"], None),
+    "mapped text": (["node=b rose"], "role = @text\n  /rose/ -> leader\n"),
+    "cut object in a string": ([r'{"msg":"x","body":"{\"step\":\"to"}'], "hold = body.step\n  took -> true\n"),
+    "mention": (["saw b"], "mentions = /saw (\\w+)/ -> \\1\n"),
+}
+
+
+@pytest.mark.parametrize("case", NOT_IRRELEVANT)
+def test_prefilter_selects_line(case: str) -> None:
+    lines, mapping = NOT_IRRELEVANT[case]
+    data, options = among_irrelevant(*lines).encode(), ReadOptions(mapping=mapping)
+    assert outcome(data, options, AT_ONCE) == outcome(data, options, NEVER)
+
+
+# A line, and the data that replace its `#` in turn. The last differs from those that made the plan.
+SAME_OUTLINE = {
+    "flag": ("node=a role=leader\nnode=b is_leader=#", "001"),
+    "digit in a key": ("node=a action=Step vars.x#=1", "112"),
+    "escape": ('node=a role=leader\n{"node":"b","msg":"won \\u00#5lection"}', "776"),
+    "invalid JSON number": ('{"msg":"x","node":"a","role":"leader","term":#}', ["1", "1", "07"]),
+    "lost lines": ("node=a role=leader\nlogger dropped # lines", "003"),
+    "tagged value": ('{"msg":"x","node":"a","kind":"invoke","f":"add","value":{"\\u0023set":[#]}}', "112"),
+    "nested host": ('{"msg":"x","host":{"name":"n#"},"role":"leader"}', "112"),
+    "container": ("web-# | role=leader term=1", "112"),
+}
+
+
+@pytest.mark.parametrize("case", SAME_OUTLINE)
+def test_plan_reads_other_data_as_the_general_reader_does(case: str) -> None:
+    line, values = SAME_OUTLINE[case]
+    data = "".join(f"{line.replace('#', one)}\n" for one in values).encode()
+    expected = outcome(data, ReadOptions(), NEVER)
+    assert isinstance(expected, list)
+    assert outcome(data, ReadOptions(), AT_ONCE) == expected
+
+
+def test_plan_does_not_hide_a_cut_last_line() -> None:
+    data = b"\n".join([b"node=a role=leader te"] * 3)
+    assert outcome(data, ReadOptions(), AT_ONCE) == outcome(data, ReadOptions(), NEVER)

@@ -212,3 +212,46 @@ def test_two_values_inside_a_dropped_field_are_reported(value, monkeypatch):
     monkeypatch.setattr(bulk_reading, "BULK_FROM", 1)
     text = '{"node":"a","message":{"a":1}}\n' * 6 + f'{{"node":"a","message":{value}}}\n'
     assert "a` two values" in str(outcome(text.encode(), 10_000, "native", ReadOptions(needs=ReadNeeds(unread=UNREAD))))
+
+
+STEP = '{"node":"a","action":"Step"}'
+CALL = '{"node":"a","kind":"invoke","f":"read"}'
+RETURN = '{"node":"a","kind":"ok","f":"read"}'
+# The usual lines of a file, and those among them that the scanner must leave to the ordinary reader.
+IRREGULAR = {
+    "undeclared node": (['{"format":"dscheck-trace/1","nodes":["a"]}', STEP], ['{"node":"b","action":"Step"}']),
+    "repeated key": ([STEP], ['{"node":"a","role":"leader","role":"follower"}']),
+    "field in capitals": ([STEP], ['{"node":"a","Role":"leader"}']),
+    "tagged variable": ([STEP], [r'{"node":"a","vars":{"x":{"\u0023set":[1]}}}']),
+    "tagged value": ([STEP], [r'{"node":"a","value":{"\u0023set":[1]}}']),
+    "repeated key in a value": ([STEP], ['{"node":"a","value":{"x":1,"x":2}}']),
+    "repeated entry of a clock": ([STEP], ['{"node":"a","vc":{"a":1,"a":2}}']),
+    "location": ([STEP], ['{"node":"a","src":["old.log",7]}']),
+    "unknown field": ([STEP], ['{"node":"a","rol":"leader"}']),
+    "one sequence number": ([STEP], ['{"node":"a","seq":9}']),
+    "integer among dates": (['{"node":"a","ts":"2025-03-14T10:00:00Z"}'], [STEP, '{"node":"a","ts":5}']),
+    "two completions": ([CALL, RETURN], [RETURN]),
+    "one operation id": ([CALL, RETURN], ['{"node":"a","kind":"invoke","f":"read","op":"x"}', RETURN]),
+    "completion begins a run": ([CALL, RETURN], ['{"node":"a","src":["old.log",7]}', RETURN, RETURN]),
+}
+
+
+@pytest.mark.parametrize("case", IRREGULAR)
+def test_irregular_line_is_read_as_without_the_scanner(case, monkeypatch):
+    usual, irregular = IRREGULAR[case]
+    repeated = [line for line in usual if "format" not in line]
+    data = "".join(f"{line}\n" for line in (*usual, *repeated * 3, *irregular, *repeated * 3)).encode()
+    monkeypatch.setattr(bulk_reading, "BULK_FROM", 1)
+    in_bulk = outcome(data, 10_000, "native", ReadOptions())
+    monkeypatch.setattr(bulk_reading, "native_library", lambda: None)
+    assert in_bulk == outcome(data, 10_000, "native", ReadOptions())
+
+
+@pytest.mark.parametrize("odd", [":value 1, :value 2", ":f :write, :value 1"])
+def test_irregular_operation_is_read_as_without_the_scanner(odd, monkeypatch):
+    pair = "{:process 0, :type :invoke, :f :read}\n{:process 0, :type :ok, :f :read, :value 1}\n"
+    data = (pair * 3 + pair.replace(":value 1", odd) + pair * 3).encode()
+    monkeypatch.setattr(bulk_reading, "BULK_FROM", 1)
+    in_bulk = outcome(data, 10_000, "jepsen-edn", ReadOptions())
+    monkeypatch.setattr(bulk_reading, "native_library", lambda: None)
+    assert in_bulk == outcome(data, 10_000, "jepsen-edn", ReadOptions())
