@@ -16,6 +16,7 @@ from dscheck.clocks import (
 )
 from dscheck.testing.assertions import MemoizedCheck
 from dscheck.testing.pytest_support.clock_differences import differences
+from tests.support.fixtures.run_files import needs_linux, write_run_file
 
 ROOT = Path(__file__).resolve().parents[3]
 LOCK = ROOT / "specs" / "centralized_lock.dsc"
@@ -378,3 +379,23 @@ def test_keyword_that_names_a_constant_sets_the_constant(tmp_path, monkeypatch, 
     )
     assert dscheck.assert_conforms("run.jsonl", spec, **{keyword: 0}).ok
     assert "rejected" in text_of(dscheck.assert_conforms, "run.jsonl", spec, **{keyword: 2})
+
+
+LAMP = "protocol Lamp\nprocess A:\n    var lit: bool = false\n    action flip: lit = not lit\n"
+UNMET = {
+    "deadlock": (dscheck.assert_violates, "", ["deadlock"], "does not violate"),
+    "invalid spec": (dscheck.assert_holds, "invariant dark: B.lit\n", [], "cannot be checked"),
+    "unmet block": (dscheck.assert_holds, "timing trip:\n    param rtt = 50\n    expect rtt < 40\n", [], "is not met"),
+}
+
+
+@pytest.mark.parametrize(("assertion", "text", "properties", "phrase"), UNMET.values(), ids=list(UNMET))
+def test_an_unmet_assertion_on_a_spec_fails(tmp_path, assertion, text, properties, phrase):
+    spec = tmp_path / "lamp.dsc"
+    spec.write_text(LAMP + text)
+    assert phrase in text_of(assertion, spec, *properties, engine="reference")
+
+
+@needs_linux
+def test_runs_that_the_timeout_prevents_fail_the_assertion(tmp_path):
+    assert "timeout expired" in text_of(dscheck.assert_runs, write_run_file(tmp_path), timeout=1e-9)

@@ -17,7 +17,7 @@ from dscheck.test_generation.covering import cover_actions
 from dscheck.test_generation.labelled import SpecRuns
 from dscheck.testing.assumption_log import collecting
 from tests.support.fixtures import discarded_assertions
-from tests.support.fixtures.tiered_cases import default, tiered
+from tests.support.fixtures.tiered_cases import default, only_first, tiered
 
 SPEC = """protocol Count
 process Counter:
@@ -98,6 +98,7 @@ def test_the_failing_step_of_a_counterexample_is_executed(spec):
     assert counter.n == 2
 
 
+@pytest.mark.second_tier
 def test_actions_beyond_the_state_limit_are_covered(spec):
     spec.write_text(SPEC.replace("n < 3", "n < 99"))
     coverage = cover_actions(SpecRuns.of(str(spec)), limit=5)
@@ -367,7 +368,7 @@ def start_eagerly(loop):
     return loop.create_task(fail())
 
 
-@pytest.mark.parametrize("is_cancelled", [False, True])
+@pytest.mark.parametrize("is_cancelled", only_first([False, True]))
 @pytest.mark.parametrize(
     "start",
     [
@@ -384,6 +385,13 @@ def test_an_unhandled_exception_of_a_task_or_callback_fails_the_test(spec, start
     counter = Crashing(start)
     if is_cancelled:
         counter.stop = lambda: counter.work.cancel()
+    with pytest.raises(KeyError, match="lost"):
+        dscheck.drive(counter, spec, ["Counter add"])
+
+
+def test_cancelling_a_task_that_has_failed_does_not_hide_its_exception(spec):
+    counter = Crashing(lambda loop: loop.create_task(discarded_assertions.fail_later(lose_key)))
+    counter.stop = lambda: counter.work.cancel()
     with pytest.raises(KeyError, match="lost"):
         dscheck.drive(counter, spec, ["Counter add"])
 

@@ -50,6 +50,7 @@ def run(pytester):
     return call
 
 
+@pytest.mark.second_tier
 def test_one_item_per_check(specs, run):
     result = run("--collect-only", "-q")
     result.stdout.fnmatch_lines(["specs/mutex.dsc::two", "specs/mutex.dsc::sweep[[]N=3]", "specs/mutex.dsc::large"])

@@ -102,6 +102,7 @@ def drive(tmp_path):
     return run
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("kind", [Door, AsyncDoor])
 @pytest.mark.parametrize(("reaction", "entry"), [("raises", Busy), ("crashes", (Busy, LookupError)), ("", None)])
 def test_a_declared_refusal_passes(drive, kind, reaction, entry):
