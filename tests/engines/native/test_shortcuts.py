@@ -18,6 +18,7 @@ DECLARATIONS = {
     "log": "var log: list[0..1, 2] = []",
     "two": "var two: 0..2 = 2",
     "one": "var one: 0..1 = 1",
+    "unset": "var unset: 0..1? = none",
     "now": "clock vector",
 }
 # The body of an action that runs once, and the implicit property that it violates. An `assert` that must fail states
@@ -32,6 +33,7 @@ BODIES = {
     "an entry is built from another map": ("groups[0] = full[0] + {0}\nassert 1 not in groups[0]", "assertion"),
     "the member fails before the look-up": ("assert min(bits - {0}) in groups[two]", "choice"),
     "a list gains a member outside its type": ("log += [two]", "range"),
+    "an optional number is none": ("one = unset", "absent"),
     "the least of two names": ("for a in bits:\n    for b in more:\n        assert min(a, b) != 0", "assertion"),
     "the greatest of two names": ("for a in bits:\n    for b in more:\n        assert max(a, b) != 1", "assertion"),
     "the least of no vectors": ("let least = min(now for b in bits if b > 0)\nassert least <= now", "choice"),
@@ -103,6 +105,14 @@ BEYOND_THE_LIMITS = {
 def test_spec_beyond_the_limits_of_the_runtime_falls_back(text):
     result = explored(system_of(text))
     assert (result.engine, [*result.violations]) == ("reference", ["last"])
+
+
+@pytest.mark.parametrize(("limit", "engine"), [(2, "reference"), (3, "native")])
+def test_more_bound_names_than_the_runtime_has_room_for_fall_back(monkeypatch, limit, engine):
+    monkeypatch.setattr("dscheck.engines.native.bytecode.compiler.MOST_NAMES", limit)
+    body = "for a in bits:\n    for b in more:\n        assert a == b"  # With `self`, it binds three names.
+    result = explored(system_of(spec(body)))
+    assert (result.engine, [*result.violations]) == (engine, ["assertion"])
 
 
 def test_compact_store_is_not_used_for_a_bound():
