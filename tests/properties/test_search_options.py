@@ -95,7 +95,7 @@ final: true
 @pytest.fixture(autouse=True)
 def without_growth_diagnosis(monkeypatch):
     """It only adds a note to an unknown result, and would take most of the time."""
-    monkeypatch.setattr("dscheck.engines.growth.growth_of", lambda _: None)
+    monkeypatch.setattr("dscheck.verdicts.unfinished.advice.growth_of", lambda *_, **__: None)
 
 
 def verdicts(model, checks, **options):
