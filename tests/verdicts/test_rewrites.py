@@ -13,8 +13,6 @@ from dscheck.verdicts.unfinished.obstacles import obstacle_notes
 from dscheck.verdicts.unfinished.rewrites import rewrites_of
 from dscheck.verdicts.unfinished.sender_sets import replaceable_sets
 
-pytestmark = pytest.mark.second_tier
-
 ELECTION = """protocol Election
 const BUG = false
 const QUORUM = 1 if BUG else 2
@@ -105,6 +103,7 @@ def result_of(text, bug):
     return check
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("text", "line", "advice", "edits"),
     [
@@ -201,6 +200,7 @@ SPELLINGS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("text", "edits", "advice", "is_given"), SPELLINGS.values(), ids=SPELLINGS)
 def test_a_rewrite_is_suggested_only_where_it_fits(text, edits, advice, is_given):
     assert any(advice in note for note in notes_on(edited(text, edits))) == is_given
@@ -240,6 +240,11 @@ SETS = {
         {COUNT: f"if term < 2: term += 1, votes = {{}}\n        {COUNT}"},
         False,
     ),
+    "vote is carried into the next term by a loop": (
+        COLLECTING,
+        {"votes += {q}": "for i in 0..1:\n            votes += {q}\n            if i == 0: term = 2, votes = {}"},
+        False,
+    ),
     "next term begins after the count": (
         COLLECTING,
         {COUNT: f"{COUNT}\n            term = 2, votes = {{}}\n            send Ask(t) to Voter"},
@@ -277,6 +282,7 @@ def test_a_quorum_handler_is_not_offered_where_it_would_repair_the_set(text, edi
     assert any(replaceable_sets(checked, candidate, *candidate.handlers)) == is_given
 
 
+@pytest.mark.second_tier
 def test_rewrites_come_first_among_three_pieces_of_advice():
     text = edited(ELECTION, {"Voter[3]": "Voter[5] ordered"})
     (check,) = check_text(text, CheckOptions(limits=Limits(max_states=1000), reduce="none")).checks
@@ -287,6 +293,7 @@ def test_rewrites_come_first_among_three_pieces_of_advice():
     assert "--search guided" in third
 
 
+@pytest.mark.second_tier
 def test_a_note_lists_only_the_first_of_many_messages():
     kinds = [f"Vote{number}" for number in range(20)]
     declarations = "".join(f"message {kind}\n" for kind in kinds)
@@ -297,6 +304,7 @@ def test_a_note_lists_only_the_first_of_many_messages():
     assert note.count("and 12 more") == 2
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("timeout", "expected"), [(None, 2), (600, 2), (4, 1)])
 def test_a_short_timeout_also_shortens_the_advice(monkeypatch, timeout, expected):
     budgets = []
