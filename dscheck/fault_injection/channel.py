@@ -1,4 +1,4 @@
-"""The worker's end of its connection to the command, which closes it to abandon the run."""
+"""The worker's end of its connection to the main process of `dscheck run`, which closes it to abandon the run."""
 
 import signal
 from types import FrameType
@@ -26,7 +26,7 @@ class CommandChannel:
         self._is_abandoned = True
 
     def receive_job(self) -> Job | None:
-        """Return the first message, or None if the command has ended already."""
+        """Return the first message, or None if the main process has ended already."""
         try:
             job: Job = self._channel.receive()
         except EOFError:

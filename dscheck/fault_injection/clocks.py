@@ -1,9 +1,16 @@
-"""Shifts the wall clocks of nodes, through the library in `runtime/wall_clock`, which describes the shared files.
+"""Implements the fault `clock` of `dscheck run`, which puts the wall clock of one node ahead or back.
 
-A program that has not loaded the library keeps the true time, and would survive the fault untested. Readings do not
-rule that out: in `date; ./server`, they may all be those of `date`. So each process of the victim is examined. One that
-lives throughout the fault must have mapped the node's file. One that starts meanwhile may be gone by the end, so its
-parent records the program and whether it passes LD_PRELOAD on.
+The nodes share one machine, whose clock must stay as it is. So each node loads the C library in `runtime/wall_clock`
+through LD_PRELOAD. That library adds an offset to each reading of the time of day. Two files lie beside a node's copy:
+
+    wall_clock.so.state     mapped by this process and the node's: the offset, the number of readings, and a byte
+                            for each process id, which the library sets when that process maps the file
+    wall_clock.so.starts    a record for each program that the node starts during a fault
+
+A program that has not loaded the library keeps the true time, and would survive the fault untested. Counting readings
+does not rule that out: in `date; ./server`, they may all be those of `date`. So each process of the node is examined.
+One that lives throughout the fault must be *connected*, which means that it has mapped the state file. One that starts
+meanwhile may be gone by the end, so its parent records the program and whether it passes LD_PRELOAD on.
 """
 
 import mmap
@@ -28,11 +35,11 @@ from dscheck.runtime.errors import CompilerProblem
 from dscheck.runtime.recipes import wall_clock_recipe
 from dscheck.traces.run_results import ProblemKind, RunOutcome
 
-_OFFSET, _READINGS = range(2)  # `struct node_file` has these integers, and then a byte for each process id.
-_FRACTION_BITS = 30
-_CLOCK_BYTES = 16
-_PID_LIMIT = 1 << 22
-_FIELDS_OF_START = 4
+_OFFSET, _READINGS = range(2)  # the indices of the two 64-bit integers with which the state file begins
+_FRACTION_BITS = 30  # The low bits of the offset hold nanoseconds, and the others signed seconds.
+_CLOCK_BYTES = 16  # the size of those two integers
+_PID_LIMIT = 1 << 22  # Linux assigns no higher process id.
+_FIELDS_OF_START = 4  # in each record of the starts file, separated by NUL
 _LOADING_SECONDS = 2.0  # A process that has just been started may need a while to load its libraries.
 _LOADING_POLL_SECONDS = 0.01
 _OTHER_TEMPORARY_FOLDERS = ("/tmp", "/var/tmp", "/dev/shm")  # noqa: S108 - they only hold a folder from mkdtemp
@@ -50,7 +57,7 @@ _REMEDIES = {
 
 
 class UnshiftedProgram(NamedTuple):
-    """A program of a node that has kept the true time. `reason` is a predicate, such as `is linked statically`."""
+    """A program of a node that has kept the true time. `reason` follows its name, as `is linked statically` does."""
 
     name: str
     reason: str
@@ -70,7 +77,7 @@ def clock_library() -> Path:
 
 
 class Clocks:
-    """The clocks of the nodes of one run. There are none unless a listed kind of fault needs them.
+    """The clocks of the nodes that the fault `clock` may hit in one run. Without that fault, `nodes` is empty.
 
     Attributes:
         skew: the largest offset, in seconds.
@@ -89,7 +96,7 @@ class Clocks:
             self._cleanup = cleanup.pop_all()
 
     def close(self) -> None:
-        """Delete their files."""
+        """Delete the files of all clocks."""
         self._cleanup.close()
 
     def folders(self) -> list[Path]:
@@ -97,7 +104,7 @@ class Clocks:
         return [clock.folder for clock in self._clocks.values()]
 
     def variables_of(self, name: str) -> dict[str, str]:
-        """Return what is added to the environment of a process."""
+        """Return the environment variables that make a process load the library, if it has a clock here."""
         return self._clocks[name].variables() if name in self._clocks else {}
 
     def shift(self, node: str, seconds: float, pids: Iterable[int]) -> None:
@@ -157,7 +164,7 @@ class NodeClock:
         self._cleanup.close()
 
     def variables(self) -> dict[str, str]:
-        """Return what is added to the environment of the node."""
+        """Return the environment variables that make the node load the library."""
         return {
             "LD_PRELOAD": f"{self._library} {os.environ.get('LD_PRELOAD', '')}".strip(),
             # By default, AddressSanitizer refuses to run after a preloaded library.
@@ -185,7 +192,7 @@ class NodeClock:
         return next(found, None)
 
     def _is_unconnected(self, pid: int) -> bool:
-        """Return whether a process lives, and has not mapped the node's file."""
+        """Return whether a process lives, and has not mapped the node's state file."""
         try:
             memory_map = Path(f"/proc/{pid}/maps").read_bytes()
         except PermissionError:  # It has changed its user, and this process may not trace others, as in a container.
@@ -195,7 +202,7 @@ class NodeClock:
         return bool(memory_map) and bytes(self._state_file) not in memory_map  # That of a zombie is empty.
 
     def _unfit_among(self, pids: Iterable[int]) -> Iterator[UnshiftedProgram]:
-        """Yield the programs of those processes that will never load the library."""
+        """Yield the programs of those processes that can never load the library, such as a statically linked one."""
         for pid in pids:
             reason = obstacle_to_preloading(Path(f"/proc/{pid}/exe"), self._library)
             environment = _read_of_process(pid, "environ")  # It also seems empty in the middle of an exec.
@@ -205,6 +212,7 @@ class NodeClock:
                 yield UnshiftedProgram(_name_of_process(pid), reason)
 
     def _still_unconnected(self) -> Iterator[UnshiftedProgram]:
+        """Yield the programs that were unconnected when the fault began, and remain so after a short wait."""
         deadline = time.monotonic() + _LOADING_SECONDS
         for pid in self._unconnected_at_start:
             while self._is_unconnected(pid):
@@ -214,6 +222,7 @@ class NodeClock:
                 time.sleep(_LOADING_POLL_SECONDS)
 
     def _started_unconnected(self) -> Iterator[UnshiftedProgram]:
+        """Yield the programs in the starts file that cannot load the library, or were not given it."""
         fields = list(map(os.fsdecode, self._starts_file.read_bytes().split(b"\0")))
         records = zip(*[iter(fields)] * _FIELDS_OF_START, strict=False)
         for is_passed_on, folder, search_path, name in dict.fromkeys(records):

@@ -1,4 +1,19 @@
-"""The contents of a run file, after validation. All durations are in seconds."""
+"""The contents of a run file, after `config_file` has validated it. All durations are in seconds.
+
+A *run file* tells `dscheck run` how to start the user's program, and which faults to inject. The keys are described in
+docs/reference/run-files.md. For example:
+
+    verify = "--rules lock_rules.dsc"
+    ready = "listening on"
+    progress = "enters"
+
+    [nodes]
+    1 = "python3 $HERE/node.py 1"
+
+Its processes have three roles: *services* start first, *nodes* suffer the faults, and *clients* start last. The *rule
+file* in `verify` says what the program promises. It names some kinds of log line, its *events*, and recognizes each by
+*templates*, as in `event enters = "node {node} takes the lock"`.
+"""
 
 import re
 from collections.abc import Iterator, Mapping
@@ -16,10 +31,11 @@ _PATH_FROM_HERE = re.compile(r"""\$\{?HERE\}?"?/([^\s"';&|<>()]+)""")
 
 @record
 class LinePattern:
-    """An event of the rule file, or a template, that the run file names.
+    """A line that the run file awaits or forbids. It is given as the name of an event, or directly as a template.
 
     Attributes:
-        text: as the run file has it.
+        text: that name or template, as the run file has it.
+        templates: a line matches the pattern if it matches any of these.
     """
 
     text: str
@@ -28,7 +44,7 @@ class LinePattern:
 
 @record
 class Service:
-    """A process that is started first and never hit. Without its own `ready`, it need not print anything."""
+    """A process that starts first and suffers no fault. Without its own `ready` line, it need not print anything."""
 
     command: str
     ready: LinePattern | None
@@ -39,9 +55,15 @@ class FaultSettings:
     """The table `[faults]`.
 
     Attributes:
+        kinds: the names of the kinds of fault to inject, such as `pause`.
+        count: the number of faults in a run.
+        max_down: how many nodes may suffer a fault, or be restarting, at a time.
+        gap: the longest wait before a fault.
+        length: the longest duration of a fault.
         skew: the largest offset of a clock.
+        victims: the nodes that faults may hit.
         after: the lines that may trigger a fault.
-        commands: for each kind that the user defines, the commands that begin and end it.
+        commands: for each kind that the user defines, the shell commands that begin and end it.
     """
 
     kinds: tuple[str, ...]
@@ -57,14 +79,23 @@ class FaultSettings:
 
 @record
 class RunConfig:
-    """A run file. The manual describes its keys.
+    """A run file.
 
     Attributes:
-        folder: the absolute path of the folder that holds it.
+        folder: the absolute path of the folder that holds it. Commands know it as `$HERE`.
         verify: the options of `dscheck verify`, with paths that are valid in the current folder.
-        events: the templates of the rule file, by event.
-        ready: None if a node is ready once its port in `workload` listens.
-        nodes: the command of each node; likewise `clients`.
+        events: the events of the rule file, by name.
+        ready: the line that a node prints when it can work. None if it is ready once its port in `workload` listens.
+        progress: a line which shows that work succeeds. It must appear before the faults, and again after them.
+        fail_on: a line that fails the run.
+        rest: after this long without an event, the run counts as finished.
+        patience: the longest wait for anything that the program must do, such as printing `ready`.
+        may_exit: the nodes that may exit with code 0.
+        private_network: whether each run gets a network namespace of its own.
+        trace: a file in the run's folder that the program writes, and that is verified instead of the log.
+        nodes: the shell command of each node; likewise `clients`.
+        ports: the ports on which each process listens, where the file gives them.
+        workload: the table `[workload]`, with which dscheck itself is the client of a data store.
     """
 
     folder: Path
@@ -91,7 +122,10 @@ class RunConfig:
         return {**{name: service.command for name, service in self.services.items()}, **self.nodes, **self.clients}
 
     def inputs(self) -> Iterator[str | Path]:
-        """Yield whatever may name a file that a run reads: in `verify`, as a class, or after `$HERE` in a command."""
+        """Yield each string that may be the path of an input of the run, so that `--output` does not overwrite it.
+
+        These are the words of `verify`, the file of the workload's class, and the paths after `$HERE` in commands.
+        """
         for word in self.verify:
             value = word.partition("=")[2] if word.startswith("--") else word
             yield from (value, value.rpartition(":")[0])  # A model may be FILE.py:CLASS.

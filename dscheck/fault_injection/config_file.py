@@ -1,4 +1,12 @@
-"""Reads a run file, and refuses it before anything starts if a key is wrong or no fault is possible."""
+"""Reads a run file, the TOML file that tells `dscheck run` how to start a program and which faults to inject.
+
+A run takes a while and starts the user's processes, so whatever can be refused is refused here, before anything starts:
+an unknown key, an invalid rule file, or settings under which no fault is possible. Each error names its key.
+
+The result is a `RunConfig`; its module `config` has an example, and explains each key. A key such as `ready` describes
+a line of the program's output. Its value is either a *template*, such as "listening on {_}", or the name of an *event*,
+for which the user's rule file gives the templates.
+"""
 
 import os
 import re
@@ -28,8 +36,8 @@ _NAME = re.compile(r"\w[\w.:@-]{0,99}", re.ASCII)  # It names a folder, and is o
 _DURATION = re.compile(r"[\d.]+ ?[a-z]*")
 _RESERVED_NAMES = (RUNNER, "run.log")
 _MAX_FAULTS = 100_000
-_MAX_NODES = 250  # With faults of the network, they divide the ports that the kernel assigns.
-_MAX_SKEW_DAYS = 3650  # The preloaded library recognises a deadline of the wall clock by a year after 2001.
+_MAX_NODES = 250  # With network faults, each node needs its own share of the ephemeral ports.
+_MAX_SKEW_DAYS = 3650  # The library that shifts clocks recognizes a wall-clock deadline only if it is after 2001.
 _MAX_PORT = 65_535
 _TYPO_SIMILARITY = 0.8
 
@@ -42,6 +50,7 @@ def read_config(file: str, extra_options: Sequence[str], verifier: Verifier, set
     Args:
         extra_options: further options of `dscheck verify`, whose paths are relative to the current folder.
         settings: the arguments of `--set`, which replace values of the file.
+        verifier: validates the options of `dscheck verify`, and reads the rule file that they name.
 
     Raises:
         UserError: the file or an option is invalid.
@@ -108,6 +117,7 @@ def read_config(file: str, extra_options: Sequence[str], verifier: Verifier, set
 
 
 def _top_level(file: str, settings: Sequence[str]) -> Table:
+    """Parse the file, apply the settings of `--set`, and refuse keys that are unknown or in the wrong table."""
     remedy = "a run file is TOML; `dscheck examples replication_run` copies one to start from"
     try:
         values = tomllib.loads(Path(file).read_text("utf-8-sig"))
@@ -176,6 +186,7 @@ def _verify_options(top: Table, folder: Path) -> list[str]:
 
 
 def _located(option: str, value: str, folder: Path) -> str:
+    """Make a path of the run file valid in the current folder. The name of a built-in mapping or model stays."""
     may_be_built_in = option in ("--mapping", "--model") and "." not in value  # as in `--model register`
     if may_be_built_in and not (folder / value).is_file():
         return value
@@ -215,7 +226,7 @@ def _optional_pattern(table: Table, key: str, example: str, events: Events) -> L
 
 
 def _pattern(table: Table, key: str, text: str, events: Events) -> LinePattern:
-    """Return the event of that name, or else compile the text as a template."""
+    """Return the event of that name, or else compile the text as a template. A likely typo of an event is refused."""
     if text in events:
         if text in (DOWN, STOPPED):
             raise table.error(key, f"has `{text}`, which only dscheck prints", "name a line of your program")
@@ -295,6 +306,7 @@ def _require_possible_faults(table: Table, faults: FaultSettings) -> None:
 
 
 def _check_own_lines(top: Table, events: Events, nodes: Collection[str], faults: FaultSettings) -> None:
+    """Refuse a rule file that would not recognize the lines that dscheck itself logs, such as `killed node 2`."""
     kills = faults.count > 0 and kind_that_needs(faults, Need.DOWN_LINE)
     for event in OWN_EVENTS:
         if event == DOWN and not kills:
@@ -304,7 +316,10 @@ def _check_own_lines(top: Table, events: Events, nodes: Collection[str], faults:
 
 
 def _refuse_captured_times(top: Table, events: Events) -> None:
-    """The log is verified with `--skew 0`, so a time from a shifted clock would cause a false alarm."""
+    """Refuse templates that read a timestamp from the program's output, for a run that shifts clocks.
+
+    The log is verified with `--skew 0`, so a time from a shifted clock would cause a false alarm.
+    """
     for name, event in events.items():
         for template in event.templates:
             if "ts" in template.exact.groupindex or any(field.key == "ts" for field in template.fields):

@@ -1,4 +1,15 @@
-"""Has the command verify the log of a run: while it grows, and at its end."""
+"""Requests the verifications of a run's log: repeatedly while the log grows, and once more at the end of the run.
+
+This code runs in the worker, the process that performs one run. It must keep reading the program's output, so it sends
+each `VerifyRequest` to the main process of `dscheck run`, which does what `dscheck verify` would.
+
+The early checks let a run fail within seconds. They look only for *irreparable* violations, which no later line can
+undo, such as two leaders in one term. An unanswered request is not one, since the answer may still come:
+
+    1. At growing intervals, a prefix of the log is verified in the background.
+    2. If that has a violation, the log is saved in its final order and verified again, for exact line numbers.
+    3. If the violation is still there, the run ends. Otherwise only the verification at the end decides.
+"""
 
 import time
 from dataclasses import replace
@@ -13,12 +24,12 @@ from dscheck.fault_injection.run_log import Line
 from dscheck.traces.run_results import RunOutcome
 
 _FIRST_INTERVAL = 1.0  # seconds; it doubles, so that all checks together cost about twice as much as the last
-_LAST_CHECK_SECONDS = 2.0  # before `--timeout`, which would hide a violation since the previous check
+_LAST_CHECK_SECONDS = 2.0  # A check starts this long before `--timeout`, so that a recent violation is still found.
 _VARIANT_NAME = ".variant.log"
 
 
 class LogChecks:
-    """The worker's side of verifying. Each method may raise `RunEnded`."""
+    """The verifications of one run. Each method may raise `RunEnded`, as when the user interrupts the run."""
 
     def __init__(self, job: Job, channel: CommandChannel, cluster: Cluster) -> None:
         self._job = job
@@ -32,7 +43,10 @@ class LogChecks:
         self._latest = VerifyRequest()
 
     def irreparable_violation(self) -> Verification | None:
-        """Return a violation that no further line can repair, once one is known. Call this often; it rarely waits."""
+        """Start an early check if one is due, and return its result once it has confirmed a violation.
+
+        Call this often. It waits only for that confirmation.
+        """
         if self._is_pending:
             verification = self._channel.verification
             if verification is None:
@@ -51,7 +65,12 @@ class LogChecks:
         return None
 
     def verify_log(self, fault_times: tuple[tuple[int, int], ...], *, is_at_rest: bool) -> Verification:
-        """End the log with `stopped`, and verify it."""
+        """Save the log with a last line which says that the test is over, and verify it.
+
+        Args:
+            fault_times: when the faults began; see `VerifyRequest`.
+            is_at_rest: the program has ceased to print events, so all its work must be finished.
+        """
         if problem := self._unreliable_log():
             raise problem
         self._await_pending()
@@ -59,7 +78,10 @@ class LogChecks:
         return self._verify(VerifyRequest(is_at_rest=is_at_rest, fault_times=fault_times))
 
     def verify_trace(self, fault_times: tuple[tuple[int, int], ...]) -> Verification:
-        """Verify the file that the processes have written. They end first, so that it does not change meanwhile."""
+        """Verify the file in the run file's key `trace`, which the program has written, instead of the log.
+
+        All processes are killed first, so that the file does not change meanwhile.
+        """
         cluster = self._cluster
         trace = str(self._config.trace)
         for name in list(cluster.running):
@@ -71,9 +93,14 @@ class LogChecks:
         return self._verify(VerifyRequest(trace, fault_times=fault_times))
 
     def verify_variant(self, lines: list[Line], *, is_ongoing: bool = False) -> tuple[Violation, ...] | None:
-        """Return the violations of other lines, or None if the run is abandoned meanwhile, since its verdict stands.
+        """Verify a changed copy of the log, which helps to explain a failure. Return its violations.
 
-        Unless they are the start of a log that `is_ongoing`, they are verified as the log was last.
+        The result is None if the run is abandoned meanwhile, since its verdict is known already.
+
+        Args:
+            lines: the lines of the copy.
+            is_ongoing: they are only the start of a log, so only irreparable violations count. Otherwise they are
+                verified with the same options as the log was last.
         """
         request = VerifyRequest(is_ongoing=True) if is_ongoing else self._latest
         path = self._job.folder / _VARIANT_NAME
@@ -86,6 +113,7 @@ class LogChecks:
             path.unlink()
 
     def _request_prefix(self) -> None:
+        """Start an early check, up to the first line that may still be withdrawn or is only partly written."""
         cluster = self._cluster
         unsettled = [*cluster.seen.provisional_times(), *cluster.output.open_line_times()]
         if not unsettled:
@@ -95,7 +123,7 @@ class LogChecks:
         self._channel.send(VerifyRequest(is_ongoing=True, prefix=prefix))
 
     def _confirmed(self) -> Verification | None:
-        """Verify the saved log, whose lines the report cites. If that fails, only the end of the run decides."""
+        """Save the log and verify it again. Return the result if it has a violation. No early check follows."""
         self._next_time = inf
         if self._unreliable_log():
             return None

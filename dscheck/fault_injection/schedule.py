@@ -1,7 +1,15 @@
-"""Draws the faults of a run from its seed.
+"""Plans the faults of one run of `dscheck run`, at random but repeatably from the run's seed. `injector` performs them.
 
-Everything is drawn in advance, so a choice that depends on the program, such as who prints a trigger, does not shift
-the later ones. Chance alone may never draw a listed kind, so the drawn plan is then amended to cover them.
+Everything is drawn in advance, so a choice that depends on the program's timing does not shift the later random
+numbers.
+
+Chance alone may never draw a kind of fault that the run file lists, and a pass would then say nothing about it. So the
+drawn plan is amended. With the kinds `pause`, `restart` and `kill`, and a `count` of four:
+
+    drawn      pause   pause     pause   pause
+    amended    pause   restart   pause   kill
+
+`kill` is *permanent*: its node stays down. It comes last, so that the other faults meet a complete system.
 """
 
 from collections import Counter
@@ -19,14 +27,15 @@ _Item = TypeVar("_Item")
 
 @record
 class PlannedFault:
-    """A fault before its victim is known.
+    """A fault before its exact time and its *victim*, the node that it hits, are known.
 
     Attributes:
-        delay: the seconds to wait once another node may go down.
-        trigger: from 0 to below 1, it selects the line to await after that; None to await none.
+        delay: the seconds to wait, from the time at which the run file's `max_down` allows one more node to be down.
+        trigger: after that delay, most faults wait until the program prints one of the lines in the run file's `after`.
+            This number, from 0 to below 1, selects the line. It is None if the fault waits for none.
         seconds: how long it lasts; None if it is permanent.
-        victims: in order of preference, unless the trigger selects one.
-        seed: for the choices that its kind makes.
+        victims: the possible victims in order of preference. A node that prints the trigger takes precedence.
+        seed: for the further choices of its kind, such as the links to cut.
     """
 
     kind: Kind
@@ -38,9 +47,9 @@ class PlannedFault:
 
 
 def plan_faults(settings: FaultSettings, seed: int) -> list[PlannedFault]:
-    """Return the faults of a run, with each listed kind as far as `count` allows.
+    """Return the faults of a run in order. Each listed kind occurs, as far as the number of faults allows.
 
-    A permanent fault comes last, unless there is no other kind. Its victim rotates with the seed.
+    The victim of a permanent fault rotates with the seed, so that consecutive runs kill different nodes.
     """
     kinds = listed_kinds(settings)
     plan = _drawn(settings, kinds, seed)
@@ -52,6 +61,7 @@ def plan_faults(settings: FaultSettings, seed: int) -> list[PlannedFault]:
 
 
 def _drawn(settings: FaultSettings, kinds: tuple[Kind, ...], seed: int) -> list[PlannedFault]:
+    """Draw each fault independently. Only the last may be permanent, unless no other kind is listed."""
     random = Random(seed)  # noqa: S311 - likewise
     temporary_kinds = tuple(kind for kind in kinds if kind.end) or kinds
     plan = []
@@ -70,7 +80,10 @@ def _drawn(settings: FaultSettings, kinds: tuple[Kind, ...], seed: int) -> list[
 
 
 def _amendments(drawn: list[Kind], kinds: tuple[Kind, ...], seed: int, random: Random) -> dict[int, Kind]:
-    """Return the fewest changes, by position, after which the listed kinds occur."""
+    """Return the new kind for some positions of a plan, so that each listed kind occurs.
+
+    Only a fault whose kind occurs elsewhere too, or has to wait for another seed, gives up its position.
+    """
     changes = {}
     positions = list(range(len(drawn)))
     permanent = next((kind for kind in kinds if kind.end is None), None)

@@ -1,4 +1,11 @@
-"""Repeats runs, each in a worker process, until one fails."""
+"""The main loop of `dscheck run`: repeats runs of the user's program, each with the next seed, until one fails.
+
+Each run is performed by a *worker*, a child process that starts the program and injects the faults. This module runs in
+the main process. It starts up to `--jobs` workers, verifies their logs when they ask for that, and collects their
+results in a `RunReport`. The protocol is in `messages`.
+
+Each run has a folder for its log. Unless the user passes `--keep`, only those of the runs that were not accepted stay.
+"""
 
 import os
 import shutil
@@ -27,7 +34,7 @@ from dscheck.traces.run_results import AbandonedRun, RunOutcome, RunReport, RunR
 from dscheck.version import VERSION
 
 _STATUS_SECONDS = 0.5
-_CONFIRMING_SECONDS = 10  # after the time limit, for a run whose violation is known already
+_CONFIRMING_SECONDS = 10  # A run whose violation is known already may exceed `--timeout` by this much, to report it.
 _CONTINUING = (RunOutcome.ACCEPTED, RunOutcome.UNKNOWN)
 
 
@@ -46,7 +53,7 @@ class SeriesOptions:
 
 
 class _Worker:
-    """The command's side of a run in progress.
+    """The main process's handle of a worker, and so of a run in progress.
 
     Attributes:
         is_doomed: its log has a violation that no further line can repair.
@@ -77,7 +84,10 @@ class _Worker:
 
 
 class Series:
-    """The runs of one command, or of one row of a sweep. Use it as a context manager, whose exit ends all processes.
+    """The runs of one `dscheck run`, or of one row in the table of `dscheck sweep`.
+
+    Use it as a context manager, whose exit ends all processes. Either call `next_run` repeatedly or, to drive several
+    series at once, call `start_run`, `await_messages` and `serve`.
 
     Args:
         inspect: is called with each run that ends, before its files may be deleted.
@@ -122,7 +132,12 @@ class Series:
             worker.child.close()
 
     def close(self, *, is_decided: bool = False) -> None:
-        """Abandon the runs in progress, and await the end of their processes. Keep their logs unless `is_decided`."""
+        """Abandon the runs in progress, and await the end of their processes.
+
+        Args:
+            is_decided: the caller needs no further results. Otherwise the logs of the abandoned runs are kept for the
+                report, unless another run has failed.
+        """
         self.abandon()
         while self.workers:
             worker = self.workers[0]
@@ -185,7 +200,7 @@ class Series:
         self.workers.append(_Worker(self._started, job, folder))
 
     def serve(self) -> RunResult | None:
-        """Handle the messages that have arrived, until one is the result of a run."""
+        """Handle at most one message of each worker. Return early with the result of a run, if one has ended."""
         for worker in self.workers:
             if not readable([worker.child], 0):
                 continue
@@ -259,6 +274,7 @@ def _require_valid(options: SeriesOptions) -> None:
 
 
 def _empty_folder(name: str | None) -> Path:
+    """Create the folder that holds those of the runs: the one that `--keep` names, or else a temporary one."""
     if name is None:
         folder = Path(tempfile.mkdtemp(prefix="dscheck-run-"))
         if os.geteuid() == 0:  # A server that drops its privileges must still reach its folder.

@@ -1,4 +1,11 @@
-"""Applies `--set KEY=VALUE` to the contents of a run file, which is validated afterwards."""
+"""Applies the option `--set KEY=VALUE` of `dscheck run` and `dscheck sweep`, which overrides a value of the run file.
+
+It changes the parsed TOML before `config_file` validates that, so an override is checked like any other value:
+
+    --set rest=5s                     rest = "5s"
+    --set faults.kinds=pause,kill     kinds = ["pause", "kill"], in the table [faults]
+    --set GRACE=5s                    no key of the run file, but a constant of the rule file that checks the log
+"""
 
 import tomllib
 from collections.abc import Collection
@@ -16,7 +23,12 @@ def is_of_rules(setting: str) -> bool:
 
 
 def apply_setting(values: dict[str, Any], setting: str, fault_keys: Collection[str]) -> None:
-    """Replace one value. It needs no quotes, and a list no brackets.
+    """Replace one value. A string needs no quotes, and a list no brackets.
+
+    Args:
+        values: the parsed run file, which is changed in place.
+        setting: the text `KEY=VALUE`.
+        fault_keys: the keys of the table `[faults]`, for a hint if one is given without `faults.`.
 
     Raises:
         UserError: the setting is malformed.

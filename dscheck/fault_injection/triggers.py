@@ -1,7 +1,11 @@
-"""Chooses the line that triggers a fault, and with it the victim.
+"""Chooses the line of output that triggers the next fault of `dscheck run`, and with it the node to hit.
+
+A run file can list *triggers*, as in `after = ["acked"]`. A fault then waits until a node prints such a line, and hits
+that node immediately, for example between its acknowledgement and its write to disk.
 
 If a fault hit whichever node printed the line first, the head of a chain of replicas would get them all, since the
-others print it a moment later. So the victim is chosen first, and then its line is awaited.
+others print it a moment later. So the victim is chosen first, and then its line is awaited. For each fault, `injector`
+calls `draw` and `least_hit`, polls `printer`, and calls `count_hit` when the fault begins.
 """
 
 from collections import Counter, defaultdict
@@ -9,22 +13,27 @@ from collections.abc import Collection, Sequence
 
 
 class Triggers:
-    """Who has printed the entries of `after`, which are identified by their texts, and who has been hit."""
+    """Remembers which processes have printed each trigger, and how often each node has been hit.
+
+    Args:
+        texts: the entries of `after`. A trigger is identified by that text.
+        nodes: the names of all nodes. Any other process is a client or a service.
+    """
 
     def __init__(self, texts: Sequence[str], nodes: Collection[str]) -> None:
         self._texts = texts
         self._nodes = nodes
-        self._recent: defaultdict[str, dict[str, None]] = defaultdict(dict)  # the printers, in order
-        self._candidates: defaultdict[str, set[str]] = defaultdict(set)
+        self._recent: defaultdict[str, dict[str, None]] = defaultdict(dict)  # who has just printed it, in order
+        self._candidates: defaultdict[str, set[str]] = defaultdict(set)  # who has printed it, and so may do so again
         self._hits: Counter[str] = Counter()
 
     def add(self, text: str, printer: str) -> None:
-        """Note that a process has printed an entry."""
+        """Note that the process `printer` has printed a trigger."""
         self._recent[text][printer] = None
         self._candidates[text].add(printer)
 
     def draw(self, share: float) -> str:
-        """Return the entry to await from now on. `share`, from 0 to below 1, selects it."""
+        """Return the trigger to await from now on. `share` is a random number from 0 to below 1, which selects it."""
         # An event that has not occurred since the previous fault, such as a vote, would mostly be awaited in vain.
         texts = [text for text in self._texts if self._recent[text]] or self._texts
         text = texts[int(share * len(texts))]
@@ -32,18 +41,21 @@ class Triggers:
         return text
 
     def least_hit(self, text: str, free: Sequence[str]) -> str | None:
-        """Return the node to await: of the free ones that have printed an entry, the first that was hit least often."""
+        """Return the node to await: the least often hit of the `free` ones that have printed the trigger before.
+
+        A node is free if it runs and suffers no fault. The result is None if none of these has printed the trigger.
+        """
         return min((node for node in free if node in self._candidates[text]), key=self._hits.__getitem__, default=None)
 
     def printer(self, text: str, nodes: Collection[str]) -> str | None:
-        """Return one of `nodes`, a client or a service that has printed an entry since it was drawn."""
+        """Return one of `nodes`, a client or a service that has just printed the trigger, or None if there is none."""
         name = next((name for name in self._recent[text] if name in nodes or name not in self._nodes), None)
         if name is None:
             self._recent[text].clear()  # A node that becomes free later has not just printed it.
         return name
 
     def skip(self, text: str, node: str) -> None:
-        """Do not await a node again until it has printed the entry again. It may be a former leader."""
+        """Do not await a node again until it has printed the trigger again. It may be a former leader."""
         self._candidates[text].discard(node)
 
     def count_hit(self, victim: str) -> None:

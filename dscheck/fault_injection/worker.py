@@ -1,4 +1,17 @@
-"""The process that performs one run, and leaves nothing of it but its folder."""
+"""The entry point of the *worker*, the child process that performs one run of `dscheck run`.
+
+A run has a process of its own because it may enter network namespaces and adopts orphans, and because several runs may
+go on at once. `series` starts it from the main process, sends a `Job`, and receives `Finished`.
+
+This module sets up what the run needs, lets `phases.Run` perform it, and tears everything down in reverse order:
+
+    Guard           a shell that cleans up even if this process is killed
+    NodeNetworks    a network namespace for each node, if the run has network faults
+    Clocks          a wall clock for each node that the fault `clock` may hit
+    Cluster         the user's processes, and their log
+
+No process outlives the run. Only its folder, with the log, is left.
+"""
 
 import os
 import traceback
@@ -22,7 +35,7 @@ from dscheck.traces.run_results import RunOutcome, RunVerdict
 
 
 def main(parent: Channel) -> None:
-    """Receive a job from the command, and send its result."""
+    """Receive a job from the main process, perform it, and send the result. An exception becomes a verdict."""
     channel = CommandChannel(parent)
     job = channel.receive_job()
     if job is None:
@@ -33,15 +46,15 @@ def main(parent: Channel) -> None:
         result = Finished(end.verdict)
     except OSError as error:  # such as a full disk, or too many processes
         result = Finished(RunVerdict(RunOutcome.UNKNOWN, f"the system has refused an operation: {error}"))
-    except Exception:  # noqa: BLE001 - the command reports it
+    except Exception:  # noqa: BLE001 - the main process reports it
         result = Finished(RunVerdict(RunOutcome.INTERNAL_ERROR, traceback.format_exc().rstrip()))
     channel.send(result)
-    os._exit(0)  # Freeing a long log line by line would delay the command.
+    os._exit(0)  # Freeing a long log line by line would delay the main process.
 
 
 def _perform(job: Job, channel: CommandChannel) -> Finished:
     config = job.config
-    if config.private_network:  # The guard must be in it too, since a user's fault may change that network.
+    if config.private_network:  # This precedes the guard, which may have to undo a user's fault in that network.
         enter_private_network()
     guard = Guard()
     with ExitStack() as cleanup:
@@ -63,6 +76,6 @@ def _perform(job: Job, channel: CommandChannel) -> Finished:
 
 
 def clocks_of(config: RunConfig) -> Clocks:
-    """Return the clocks of a run. Only a node that `clock` may hit preloads the library."""
+    """Return the clocks of a run. Only the nodes that the fault `clock` may hit get one that can be shifted."""
     faults = config.faults
     return Clocks(faults.victims if kind_that_needs(faults, Need.CLOCK) else (), faults.skew)

@@ -1,4 +1,14 @@
-"""Applies the current faults to packets, and holds back those that are delayed."""
+"""Applies the current network faults of `dscheck run` to each packet: drops, delays or copies it, or makes it a reset.
+
+The switch, the process that carries all packets between the nodes, calls `Disturber.passing` for each packet. It later
+fetches the delayed ones with `release`. These types come from `links` and `packets`:
+
+    Link           a sender and a receiver. Each is a node, or the namespace that the clients and services share.
+    Disturbance    one fault: an action, and the links to which it applies.
+    Flow           one direction of a connection: the protocol, both addresses and both ports.
+
+A fault is identified by its *victim*, the node that it is aimed at, since a node suffers one fault at a time.
+"""
 
 import heapq
 from itertools import count
@@ -7,17 +17,18 @@ from random import Random
 from dscheck.fault_injection.network.links import Action, Disturbance, Link
 from dscheck.fault_injection.network.packets import TCP, UDP, Flow, Packet, has_data, opposite, turn_into_reset
 
-SHARE = 0.3  # of the packets that are lost, duplicated or turned into a reset
+SHARE = 0.3  # the probability that a packet on a faulty link is lost, duplicated or turned into a reset
 MAX_HELD_BYTES = 256 << 20  # Beyond this, a packet is not delayed, unless it must follow one that is.
 _MAX_BROKEN_FLOWS = 10_000
 
 
 class Disturber:
-    """The faults of the network, by victim. All times are in seconds.
+    """The current faults, and the packets that they delay. All times are in seconds.
 
     Attributes:
         is_idle: there is no fault and no delayed packet, so packets may bypass `passing`.
-        broken_flows: both flows of each TCP connection that has lost a packet to a fault, with their senders' places.
+        broken_flows: both flows of each TCP connection that has lost a packet to a fault, each with its sender. After
+            the faults, the switch waits until these have retransmitted their data.
     """
 
     def __init__(self, random: Random) -> None:
@@ -44,8 +55,11 @@ class Disturber:
         return self._affected.pop(victim, 0)
 
     def passing(self, packet: Packet, flow: Flow, transport: int, link: Link, now: float) -> int:
-        """Apply the faults to a packet, and return how many copies of it must be delivered immediately."""
-        delays = [0.0]
+        """Apply the faults to a packet, and return how many copies of it must be delivered immediately.
+
+        That is 0 if it is dropped or delayed. `transport` is the offset of its TCP or UDP header.
+        """
+        delays = [0.0]  # one for each copy of the packet
         for victim, fault in self._faults.items():
             if delays and link in fault.links and self._affects(fault.action, packet, flow, transport):
                 self._affected[victim] += 1
@@ -59,7 +73,7 @@ class Disturber:
         return self._held[0][0] if self._held else None
 
     def release(self, now: float) -> list[tuple[str, Packet]]:
-        """Return the delayed packets that are due, each after its receiver."""
+        """Remove the delayed packets that are due, and return each in a pair with its receiver."""
         released = []
         while self._held and self._held[0][0] <= now:
             time, number, receiver, flow, packet = heapq.heappop(self._held)
@@ -88,7 +102,7 @@ class Disturber:
                 return []
             case Action.DELAY:
                 return [delay + self._random.uniform(0, fault.max_delay) for delay in delays]
-            case Action.DUPLICATE:  # An immediate copy meets the same state, and a late one meets a newer state.
+            case Action.DUPLICATE:  # An immediate copy and a late one expose different bugs, so both occur.
                 return [*delays, self._random.choice((0, self._random.uniform(0, fault.max_delay)))]
             case Action.RESET:
                 turn_into_reset(packet, transport)

@@ -1,4 +1,14 @@
-"""Draws what each kind of network fault does, and to which directed links. Each has a function of type `Drawing`."""
+"""Chooses which links each kind of network fault of `dscheck run` affects, and how.
+
+A *link* is a pair of a sender and a receiver, so each direction is a link of its own. Its ends are nodes or the *hub*,
+which stands for all clients and services. A fault is aimed at one node, its *victim*. With the nodes 1, 2 and 3:
+
+    partition of 1    cuts 1 → 2, 2 → 1, 1 → 3 and 3 → 1
+    isolate of 1      also cuts 1 → hub and hub → 1
+
+Each kind has a function of the type `Drawing`, which makes any random choices and returns a `Disturbance`. That is
+plain data, which `disturbing` applies to the packets.
+"""
 
 from collections.abc import Callable, Iterable, Sequence
 from enum import Enum, auto
@@ -6,9 +16,9 @@ from random import Random
 
 from dscheck.base.record import record
 
-HUB = ""  # the name of the place of the clients and services
+HUB = ""  # the name of the network namespace that the clients and services share
 
-Link = tuple[str, str]  # the places of a sender and a receiver
+Link = tuple[str, str]  # a sender and a receiver, each the name of a node or `HUB`
 
 
 class Action(Enum):
@@ -27,7 +37,7 @@ class Disturbance:
 
     Attributes:
         max_delay: the seconds for which a delayed packet, or the copy of a datagram, may be held back.
-        description: names the links, if the kind and the victim do not imply them.
+        description: names the links for the log, if the kind and the victim do not imply them.
     """
 
     action: Action
@@ -51,9 +61,10 @@ def isolate(victim: str, nodes: Sequence[str], _seconds: float, _random: Random)
 
 
 def split(victim: str, nodes: Sequence[str], _seconds: float, random: Random) -> Disturbance:
-    """Cut the nodes into halves, into halves that one node bridges, or cut the victim's links in one direction.
+    """Cut the network in one of three ways, at random. The victim is never in the larger half.
 
-    The victim is never in the larger half.
+    The nodes form two halves; or two halves, but one node still reaches both; or the victim's links to the other nodes
+    are cut in one direction.
     """
     peers = _peers(victim, nodes)
     random.shuffle(peers)

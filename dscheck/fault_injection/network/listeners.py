@@ -1,4 +1,13 @@
-"""Asks the kernel about the sockets of a place; see sock_diag(7)."""
+"""Asks the Linux kernel which sockets exist in a network namespace, through netlink; see sock_diag(7).
+
+For network faults, `dscheck run` gives each node a namespace of its own, which this package calls a *place*. All places
+use 127.0.0.1, so a packet's address does not say to which of them it belongs. Their sockets do:
+
+- `SocketTable.receiver_of` tells whether a place has a socket for a packet. `routing` asks each place in turn.
+- `shared_ports` finds two places that listen on the same port, between which a packet could not be routed.
+
+A `Flow` identifies one direction of a connection, by its protocol, both addresses and both ports.
+"""
 
 import errno
 import os
@@ -17,12 +26,13 @@ _SOCK_DIAG_BY_FAMILY, _ERROR = 20, 2  # types of messages; any other ends a list
 _REQUEST, _DUMP = 0x1, 0x300
 _LOOPBACK_INDEX = 1
 _NO_COOKIE = b"\xff" * 8
-_AWAITING_STATE = {TCP: 10, UDP: 7}  # that of a socket which receives from anybody
+_AWAITING_STATE = {TCP: 10, UDP: 7}  # TCP_LISTEN and TCP_CLOSE: the states of sockets that receive from anybody
 _RETRANSMISSION_TIMER = 1
+# The kernel's structures. A request consists of the first four, and a reply of a header and a socket or an error.
 _HEADER = Struct("IHH8x")  # nlmsghdr: the length, the type and the flags
-_SELECTION = Struct("BBxxI")  # inet_diag_req_v2: the family, the protocol and the states; then the next two
+_SELECTION = Struct("BBxxI")  # inet_diag_req_v2: the family, the protocol and the states
 _ENDPOINTS = Struct("!HH16s16s")  # inet_diag_sockid: both ports and both addresses
-_DEVICE = Struct("I8s")  # its rest: the interface and the cookie
+_DEVICE = Struct("I8s")  # the rest of inet_diag_sockid: the interface and the cookie
 _SOCKET = Struct("!BBBBH2x16s")  # inet_diag_msg: the family, state, timer, retransmissions, port and address
 _ERROR_NUMBER = Struct("i")
 _REPLY_BYTES = 1 << 15  # The kernel sends no longer message.
@@ -74,7 +84,7 @@ class SocketTable:
         return Socket(state != _AWAITING_STATE[protocol], timer == _RETRANSMISSION_TIMER and retransmissions > 0)
 
     def listeners(self) -> list[Listener]:
-        """Return the sockets that await peers."""
+        """Return the listening TCP sockets, and the UDP sockets without a peer."""
         found = []
         for protocol in (TCP, UDP):
             for family, size in ((socket.AF_INET, 4), (socket.AF_INET6, 16)):
@@ -100,6 +110,7 @@ class SocketTable:
 
 
 def _describes_socket(reply: bytes, start: int) -> bool:
+    """Return whether the message at an offset is a socket, and not "no such socket" or the end of a list."""
     kind: int = _HEADER.unpack_from(reply, start)[1]
     if kind == _ERROR:
         number = -_ERROR_NUMBER.unpack_from(reply, start + _HEADER.size)[0]
@@ -109,7 +120,10 @@ def _describes_socket(reply: bytes, start: int) -> bool:
 
 
 def finds_sockets() -> bool:
-    """Return whether the kernel finds sockets of both protocols. Without a module, it only says that there is none."""
+    """Test the lookup on a TCP and a UDP socket of our own.
+
+    Without the kernel modules `tcp_diag` and `udp_diag`, a lookup does not fail, but reports that there is no socket.
+    """
     table = SocketTable()
     try:
         with socket.create_server(("127.0.0.1", 0)) as stream, socket.socket(type=socket.SOCK_DGRAM) as datagrams:
@@ -136,6 +150,7 @@ def shared_ports(listeners: Mapping[str, Iterable[Listener]]) -> set[tuple[int, 
 
 
 def _covers(address: IPv4Address | IPv6Address, other: IPv4Address | IPv6Address) -> bool:
+    """Return whether a socket that is bound to `address` also receives the packets for `other`."""
     if isinstance(address, IPv6Address) and address.ipv4_mapped:  # Java binds 127.0.0.1 as ::ffff:127.0.0.1.
         address = address.ipv4_mapped
     if isinstance(other, IPv6Address) and other.ipv4_mapped:

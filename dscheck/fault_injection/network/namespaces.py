@@ -1,4 +1,17 @@
-"""Creates private networks, and turns one into a place whose loopback traffic only the switch delivers."""
+"""Creates and configures the Linux network namespaces of a run of `dscheck run`. There are two kinds.
+
+A *private network* has only a loopback interface. It lets simultaneous runs use the same ports.
+
+A *place* is the private network of one node, or of all clients and services, in a run with network faults. Its packets
+for 127.0.0.1 must not arrive by themselves, since the receiver may be in another place, and a fault may drop them. So
+routing rules send them into a veth pair whose other end leads nowhere:
+
+    socket ──> device `exit` ──> device `dead_end`
+                     │
+                     └──> the switch process reads it here, and writes it to the receiver's device `lo`
+
+The switch puts the firewall mark `CARRIED` on what it writes. Only packets with that mark are delivered locally.
+"""
 
 import os
 import shutil
@@ -29,7 +42,8 @@ _SETTINGS = {
 }
 _IPV6_SETTINGS = {"ipv6/icmp/ratelimit": 0, "ipv6/conf/default/addr_gen_mode": 1}  # The new devices get no address.
 
-# The rule for local addresses comes first by default, and would keep all packets here.
+# The input of `ip -batch`. The rule for local addresses comes first by default, and would deliver all packets here.
+# So it is moved behind a rule that sends each unmarked packet to the device `exit`.
 _IPV4_COMMANDS = f"""\
 link add exit mtu 65535 type veth peer name dead_end mtu 65535
 link set exit arp off gso_max_segs 1 up
@@ -71,18 +85,18 @@ def enter_private_network() -> None:
 
 
 def assigned_ports(number: int, place_count: int) -> range:
-    """Return the ports that the kernel of a place gives to sockets without a fixed one. No two places share any."""
+    """Return the ephemeral ports of the place with this 0-based number. No two places share any."""
     share = len(_ASSIGNED_PORTS) // place_count
     return _ASSIGNED_PORTS[number * share : (number + 1) * share]
 
 
 def reserve_ports(ports: Iterable[int]) -> None:
-    """Keep the kernel of the current place from assigning these ports, instead of those that were reserved before."""
+    """Keep the current place from using these ports as ephemeral ones. This replaces any earlier reservation."""
     _configure({"ipv4/ip_local_reserved_ports": ",".join(map(str, sorted(ports)))})  # It applies to IPv6 too.
 
 
 def enter_new_place(ports: range) -> None:
-    """Move this process into a private network that routes its loopback traffic into a dead end.
+    """Move this process into a new place, whose ephemeral ports are `ports`.
 
     Raises:
         RunEnded: the system does not allow that.

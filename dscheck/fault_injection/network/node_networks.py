@@ -1,4 +1,12 @@
-"""The worker's interface to the places and their switch."""
+"""The interface through which a run of `dscheck run` sets up its network, and begins and ends network faults.
+
+To cut off one node of several that all use 127.0.0.1, each gets a Linux network namespace of its own, called a *place*.
+The clients and services share one more place, the *hub*. A child process, the *switch*, carries the packets between the
+places and applies the faults. This module runs in the worker, the process that performs the run.
+
+Without a fault, the places together must act as one loopback interface, or a correct program could fail. So each has
+its own range of ephemeral ports, and `require_working` ends the run if two of them listen on the same port.
+"""
 
 import os
 import time
@@ -20,13 +28,13 @@ from dscheck.fault_injection.network.switch import Switch, SwitchError, SwitchPr
 from dscheck.host.network_namespaces import enter_network, open_network
 from dscheck.traces.run_results import ProblemKind, RunOutcome
 
-_WATCH_SECONDS_PER_PLACE = 0.05  # A check takes about a fiftieth of this.
+_WATCH_SECONDS_PER_PLACE = 0.05  # between calls of `require_working`, which takes about a fiftieth of that time
 
 _Reply = TypeVar("_Reply")
 
 
 class NodeNetworks:
-    """A place for each node. This process, which must have one thread, moves into the hub for good.
+    """Creates the places and starts the switch. This process, which must have one thread, stays in the hub.
 
     Raises:
         RunEnded: the system does not allow this. Any method raises it if the switch has failed.
@@ -61,7 +69,7 @@ class NodeNetworks:
             enter_network(self._namespaces[HUB])
 
     def begin(self, victim: str, disturbance: Disturbance) -> None:
-        """Begin a fault. A victim has one at a time."""
+        """Begin a fault that is aimed at the node `victim`, which may have only one at a time."""
         self._call(Switch.begin, victim, disturbance)
 
     def end(self, victim: str) -> int:
@@ -69,7 +77,7 @@ class NodeNetworks:
         return self._call(Switch.end, victim)
 
     def is_drained(self) -> bool:
-        """Return whether the delayed packets have arrived, and those that TCP must repeat after a fault."""
+        """Return whether all delayed packets have arrived, and TCP has retransmitted those that a fault dropped."""
         return self._call(Switch.is_drained)
 
     def lost_datagrams(self) -> int:
@@ -82,7 +90,7 @@ class NodeNetworks:
             self.require_working()
 
     def require_working(self) -> None:
-        """End the run if the places do not act as one loopback interface, which would explain any other failure."""
+        """Raise `RunEnded` if the switch has failed, or two places listen on one port. Either may break the program."""
         self._next_watch_time = time.monotonic() + _WATCH_SECONDS_PER_PLACE * len(self._namespaces)
         self._call(Switch.ping)
         listeners = self._listeners()
@@ -111,7 +119,10 @@ class NodeNetworks:
             raise RunEnded(RunOutcome.INVALID, problem, "This says nothing about your program. Try again.") from None
 
     def _reserve_ports_of(self, listeners: Mapping[str, Iterable[Listener]]) -> None:
-        """Let no place assign a port on which another listens. A client with that port would connect to itself."""
+        """Keep each place from using as an ephemeral port one on which another place listens.
+
+        A client that got the port of its server would connect to itself.
+        """
         for place, reserved in self._reserved.items():
             foreign = {one.port for other, found in listeners.items() if other != place for one in found}
             if new := {port for port in foreign if port in self._ports[place]} - reserved:
@@ -123,6 +134,6 @@ class NodeNetworks:
         return {place: self._fixed_listeners(place) for place in self._namespaces}
 
     def _fixed_listeners(self, place: str) -> list[Listener]:
-        """Return the listeners of a place, without the UDP sockets that may only send, from an assigned port."""
+        """Return the listeners of a place, except UDP sockets on an ephemeral port, which may be mere senders."""
         with self.entered(place), closing(SocketTable()) as table:
             return [one for one in table.listeners() if one.protocol != UDP or one.port not in self._ports[place]]

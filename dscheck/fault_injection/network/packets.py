@@ -1,7 +1,14 @@
-"""Reads and changes the headers of packets, as `taps` receives them.
+"""Reads and changes the headers of raw network packets, so that `dscheck run` can route them and inject faults.
 
-A packet begins with a `virtio_net_hdr`. That tells the receiving kernel to skip the checksum, which the sending one has
-not computed, so a header may change without further ado. The headers of Ethernet, IP, and TCP, UDP or ICMP follow.
+The switch, which carries packets between the nodes, reads them from packet sockets (see `taps`) in this layout:
+
+    offset 0    virtio_net_hdr
+           10   Ethernet
+           24   IPv4 or IPv6
+           …    TCP, UDP or ICMP; the parameter `transport` is the offset of this header
+
+The `virtio_net_hdr` tells the receiving kernel to skip the checksum, which the sending one has not computed. So a
+header can be changed without computing a new checksum.
 """
 
 import socket
@@ -12,7 +19,8 @@ IPV6_FRAGMENT = 44  # in the place of a protocol
 MAX_PACKET_BYTES = 1 << 17
 
 Packet = bytearray
-# The protocol, the addresses of the source and the target, and their ports. A plain tuple, since each packet has one.
+# One direction of a connection: the protocol, the addresses of the source and the target, and their ports.
+# It is a plain tuple for speed, since one is built for each packet.
 Flow = tuple[int, bytes, bytes, int, int]
 
 _ETHERNET = 10  # offsets in a packet
@@ -70,15 +78,18 @@ def has_data(packet: Packet, transport: int) -> bool:
 
 
 def turn_into_reset(packet: Packet, transport: int) -> None:
-    """Let a TCP packet break its connection. The sender learns of that when it sends the data again."""
+    """Set the RST flag of a TCP packet, so that its receiver closes the connection.
+
+    The sender learns of that when it retransmits the data.
+    """
     packet[transport + _TCP_FLAGS] = _RST | _ACK
 
 
 def is_on_loopback(packet: Packet) -> bool:
-    """Return whether a packet is addressed as those on the loopback interface are."""
+    """Return whether a packet has the Ethernet addresses of the loopback interface, which are all zero."""
     return packet[_HARDWARE_ADDRESSES] == _LOOPBACK_ADDRESSES
 
 
 def address_to_loopback(packet: Packet) -> None:
-    """Change the hardware addresses, since the loopback interface ignores a packet for another device."""
+    """Set the Ethernet addresses to zero, since the loopback interface ignores a packet for another device."""
     packet[_HARDWARE_ADDRESSES] = _LOOPBACK_ADDRESSES

@@ -1,6 +1,11 @@
-"""Finds the place to which a packet belongs.
+"""Finds the network namespace to which the switch of `dscheck run` must deliver a packet.
 
-The kernels of the places know that, so the tables here only save asking them all, and may be emptied at any time.
+Each node has a namespace of its own, called a *place*, and the clients and services share one. All of them use
+127.0.0.1, so an address does not identify the receiver. The receiver is the place that has a socket for the packet's
+*flow*: its protocol, addresses and ports.
+
+Asking the kernel about each place for each packet would be slow, so the answers are cached, by flow and by listening
+port. Either cache is emptied when it is full.
 """
 
 from collections.abc import Callable, Mapping
@@ -8,7 +13,7 @@ from collections.abc import Callable, Mapping
 from dscheck.fault_injection.network.listeners import Socket
 from dscheck.fault_injection.network.packets import TCP, UDP, Flow, Packet, opens_connection, opposite, refused_flow
 
-MAX_ENTRIES = 50_000  # in each table
+MAX_ENTRIES = 50_000  # in each cache
 
 
 class Router:
@@ -25,8 +30,9 @@ class Router:
     def receiver_of(self, packet: Packet, flow: Flow, transport: int, sender: str) -> str:
         """Return the place that must receive a packet, whose header of TCP, UDP or ICMP is at the offset `transport`.
 
-        If no socket awaits it, that is the place which has had such a socket last, so that a partition also hides
-        that a node is down. Otherwise it is the sender's. The kernel there refuses the packet as usual.
+        If no place has a socket for it, it goes to the place that had one last, or else back to the sender. The kernel
+        there refuses it as usual. The former matters for a node that is down and partitioned: its peers must see a
+        timeout, and not "connection refused".
         """
         protocol = flow[0]
         if protocol == TCP and not opens_connection(packet, transport):
@@ -36,12 +42,13 @@ class Router:
             return receiver
         if protocol in (TCP, UDP):
             return self._find(flow, sender)
-        refused = refused_flow(packet, protocol, transport)
+        refused = refused_flow(packet, protocol, transport)  # An ICMP error goes to the sender of the refused packet.
         if refused is None or refused[0] not in (TCP, UDP):
             return sender
         return self._find(opposite(refused), sender)
 
     def _find(self, flow: Flow, sender: str) -> str:
+        """Route a datagram or the start of a connection. A cached answer is checked, since the port may have moved."""
         protocol, _, target, _, target_port = flow
         receiver = self._receivers.get(flow, self._port_owners.get((protocol, target, target_port)))
         if receiver is None or not self._lookups[receiver](flow):
@@ -49,6 +56,7 @@ class Router:
         return self._remember(flow, sender, receiver)
 
     def _remember(self, flow: Flow, sender: str, receiver: str | None) -> str:
+        """Cache the receiver of a flow and of its replies, and return it. Without one, return the sender."""
         if receiver is None:
             return sender
         if len(self._receivers) >= MAX_ENTRIES:
@@ -58,7 +66,7 @@ class Router:
         return receiver
 
     def _search(self, flow: Flow, default: str | None) -> str | None:
-        """Ask all places. A connected socket wins, since its assigned port may equal a fixed one elsewhere."""
+        """Ask all places. A connected socket wins, since its ephemeral port may equal a listening one elsewhere."""
         listening = None
         for place, lookup in self._lookups.items():
             if found := lookup(flow):

@@ -1,4 +1,9 @@
-"""Finds out whether this system grants private networks and network faults, by trying them in another process."""
+"""Finds out whether this machine lets `dscheck run` create network namespaces, and inject network faults in them.
+
+A sweep asks this before it decides to perform several runs at a time, each of which needs a *private network*: a
+namespace with its own loopback interface. The answer depends on the kernel's settings and the user's rights, so the
+only reliable test is to try. A process cannot undo that, so a child tries, and prints any obstacle as JSON.
+"""
 
 import json
 import subprocess
@@ -22,7 +27,7 @@ class Obstacle(NamedTuple):
 
 @cache
 def network_obstacle(*, for_faults: bool) -> Obstacle | None:
-    """Return what prevents a private network, or also network faults in it, or None if they work."""
+    """Return what prevents a private network, or None if it works. With `for_faults`, network faults must work too."""
     done = subprocess.run(  # noqa: S603 - constant code
         [sys.executable, "-c", _PROBE_CODE, str(for_faults), *filter(None, sys.path)],
         stdin=subprocess.DEVNULL,
@@ -37,6 +42,7 @@ def network_obstacle(*, for_faults: bool) -> Obstacle | None:
 
 
 def _probe(for_faults: bool) -> None:
+    """Run in the child: try to create the namespaces, and print the problem and its remedy if that fails."""
     try:
         enter_private_network()
         if for_faults:

@@ -1,7 +1,8 @@
-"""The process that carries packets between the network namespaces of a run, and applies the faults to them.
+"""The process that carries packets between the nodes of `dscheck run`, and applies the network faults to them.
 
-A *place* is one of these namespaces: each node has its own, and the clients and services share one. The package's
-docstring says why. The switch has a *tap* in each place, whose sockets read what is sent there and deliver packets:
+Unmodified programs all use 127.0.0.1, where a firewall could not tell which node has sent a packet. So each node gets a
+network namespace of its own, called a *place*, and the clients and services share one more. No packet gets from one to
+another by itself. The switch has a *tap* in each place, whose sockets read what is sent there and deliver packets:
 
     tap of node 1 ──> router: who receives it? ──> disturber: drop, delay, copy or reset it? ──> tap of node 2
 
@@ -48,7 +49,7 @@ _Reply = TypeVar("_Reply")
 
 
 class Switch:
-    """Forwards packets. `namespaces` has a descriptor for each place."""
+    """Forwards packets. `namespaces` has the file descriptor of each place, by its name."""
 
     def __init__(self, namespaces: Mapping[str, int], seed: int) -> None:
         self._taps: dict[str, Tap] = {}
@@ -68,7 +69,7 @@ class Switch:
         """Do nothing. The reply shows that the switch works."""
 
     def begin(self, victim: str, disturbance: Disturbance) -> None:
-        """Begin a fault."""
+        """Begin a fault that is aimed at the node `victim`, which may have only one at a time."""
         self._disturber.begin(victim, disturbance)
 
     def end(self, victim: str) -> int:
@@ -89,7 +90,7 @@ class Switch:
         return not broken and self._disturber.next_time() is None and not self._busy
 
     def lost_datagrams(self) -> int:
-        """Return how many datagrams were lost without a fault."""
+        """Return how many datagrams were lost without a fault, because the switch fell behind."""
         return self._overflow.lost_datagrams()
 
     # --- Forwarding ---
@@ -168,6 +169,8 @@ class SwitchError(Exception):
 
 @record
 class _LastWords:
+    """The reply of a switch that has failed, in place of a result."""
+
     problem: str
 
 
@@ -212,7 +215,7 @@ class SwitchProcess:
 
 def _run_switch(namespaces: Mapping[str, int], seed: int, worker: Connection) -> NoReturn:
     try:
-        close_descriptors_except(0, 1, 2, worker.fileno(), *namespaces.values())  # Others await the worker's end.
+        close_descriptors_except(0, 1, 2, worker.fileno(), *namespaces.values())  # Others wait for the worker's EOF.
         _, max_files = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (max_files, max_files))  # Each place takes six descriptors.
         Switch(namespaces, seed).serve(worker)

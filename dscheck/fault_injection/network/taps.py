@@ -1,4 +1,13 @@
-"""The sockets through which the switch takes packets from a place, and hands it others; see packet(7)."""
+"""The raw sockets through which the switch of `dscheck run` reads and injects packets; see packet(7).
+
+For network faults, each node has a network namespace of its own, called a *place*. The *switch* is the process that
+carries the packets between the places, and drops or delays some. It has a `Tap` in each place, with two sockets:
+
+- One captures each packet that a program of the place sends, as tcpdump would. The packet itself is routed to a device
+  that leads nowhere; see `namespaces`.
+- The other writes packets from the switch to the place's loopback interface. It gives them the firewall mark `CARRIED`,
+  so that they are delivered there, and are not captured again.
+"""
 
 import ctypes
 import errno
@@ -9,7 +18,7 @@ from pathlib import Path
 
 from dscheck.fault_injection.network.packets import MAX_PACKET_BYTES, Packet
 
-CARRIED = 1  # the mark of a packet that the switch has delivered
+CARRIED = 1  # the firewall mark of a packet that the switch has delivered
 _SOL_PACKET, _PACKET_STATISTICS, _PACKET_VNET_HDR = 263, 6, 15
 _SO_ATTACH_FILTER = 26
 _ALL_PROTOCOLS = 3
@@ -18,7 +27,8 @@ _MAX_BACKLOG_PACKETS = 100_000
 _MAX_BACKLOG_BYTES = 64 << 20
 _BATCH = 256  # the packets that are read before other places get their turn
 
-# A filter in classic BPF: an operation, where to jump if it is true and if it is false, and an operand.
+# A filter in classic BPF, which accepts the outgoing packets that lack the mark `CARRIED`. Each instruction has an
+# operation, how far to jump if its test is true and if it is false, and an operand.
 _LOAD, _JUMP_IF_EQUAL, _RETURN = 0x20, 0x15, 0x06
 _PACKET_TYPE, _MARK = 0xFFFF_F004, 0xFFFF_F014
 _SENT_BY_THE_PLACE = (
@@ -32,10 +42,10 @@ _SENT_BY_THE_PLACE = (
 
 
 class Tap:
-    """The access to the network namespace in which this object is created.
+    """The two sockets of the network namespace in which this object is created.
 
-    It reads from all devices, since some packets ignore the route into the dead end: the kernel sends resets of IPv6,
-    and datagrams for 0.0.0.0, only through the loopback interface.
+    It captures on all devices, since some packets ignore the routes of the place: the kernel sends resets of IPv6, and
+    datagrams for 0.0.0.0, only through the loopback interface.
 
     Attributes:
         backlog: the packets that have been read, and not yet taken.

@@ -1,4 +1,15 @@
-"""Sums up the runs of a row in one outcome and one line."""
+"""Sums up the runs of one row of `dscheck sweep` in an outcome and a one-line reason.
+
+For a real program, a sweep prints a table in which each *row* is a few runs with the same settings:
+
+    pause     1   FAILED      mutual-exclusion
+    restart   3   accepted
+    clock     1   no effect   no node read its wall clock while it was shifted
+
+Several runs share the machine, and that load alone can make a correct program miss a timeout. So this module also
+recognizes the failures that load may explain. `running` repeats such a row alone, and `after_repeating` combines both
+results. The timeout in question is the run file's `patience`, the longest wait for an expected line.
+"""
 
 from dataclasses import replace
 
@@ -13,7 +24,7 @@ _IDLE_FAULTS = 4  # After so many faults without any effect, further runs would 
 
 
 def outcome_of(report: RunReport, faults: FaultSettings) -> tuple[RowOutcome, str]:
-    """Return the outcome of a row, and its reason."""
+    """Return the outcome of a row whose runs are in `report`, and its reason, which is empty for an acceptance."""
     if worst := report.worst_run:
         verdict = worst.verdict
         if verdict.problem_kind is ProblemKind.UNSUPPORTED:
@@ -28,7 +39,7 @@ def outcome_of(report: RunReport, faults: FaultSettings) -> tuple[RowOutcome, st
 
 
 def is_idle(report: RunReport, minimum: int = _IDLE_FAULTS) -> bool:
-    """Return whether the runs so far had at least `minimum` faults, of which none had an effect."""
+    """Return whether the runs so far had at least `minimum` faults, of which none met a packet or a clock reading."""
     effects = [fault.effect for run in report.runs for fault in run.faults]
     return len(effects) >= minimum and all(effect == 0 for effect in effects)
 
@@ -40,7 +51,7 @@ def violated_rules(verdict: RunVerdict) -> list[str]:
 
 
 def has_only_stalled(report: RunReport) -> bool:
-    """Return whether a row has failed only because `progress` stopped, which a busy machine can cause."""
+    """Return whether a row has failed only because no work succeeded after the faults, without violating a rule."""
     failed = report.failed_run
     return (
         failed is not None and failed.verdict.problem_kind is ProblemKind.STALLED and not violated_rules(failed.verdict)
@@ -48,15 +59,16 @@ def has_only_stalled(report: RunReport) -> bool:
 
 
 def may_be_overloaded(report: RunReport) -> bool:
-    """Return whether a row has gone wrong only because `patience` ran out."""
+    """Return whether a row has gone wrong only because an expected line did not come in time."""
     worst = report.worst_run
     return has_only_stalled(report) or (worst is not None and worst.verdict.problem_kind is ProblemKind.LATE)
 
 
 def after_repeating(earlier: SurvivalRow, alone: SurvivalRow) -> SurvivalRow:
-    """Return the result of a row that went wrong beside other runs, and was repeated alone.
+    """Combine the `earlier` result of a row, which went wrong beside other runs, with that of its repetition `alone`.
 
-    A violated rule is not forgotten, since a rare bug passes its repetition too.
+    The repetition usually decides. But a violated rule is not forgotten, since a rare bug passes its repetition too:
+    the row is then unknown.
     """
     worst = earlier.report.worst_run if earlier.report else None
     if worst is None or alone.outcome is RowOutcome.FAILED:

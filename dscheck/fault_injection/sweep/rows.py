@@ -1,4 +1,14 @@
-"""Plans the rows of a sweep. A row is a set of `--set` options, so `dscheck run` can repeat it."""
+"""Plans the rows of the table that `dscheck sweep` prints for a real program.
+
+A *row* is a few runs with the same settings. It is defined by overrides of the run file, so that the user can repeat it
+with `dscheck run --set`. The first row has no faults. Then each kind of fault has a row, and `pause` has two:
+
+    restart       faults.kinds=restart
+    long pause    faults.kinds=pause  faults.length=5s  faults.count=4
+    kill          faults.kinds=kill  faults.count=1
+
+With `--vary KEY=VALUES`, the rows after the first are the combinations of those values instead.
+"""
 
 import re
 from collections.abc import Iterator, Mapping
@@ -11,22 +21,23 @@ from dscheck.fault_injection.config import DEFAULT_COUNT, FaultSettings
 from dscheck.fault_injection.kinds import KILL, PAUSE, known_kinds
 
 KINDS, COUNT = "faults.kinds", "faults.count"
-_LONG_PAUSE_FACTOR = 5
-_LONG_PAUSE_SHARE = 1 / 3  # of the faults, so that its runs do not take five times as long
+_LONG_PAUSE_FACTOR = 5  # times the run file's `length` of a fault
+_LONG_PAUSE_SHARE = 1 / 3  # of the run file's `count` of faults, so that these runs do not take five times as long
 _MAX_ROWS = 1000
-_OUTER_COMMA = re.compile(r",(?![^\[]*\])")
+_OUTER_COMMA = re.compile(r",(?![^\[]*\])")  # a comma outside brackets
 _RANGE = re.compile(r"(\d{1,9})\.\.(\d{1,9})")
 
 
 @record
 class PlannedRow:
-    """A row before it is run. `settings` are added to those of the command."""
+    """A row before it is run. Its `settings` are added to the user's own `--set` options, and take precedence."""
 
     name: str
     settings: Mapping[str, str]
 
 
-# After the last fault, the program works for `gap`. A listed kind might need a network or a library.
+# A run lets the program work for `gap` after its faults, so this row works for ten seconds. It lists only `pause`,
+# because another kind would set up network namespaces or shifted clocks even for no faults.
 NO_FAULTS = PlannedRow("no faults", {KINDS: PAUSE.name, COUNT: "0", "faults.gap": "10s"})
 
 
@@ -34,8 +45,9 @@ def plan_rows(faults: FaultSettings, given: Mapping[str, str], varied: Mapping[s
     """Return the rows after `NO_FAULTS`: one for each combination of `varied`, or else for each kind of fault.
 
     Args:
-        faults: of the run file, after `--set`.
-        given: the values of `--set`.
+        faults: the table `[faults]` of the run file, after `--set`.
+        given: the values of `--set`, by key. If they include `faults.kinds`, only those kinds get a row.
+        varied: the values of `--vary`, by key.
 
     Raises:
         UserError: a value of `--vary` is missing, or there are too many.
@@ -45,7 +57,7 @@ def plan_rows(faults: FaultSettings, given: Mapping[str, str], varied: Mapping[s
     for row in rows:
         settings = dict(row.settings)
         if (settings.get(KINDS) or ",".join(faults.kinds)).strip("[]'\" ") == KILL.name:
-            settings[COUNT] = "1"
+            settings[COUNT] = "1"  # A killed node stays down.
         elif not faults.count:
             settings.setdefault(COUNT, str(DEFAULT_COUNT))
         planned.append(PlannedRow(row.name, settings))

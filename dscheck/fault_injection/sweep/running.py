@@ -1,11 +1,14 @@
-"""Performs `dscheck sweep` on a run file, several runs at a time.
+"""Performs `dscheck sweep` on a run file, to find out which kinds of fault a real program survives.
 
 A *row* of the resulting table is a series of runs with the same settings, such as three runs with only pauses. The row
 without faults comes first, and the others follow only if it is accepted.
 
-Simultaneous runs can fail a correct program: they slow each other down, may share a file, and lack the host's network.
-So if the first row fails beside other runs, it is repeated alone, and all rows then have one run at a time. Any other
-row is repeated alone if only `patience` ran out. With `--jobs`, the first row is treated like these.
+To save time, several runs go on at once, each in a *private network*, a namespace with its own loopback interface. That
+can fail a correct program: the runs slow each other down, may share a file, and lack the host's network. So:
+
+- If the first row fails beside other runs, it is repeated alone, and all rows then have one run at a time.
+- Any other row is repeated alone if it only missed a timeout, the run file's `patience`.
+- If the user has passed `--jobs`, that number stays, and the first row is treated like the others.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -40,8 +43,9 @@ class SweepOptions:
     """The arguments of `dscheck sweep`.
 
     Attributes:
-        timeout: the seconds for each row.
-        jobs: None for `DEFAULT_JOBS` if the program works in a private network, and otherwise 1.
+        settings: the values of `--set`, by key; likewise `varied` for `--vary`.
+        timeout: the time limit of each row, in seconds.
+        jobs: the number of simultaneous runs. None means `DEFAULT_JOBS` if the program works that way, and otherwise 1.
     """
 
     file: str
@@ -58,7 +62,7 @@ class _Row:
     """A row and its progress.
 
     Attributes:
-        config: None if the run file does not allow it.
+        config: the run file with the row's settings. None if that is invalid, as a partition of a single node is.
         earlier: its result beside other runs, if it is repeated alone.
     """
 
@@ -101,7 +105,7 @@ class Sweep:
 
     @property
     def configs(self) -> list[RunConfig]:
-        """The run file as each row that it allows has changed it."""
+        """The run file with the settings of each row, except for the rows that make it invalid."""
         return [row.config for row in self._rows if row.config]
 
     def perform(self) -> SurvivalReport:
@@ -127,6 +131,7 @@ class Sweep:
         return read_config(self._options.file, (), self._verifier, _as_options(settings))
 
     def _row(self, planned: PlannedRow, *, may_be_refused: bool) -> _Row:
+        """Validate a planned row. If it is invalid and `may_be_refused`, it is reported as not run, and is no error."""
         given = self._options
         settings = {**given.settings, **planned.settings}
         options = SeriesOptions(given.file, given.runs, given.seed, given.timeout, settings=_as_options(settings))
@@ -176,7 +181,14 @@ class Sweep:
     def _perform(
         self, rows: Iterable[_Row], jobs: int, limit: int = 0, defers: Callable[[RunReport], bool] = lambda _: False
     ) -> list[_Row]:
-        """Run rows, at most `limit` or else `jobs` runs at a time. Return those that `defers` selects for repeating."""
+        """Run some rows, and return those that must be repeated alone.
+
+        Args:
+            rows: the rows to run.
+            jobs: the number of simultaneous runs. Above 1, each run gets a private network.
+            limit: a lower number of simultaneous runs, which keeps those private networks; 0 for none.
+            defers: says from the runs of a row whether it must be repeated. It is ignored if `jobs` is 1.
+        """
         waiting = list(rows)
         active: list[tuple[_Row, Series]] = []
         deferred = []
@@ -222,7 +234,7 @@ class Sweep:
 
 
 def _is_decided(series: Series) -> bool:
-    """Serve the runs of a row, and return whether it needs no more."""
+    """Handle the messages from the runs of a row. Return whether it is over, or its faults have had no effect."""
     has_new_result = series.serve() is not None
     return series.is_over or (has_new_result and is_idle(series.report()))
 
