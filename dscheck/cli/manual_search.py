@@ -1,11 +1,11 @@
-"""Ranks the sections of the manual for a few words.
+"""The search of `dscheck docs WORDS`: ranks the sections of the installed manual by how well they match a query.
 
-A reader rarely guesses our phrase: "network partition" is explained under "Partitions", whose text mentions the
-network elsewhere. So each word counts by itself, and a rare word counts more than a common one. The weights of words
-and of their repetitions are those of BM25 (Robertson and Zaragoza, The Probabilistic Relevance Framework, 2009).
+A reader rarely guesses our phrase: "network partition" is explained under "Partitions", whose text mentions the network
+elsewhere. So each word counts by itself, and a rare word counts more than a common one. The weights of words and of
+their repetitions are those of BM25 (Robertson and Zaragoza, The Probabilistic Relevance Framework, 2009).
 
 Many sections mention a concept, but one explains it. That one has the term in its heading or in *italics*, or other
-pages link the term to it, as the glossary does.
+pages link the term to it, as the glossary does. So these places earn a bonus.
 """
 
 import re
@@ -43,10 +43,11 @@ class Results(NamedTuple):
 
 
 class _Entry(NamedTuple):
-    """The stems of a section. `text` includes the heading and the `terms`, but no subsection.
+    """A section as the search sees it. Each word is reduced to its *stem*, without an ending such as "s" or "ing".
 
     Attributes:
         terms: Its phrases in italics, and the texts of the links to it.
+        text: All its words, including the heading and the `terms`, but no subsection.
     """
 
     section: manual.Section
@@ -103,7 +104,7 @@ def _stem(word: str) -> str:
 
 
 def _completed(stem: str, known: Counter[str]) -> str:
-    """Return the stem if the manual has it, and otherwise the commonest one that it begins, as for `lineariz`."""
+    """Return the stem if the manual has it, or else its commonest completion, so that half a word finds the whole."""
     if stem in known:
         return stem
     return next((other for other, _ in known.most_common() if other.startswith(stem)), stem)

@@ -1,4 +1,9 @@
-"""`dscheck run`: starts a program, injects faults, and verifies its log."""
+"""The command `dscheck run`, which starts a real program, injects faults, and verifies its log.
+
+This module parses the command line and prints the results. `fault_injection.series` performs the runs. A run may take
+half a minute, so each gets a line as soon as it ends: on stdout for the text report, and on stderr if the report goes
+to a file or has another format.
+"""
 
 import sys
 from collections.abc import Callable, Sequence
@@ -108,7 +113,14 @@ def _perform(
     observe: Callable[[RunResult], None],
     inspect: Callable[[RunConfig, RunResult], None] | None = None,
 ) -> RunReport:
-    """Perform the runs, and pass each to `observe` as it ends. `inspect` is that of `Series`."""
+    """Perform the runs, and return their report, also after Ctrl-C.
+
+    Args:
+        options: the command line.
+        target: the file of `--output`, if any. It is refused if a run reads it.
+        observe: is called with each run as it ends.
+        inspect: is called before that, while the files of the run still exist.
+    """
     is_interrupted = False
     with interrupts(), Series(options, Verifier(parse_verify_options), inspect) as series:
         if target is not None:
@@ -148,7 +160,9 @@ def _next_run(series: Series) -> RunResult | None:
 
 
 def parse_verify_options(arguments: Sequence[str]) -> VerifyOptions:
-    """Parse options of `verify`, but refuse traces and output options, which a run would ignore.
+    """Parse the options of `dscheck verify` that a run file gives, or that follow `--` on the command line.
+
+    The names of logs and the options for output are refused, since a run would ignore them.
 
     Raises:
         UserError: an option is invalid.

@@ -1,4 +1,9 @@
-"""Collects what the page of `dscheck run` needs from the files of a run, before those are deleted."""
+"""Collects the data for the HTML report of `dscheck run`, which draws one run as a timeline of its log and faults.
+
+The report is written after the last run, and shows the failed or unknown run if there is one. Otherwise it shows the
+first accepted run. But the log of an accepted run is deleted as soon as that run ends, so its timeline must be
+extracted right then, in case it is needed.
+"""
 
 from collections.abc import Callable, Sequence
 
@@ -13,7 +18,7 @@ from dscheck.traces.runner.run_timelines import timeline_of
 
 
 class RunPage:
-    """The page of a series. It draws the worst run, or else the first.
+    """The HTML report of one `dscheck run`. Call `add` as each run ends, and `render` after the last.
 
     Args:
         parse: turns the options of `dscheck verify` into `VerifyOptions`.
@@ -25,13 +30,13 @@ class RunPage:
         self._first: tuple[RunResult, RunTimeline | None] | None = None
 
     def add(self, config: RunConfig, run: RunResult) -> None:
-        """Note a run whose files still exist. Those of the worst run will stay."""
+        """Keep the timeline of the first accepted run. The files of runs that were not accepted stay until `render`."""
         self._verify = config.verify
         if self._first is None and run.verdict.outcome is RunOutcome.ACCEPTED:
             self._first = run, self._timeline(run)
 
     def render(self, report: RunReport) -> str:
-        """Return the page."""
+        """Return the HTML document."""
         if worst := report.worst_run:
             return runs_as_html(report, worst, self._timeline(worst) if worst.log else None)
         return runs_as_html(report, *(self._first or (None, None)))

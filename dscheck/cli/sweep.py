@@ -1,4 +1,9 @@
-"""`dscheck sweep`: check a spec under each single fault, or over a grid of values, and print a table."""
+"""The command `dscheck sweep`, which repeats a check under each single fault, or over a grid of values.
+
+It prints a table. Each *row* is one choice of settings. For a spec, each property is a column, so a *cell* is the
+result of one property under those settings. This module parses the command line and writes the output, and
+`pipeline.sweeps` does the work. A run file, which describes a real program, is passed on to `sweep_runs`.
+"""
 
 import sys
 from collections.abc import Mapping
@@ -125,6 +130,7 @@ def _sweep_specs(
     constants: Mapping[str, str],
     flags: dict[str, Any],
 ) -> int:
+    """Sweep the specs, write their tables, and return the exit code. `flags` holds all other options, by name."""
     if flags["runs"] or flags["jobs"]:
         raise click.UsageError("--runs and --jobs are for a run file; the rows of a spec share --workers")
     if len(bisected) > 1:

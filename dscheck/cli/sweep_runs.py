@@ -1,4 +1,9 @@
-"""`dscheck sweep` for a run file: which faults a real program survives."""
+"""The part of `dscheck sweep` that handles a run file, the TOML file that describes a real program.
+
+The command then prints which faults that program survives, in a table with a *row* of a few runs for each kind of
+fault. `cli.sweep` declares the options, most of which concern the search of a spec. This module refuses those, lets
+`fault_injection.sweep` perform the runs, and writes the output.
+"""
 
 import sys
 from collections.abc import Mapping
@@ -26,16 +31,27 @@ from dscheck.report.sweeps.survival import (
 )
 from dscheck.traces.survival_results import SurvivalRow
 
+# The parameters of the command that apply here: those that go into `SweepOptions`, and those for input and output.
 _OF_RUNS = ("runs", "jobs", "seed", "timeout")
 _OF_BOTH = ("files", "varied", "constants", "form", "output", "opens", "quiet")
 _RENDERERS = {"text": survival_as_text, "csv": survival_as_csv, "json": report_as_json, "html": survival_as_html}
-_NAME_WIDTH = 13  # for the rows as they finish; that of `long pause`
+_NAME_WIDTH = 13  # Rows are printed as they finish, so their first column has a fixed width, which fits `long pause`.
 
 
 def sweep_run_file(
     files: tuple[str, ...], varied: Mapping[str, str], settings: Mapping[str, str], flags: Mapping[str, Any]
 ) -> int:
-    """Perform the rows of a run file, write their table, and return the exit code."""
+    """Perform the rows of a run file, write their table, and return the exit code.
+
+    Args:
+        files: the arguments of the command, which must be one run file.
+        varied: the values of `--vary`, by key.
+        settings: the values of `--set`, by key.
+        flags: all other options, by name.
+
+    Raises:
+        UserError: an argument, an option or the run file is invalid.
+    """
     if any(file.startswith("-") for file in files):
         raise UserError("a sweep takes no options after --", "add them to `verify` in the run file")
     if len(files) > 1:
@@ -69,7 +85,10 @@ def sweep_run_file(
 
 
 def _given_options() -> set[str]:
-    """Return the options on the command line, and refuse those of a search. A project's defaults are for specs."""
+    """Return the names of the options on the command line, and refuse those that apply only to a spec.
+
+    An option that only has a default from the project's configuration does not count, since that is meant for specs.
+    """
     context = click.get_current_context()
     given = set()
     for option in context.command.params:

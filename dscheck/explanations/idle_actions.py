@@ -1,7 +1,11 @@
-"""The actions that a run postpones while it misses the deadline of a `within` property.
+"""Explains a missed deadline in a counterexample, by naming the actions that were enabled but not taken.
 
-Only timers and message delays limit how much time passes. An action may wait arbitrarily long, even if it is fair, so
-`fair action enter when granted` misses every deadline, although the run shows nothing that is slow.
+A `within` property demands that a *goal*, such as entering the critical section, follows a request within some time. In
+a spec, only timers and message delays limit how much time passes. An `action`, a step that a process takes on its own,
+may wait arbitrarily long even if it is fair. So `fair action enter when granted` misses every deadline, although the
+counterexample shows nothing that is slow. This module then adds lines to the explanation, such as:
+
+    :12 Node[0] enter is enabled from time 3 to 11
 """
 
 from collections.abc import Iterator
@@ -17,21 +21,26 @@ from dscheck.semantics.step import rule_transitions
 from dscheck.timing.runs.confirm import Times
 
 _MAX_ACTIONS = 3
-_Action = tuple[int, Value]  # The number of a rule, and the index of its process.
+_Action = tuple[int, Value]  # An action of one process: its index in `System.rules`, and the ID of that process.
 
 
 @explanatory
 def idle_actions(run: Run, times: Times, start: int) -> Iterator[Reason]:
-    """Name the actions that the goal needs, and that stay enabled while time passes in the wait.
+    """Yield a line for each action that the goal needs, and that stays enabled while time passes after the request.
 
-    The run is shown from the instant `start`. An action is needed if the run takes it later in the wait, or if it could
-    remove an obstacle to the goal at the end.
+    An action is needed if the run takes it later, or if it could bring the goal closer at the end of the run, according
+    to `obstacles`. Only the few that were enabled longest are named.
+
+    Args:
+        run: The counterexample as it is shown.
+        times: The real time of each of its steps. Its `wait` spans the steps from the request to the missed deadline.
+        start: The index in `times` of the first state of `run`.
     """
     system, wait = times.run.system, times.run.wait
     assert wait is not None
     first = max(wait.since - start, 0)
     providers = obstacles_to(system, wait.instance.goal, run).providers
-    idle: dict[_Action, tuple[Fraction, Fraction]] = {}
+    idle: dict[_Action, tuple[Fraction, Fraction]] = {}  # The latest period in which each was enabled and not taken.
     for position, state in enumerate(run.states[first : wait.until - start], first):
         before, after = times.real[start + position], times.real[start + position + 1]
         if before == after:
@@ -50,7 +59,7 @@ def idle_actions(run: Run, times: Times, start: int) -> Iterator[Reason]:
     for (number, index), (since, until) in longest[:_MAX_ACTIONS]:
         rule = system.rules[number]
         who = system.process_name(rule.process or "", index)
-        # A state does not tell at which of its times such a guard is true.
+        # If the guard compares times, it may be false during a part of the period.
         waits = "is enabled" if rule.declared_guard is None else "waits for nothing but its clock"
         period = f"from time {time_text(since, unit)} to {time_text(until, unit)}"
         yield Reason(f":{system.source.line_of(rule.span)} {who} {rule.name} {waits} {period}", "")

@@ -1,4 +1,9 @@
-"""Messages between a child process and its parent, through two pipes."""
+"""Sends pickled messages between a child process and its parent, through one pipe for each direction.
+
+All children that `child.Child` starts use this: the workers that search, the proof with a SAT solver, and the runs of
+`dscheck run`. A pipe closes when its process dies, so each side also learns of the other's end. A child that is busy
+computing would not notice that, so it can run a heartbeat thread, which ends it once the parent is gone.
+"""
 
 import os
 import pickle
@@ -17,7 +22,10 @@ _CLOSED = -1
 
 
 class Channel:
-    """One end of the pipes. Several threads may send, and one may receive. A message is any value but None."""
+    """One end of the pipes, given as two file descriptors. Several threads may send, and one may receive.
+
+    A message is any picklable value but None, which stands for a timeout.
+    """
 
     def __init__(self, reader: int, writer: int) -> None:
         self.reader = reader
@@ -38,7 +46,7 @@ class Channel:
         return not rest
 
     def receive(self, seconds: float | None = None) -> Any:
-        """Return the next message, or None if none is complete after so long. Windows allows no time limit.
+        """Return the next message, or None if none is complete after `seconds`. On Windows, `seconds` must be None.
 
         Raises:
             EOFError: Either end is closed, as it is once its process has ended.
@@ -64,7 +72,7 @@ class Channel:
         return message
 
     def _missing_bytes(self) -> int:
-        """Return how much is missing of the length, or else of the message."""
+        """Return how many bytes are missing from the length prefix or, once that is complete, from the message."""
         if len(self._received) < _LENGTH_BYTES:
             return _LENGTH_BYTES - len(self._received)
         return _LENGTH_BYTES + int.from_bytes(self._received[:_LENGTH_BYTES], "little") - len(self._received)
@@ -91,10 +99,11 @@ def readable(channels: Iterable[_SomeChannel], seconds: float) -> list[_SomeChan
 
 
 def start_heartbeat(channel: Channel, status: Callable[[], object]) -> SimpleQueue[bytes]:
-    """In a child, send a status twenty times a second, and end the process once the parent is gone.
+    """In a child, start a thread that sends `status()` twenty times a second, and exits once the parent is gone.
 
     Returns:
-        A queue of further pickled messages for that thread to send. No signal can interrupt it in mid-message.
+        A queue for further pickled messages, which that thread sends too. Signal handlers run only in the main thread,
+        so they cannot interrupt it in the middle of a message.
     """
     outbox: SimpleQueue[bytes] = SimpleQueue()
 
@@ -110,7 +119,10 @@ def start_heartbeat(channel: Channel, status: Callable[[], object]) -> SimpleQue
 
 
 def start_vital_thread(loop: Callable[[], None]) -> None:
-    """Start a thread whose end is that of the process. Inside a solver, the main thread would notice no exception."""
+    """Run `loop` in a thread, and end the whole process when it returns or raises.
+
+    A gentler way would not work: while the main thread is inside a solver's C code, it notices no exception.
+    """
 
     def run() -> None:
         try:

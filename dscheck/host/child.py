@@ -1,4 +1,7 @@
-"""A child process that runs one function of this package, and exchanges messages with its parent.
+"""Starts a child process that runs one function of this package, and exchanges messages with its parent.
+
+dscheck uses such children for work that must run in parallel or be killed safely: checks, proofs, and the runs of
+`dscheck run`. The function is on the left, and the parent's code on the right:
 
     def double(parent: Channel) -> None:        child = Child.start(__name__, "double")
         parent.send(2 * parent.receive())       child.send(21)
@@ -6,7 +9,7 @@
                                                 child.close()
                                                 child.wait()
 
-A fork is ready sooner than a new interpreter, but is unsafe while other threads run.
+`Child.start` launches a new interpreter. `Child.fork` is ready sooner, but is unsafe while other threads run.
 """
 
 import os
@@ -82,6 +85,8 @@ class Child(Channel):
     def fork(cls, function: Callable[[Channel], object], siblings: Iterable["Child"]) -> Self:
         """Call `function` in a copy of this process, which must have no other threads, with `STOP_SIGNALS` blocked.
 
+        The copy closes its inherited ends of the channels to `siblings`, the other children of this process.
+
         Raises:
             OSError: The system allows no further process or pipe.
         """
@@ -149,7 +154,10 @@ def _pipes() -> Iterator[tuple[tuple[int, int], tuple[int, int]]]:
 
 
 def _pipe(cleanup: ExitStack) -> tuple[int, int]:
-    """After `dscheck <&-`, a pipe may get the descriptor of a standard stream, which the child would replace."""
+    """Return a new pipe whose descriptors are above 2. Any lower ones that come up stay open until `cleanup` ends.
+
+    If dscheck was started with a standard stream closed, a pipe could get its descriptor, which the child replaces.
+    """
     while min(ends := os.pipe()) <= 2:
         for end in ends:
             cleanup.callback(os.close, end)
@@ -157,6 +165,8 @@ def _pipe(cleanup: ExitStack) -> tuple[int, int]:
 
 
 class _Fork:
+    """A forked child, with the methods of `subprocess.Popen` that `Child` needs."""
+
     def __init__(self, pid: int) -> None:
         self.pid = pid
         self._status: int | None = None

@@ -1,6 +1,7 @@
 """Tells from the file of a Linux program whether it would load a library that LD_PRELOAD names.
 
-The formats and rules are those of elf(5), execve(2) and ld.so(8).
+`dscheck run` shifts a program's clock through such a library. Some programs ignore it without any error, and would pass
+the test without having seen a wrong clock. The formats and rules are those of elf(5), execve(2) and ld.so(8).
 """
 
 import os
@@ -10,7 +11,7 @@ from pathlib import Path
 
 _ELF_MAGIC = b"\x7fELF"
 _HEAD_BYTES = 256  # The kernel reads no more of a script's first line.
-_PT_INTERP = 3
+_PT_INTERP = 3  # The segment that names the dynamic linker, which a static program lacks.
 _MAX_INTERPRETERS = 4  # The interpreter of a script may be a script.
 
 STATIC = "is linked statically"
@@ -19,7 +20,10 @@ PRIVILEGED = "is set-user-ID or set-group-ID"
 
 
 def obstacle_to_preloading(program: Path, library: Path) -> str | None:
-    """Return `STATIC`, `OTHER_PROCESSOR` or `PRIVILEGED`. None means that there is no obstacle, or no such program."""
+    """Return why a program would not load the library: `STATIC`, `OTHER_PROCESSOR` or `PRIVILEGED`.
+
+    For a script, its interpreter is examined. None means that there is no obstacle, or that the file cannot be read.
+    """
     try:
         for _ in range(_MAX_INTERPRETERS + 1):
             head = _head(program)

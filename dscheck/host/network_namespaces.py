@@ -1,4 +1,9 @@
-"""Network namespaces on Linux, for root and for ordinary users; see user_namespaces(7) and capabilities(7)."""
+"""Creates and enters Linux network namespaces, for root and for ordinary users.
+
+`dscheck run` needs them to give simultaneous runs their own 127.0.0.1, and to inject network faults without touching
+the machine's network. Creating one takes capabilities that an ordinary user has only inside a new user namespace, so
+such a user enters one of those first; see user_namespaces(7) and capabilities(7).
+"""
 
 import ctypes
 import fcntl
@@ -50,7 +55,10 @@ def enter_network(descriptor: int) -> None:
 
 @contextmanager
 def lending_network_rights() -> Iterator[None]:
-    """Let the programs that start meanwhile, such as `ip` or `tc`, configure the network of `enter_new_network`."""
+    """Let the programs that start meanwhile, such as `ip` or `tc`, configure the network of `enter_new_network`.
+
+    An ordinary user's capabilities are lost at exec, unless they are ambient. So two are made ambient for this time.
+    """
     if os.geteuid() == 0:  # Root's programs get its capabilities anyway.
         yield
         return

@@ -1,4 +1,9 @@
-"""What the page of `dscheck run` shows of one run. Times are seconds since the first line of its log."""
+"""The data of the timeline that the HTML report of `dscheck run` draws for one run of a real program.
+
+The timeline has a horizontal *lane* for each process, with the lines that it printed. If the run has a *history*, a
+file of the clients' operations on a data store, those are drawn too. `traces.runner.run_timelines` selects the data,
+and `report.runs.as_html` renders it. Times are seconds since the first line of the log.
+"""
 
 from dscheck.base.record import record
 
@@ -9,9 +14,9 @@ class TimelineLine:
 
     Attributes:
         number: its 1-based number in the log.
-        lane: the index of its process.
-        event: the name of the first event of the rule file that it matches, if any.
-        is_in_core: the explanation of the outcome quotes it.
+        lane: the index of its process in `RunTimeline.lanes`.
+        event: the name under which the user's rules recognize the line, such as `enters`; empty if they do not.
+        is_in_core: it belongs to the *core*, the lines that the report quotes to explain the outcome.
     """
 
     number: int
@@ -27,9 +32,10 @@ class TimedOperation:
     """An operation of the history.
 
     Attributes:
-        line: the line of the history that invokes it.
+        line: the number of the line of the history that invokes it.
         latency: the seconds until its completion; None if it has none.
-        outcome: `ok`, `fail` or `info`.
+        outcome: as in Jepsen, `ok` if it took effect, `fail` if it did not, and `info` if that is unknown.
+        is_in_core: the report quotes it to explain the outcome.
     """
 
     line: int
@@ -42,13 +48,15 @@ class TimedOperation:
 
 @record
 class RunTimeline:
-    """A bounded selection from the log and the history of a run.
+    """A selection from the log and the history of a run, which may be far too large to show in full.
 
     The lines and the operations are in the order of their importance, so a page that lacks room drops the last ones.
 
     Attributes:
+        seconds: the duration of the run.
         lanes: the names of the processes.
-        activity: for each lane, how many lines it has in each of some equal parts of the run.
+        activity: for each lane, a histogram of all its lines over time, in bins of equal length.
+        line_count: the number of lines in the whole log.
         outcome_counts: how many operations of the whole history are `ok`, `fail` and `info`.
         note: why the operations are missing, or their times inexact.
     """

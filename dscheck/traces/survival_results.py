@@ -1,4 +1,9 @@
-"""The report of `dscheck sweep` for a run file: which faults a real program survives."""
+"""The result types of `dscheck sweep` for a real program, which say which faults it survives.
+
+The program is described by a *run file*, as for `dscheck run`. The result is a table, in which each *row* sums up a few
+runs with the same settings, usually one kind of fault. `fault_injection.sweep` builds it, and `report.sweeps.survival`
+renders it.
+"""
 
 from collections.abc import Mapping
 from dataclasses import field
@@ -14,16 +19,16 @@ class RowOutcome(StrEnum):
 
     ACCEPTED = "accepted"
     FAILED = "failed"
-    NO_EFFECT = "no_effect"
-    NOT_RUN = "not_run"
+    NO_EFFECT = "no_effect"  # The faults met no packet, or no reading of the clock.
+    NOT_RUN = "not_run"  # This machine or this program does not allow the fault.
     UNKNOWN = "unknown"
-    INVALID = "invalid"
+    INVALID = "invalid"  # The test is at fault, as when the program does not start.
     INTERNAL_ERROR = "internal_error"
 
 
 @record
 class SurvivalRow:
-    """The runs of a run file under one kind of fault, or under one combination of varied values.
+    """The runs of a run file under one kind of fault, or under one combination of the values of `--vary`.
 
     Attributes:
         name: such as `no faults`, `long pause` or `faults.max_down=2`.

@@ -1,14 +1,16 @@
 """Recognises the statements that fold a value into a variable with a commutative and associative operator.
 
-Such a statement reads the variable that it writes, so a comparison of read and write sets would find a conflict
-between any two iterations of a loop. Yet each of these leaves the same value in any order:
+A spec's loop over process IDs must have the same effect in any order, and `commuting` checks that by comparing what the
+iterations read and write. An *accumulation* reads the variable that it writes, its *accumulator*, so that comparison
+would find a conflict between any two iterations. Yet each of these leaves the same value in any order:
 
     total = total + e                   also `-`, `*` and `&`
     ok = ok and e                       also `or`, and `if not found and e: found = true`
     best = max(best, e)                 also `if e > best: best = e`, and `best = e if e > best else best`
-    tally[k] = get(tally, k, 0) + 1     any of them for an entry, with or without a default
+    tally[k] = get(tally, k, 0) + 1     any of them for an entry of a map, with or without a default
 
-The caller must check that the other operands do not read the variable, and that all its writes are of one kind.
+Start at `accumulation_of`. Its caller must check that the other operands do not read the variable, and that all its
+writes are of one kind. `tables` always holds what the type checker knows about each node, such as its type.
 """
 
 from dataclasses import replace
@@ -46,7 +48,7 @@ class Operation(WriteKind, Enum):
     OR = auto()
     MIN = auto()
     MAX = auto()
-    FIRST_OR_MIN = auto()  # The accumulator begins as `none` or as a missing entry.
+    FIRST_OR_MIN = auto()  # `if x == none or e < x: x = e`, where `x` begins as `none` or as a missing entry
     FIRST_OR_MAX = auto()
 
 
@@ -73,13 +75,14 @@ class Accumulation:
     """One update of an accumulator.
 
     Attributes:
-        kind: Updates of one kind commute.
+        kind: Its operator. Updates of one kind commute.
         assignment: The assignment, whose target is the accumulator.
         operands: What the statement evaluates, besides the accumulator and its indices.
         default: The value that a missing entry starts from, if the accumulator is read with `get`.
         is_guarded: Whether it is assigned only under a condition.
-        skipped_at_first: The first `e` in `if (x == none or e < x) and c: x = e`. An iteration in which `c` is false
-            evaluates it only after another has assigned `x`. Otherwise an update evaluates the most if it comes first.
+        skipped_at_first: The first `e` in `if (x == none or e < x) and c: x = e`. If `c` is false, this `e` is
+            evaluated only once another iteration has assigned `x`, so a run-time error in it depends on the order. In
+            all other forms, an iteration evaluates the most when it comes first.
     """
 
     kind: Operation
@@ -114,7 +117,7 @@ def accumulation_of(node: syntax.Node, tables: Tables) -> Accumulation | None:
 
 
 def has_no_range(assignment: syntax.Assign, tables: Tables) -> bool:
-    """Return whether the target is an integer in a local that grows, so that no intermediate value can overflow."""
+    """Return whether the target is an integer in a local without a declared range, which cannot overflow."""
     meaning = tables.name.get(id(assignment.root))
     is_field = any(isinstance(part, syntax.Attribute) for part in _steps_to(assignment.target))
     is_integer = _type_of(assignment.target, tables) == types.Int()
@@ -132,6 +135,7 @@ def path_of(target: syntax.Expression) -> tuple[str, ...]:
 
 
 def _steps_to(target: syntax.Expression) -> list[syntax.Index | syntax.Attribute]:
+    """Return the index and field accesses in a target such as `a[i].f`, from left to right."""
     steps: list[syntax.Index | syntax.Attribute] = []
     while isinstance(target, syntax.Index | syntax.Attribute):
         steps.insert(0, target)
@@ -174,7 +178,10 @@ def _signed_terms(total: syntax.Expression) -> tuple[_Operands, _Operands]:
 def _among(
     candidates: _Operands, kind: Operation, node: syntax.Assign, tables: Tables, others: _Operands = ()
 ) -> Accumulation | None:
-    """Return the update if one of the candidates is the accumulator. A second one remains among the operands."""
+    """Return the update if one of the `candidates` is the accumulator.
+
+    The rest of them, and the `others`, become its operands. That includes any second use of the accumulator.
+    """
     current = next((one for one in candidates if _is_accumulator(one, node, tables)), None)
     if current is None:
         return None
@@ -257,10 +264,11 @@ def _default_of(accumulator: syntax.Expression) -> syntax.Expression | None:
 
 
 def total_with_mixed_signs(spec: syntax.Spec, loop: syntax.For, tables: Tables) -> str | None:
-    """Return the first integer in the state to which several iterations add a term that may be negative.
+    """Return the name of a state variable to which several iterations add a term that may be negative, or None.
 
-    With `var balance: 0..9 = 0`, adding 5 and then -3 succeeds, and the other order fails. Signs are judged from the
-    text: a term may be negative if it subtracts or negates, or uses a name whose declaration has a minus sign.
+    Such a sum commutes, but its range check does not. With `var balance: 0..9 = 0`, adding 5 and then -3 succeeds, and
+    the other order fails. Signs are judged from the text: a term may be negative if it subtracts or negates, or uses a
+    name whose declaration has a minus sign.
     """
     declarations = (node for node in walk(spec) if isinstance(node, _Declaration))
     signed_names = {node.name.name for node in declarations if any(map(_is_negated, walk(node)))}

@@ -1,8 +1,16 @@
-"""Decides whether the iterations of a `for` loop commute, so that it has the same effect in any order.
+"""Decides whether the iterations of a spec's `for` loop commute, so that it has the same effect in any order.
+
+A set of process IDs has no order, and the model checker explores only one order of a loop over it. Symmetry reduction
+also assumes that the IDs are interchangeable. So a loop whose effect depends on the order is a type error.
 
 Iterations are compared like concurrent transactions: none may read or overwrite what another writes. The locals that
-outlive an iteration count as variables, and helpers are treated as if they were inlined. Each write gets a `Grade` for
-each kind of write that it commutes with, and conflicts with all others. In `for q in S`:
+outlive an iteration count as variables, and calls of the spec's procedures (*helpers*) are treated as if inlined.
+Writes of the same *kind*, such as two additions, may still commute, in one of two grades:
+
+- `COMMUTES`: the result is the same in any order, and the check misses no run-time error of another order.
+- `UNLESS_IT_FAILS`: the result is the same, but an order that is not explored may have an error, such as an overflow.
+
+For example, in `for q in S`:
 
     acked[q] = true                 COMMUTES: it is the iteration's *own entry*, which no other touches.
     best = max(best, e)             COMMUTES with other maxima; see `accumulations`.
@@ -12,8 +20,9 @@ each kind of write that it commutes with, and conflicts with all others. In `for
     if q == wanted: last = q        UNLESS_IT_FAILS, if no other iteration uses `last`.
     log[0] = q                      Conflicts with everything.
 
-A loop over unordered process IDs needs the higher grade, because symmetry reduction relies on it; see `check_commutes`.
-For other values without an order, `verdicts.vacuity.unordered_values` warns about a loop that lacks even the lower.
+`effects_of` collects the reads and writes of a loop, and `Effects.first_conflict` compares them. `check_commutes`
+demands `COMMUTES` of a loop over process IDs. For other values without an order, `verdicts.vacuity.unordered_values`
+warns about a loop that lacks even the lower grade. `Tables` holds the type checker's results for each syntax node.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -59,18 +68,18 @@ Conflict = tuple[Span, str]
 """A statement that makes the order matter, and the reason."""
 
 Branches = Sequence[tuple[syntax.Expression | None, syntax.Block]]
-"""Those of an `if`. The condition of the `else` is None."""
+"""The branches of an `if`, each with its condition. That of the `else` is None."""
 
 
 class Grade(IntEnum):
-    """How well the writes of one kind commute."""
+    """How well the writes of one kind commute; see the module's docstring. The later member is the stronger."""
 
     UNLESS_IT_FAILS = auto()  # The result is the same in any order, but only that of the one explored order is checked.
     COMMUTES = auto()  # Symmetry reduction also finds the failures of all orders, or is disabled.
 
 
 class Overwrite(WriteKind, Enum):
-    """A write that is no accumulation. The examples are in `for q in Node`."""
+    """The kinds of write that are no accumulation, such as a sum or a maximum. The examples are in `for q in Node`."""
 
     OWN_ENTRY = auto()  # `acked[q] = …`
     WHOLE = auto()  # `found = …`
@@ -80,7 +89,7 @@ class Overwrite(WriteKind, Enum):
 
 @record
 class _WritesValue(WriteKind):
-    """`items += [0]` or `seen[key(q)] = true`, with a `Frame.invariant_value`."""
+    """`items += [0]` or `seen[key(q)] = true`, whose value is the same in all iterations."""
 
     operator: str
     value: object
@@ -88,7 +97,7 @@ class _WritesValue(WriteKind):
 
 @record
 class _StoresInOwnColumn(WriteKind):
-    """`table[row][q] = …`, where a later index than the first is the loop variable. Each index has a flag."""
+    """`table[row][q] = …`, where a later index than the first is the loop variable. The field says which ones are."""
 
     is_loop_variable: tuple[bool, ...]
 
@@ -98,9 +107,10 @@ class Write:
     """A write in a loop.
 
     Attributes:
-        kinds: Those that it can count as. `s += {q}` is both a write of the own entry and an addition.
-        value: The `Frame.invariant_value` of a whole new value, or of an accumulator's default.
-        path: The `path_of` the part that is accumulated in.
+        kinds: Each kind that it can count as, with its grade. `s += {q}` is both a write of the own entry and an
+            addition.
+        value: For `x = e`, the key of `e` from `Frame.invariant_value`. For `m[k] = get(m, k, d) + e`, that of `d`.
+        path: The fields and indices that lead from the variable to the part that is accumulated in; see `path_of`.
     """
 
     kinds: Mapping[WriteKind, Grade]
@@ -109,21 +119,21 @@ class Write:
     path: tuple[str, ...] = ()
 
     def kinds_from(self, least: Grade) -> set[WriteKind]:
-        """Return the kinds that have at least a grade."""
+        """Return its kinds whose grade is `least` or better."""
         return {kind for kind, grade in self.kinds.items() if grade >= least}
 
 
 @record
 class Frame:
-    """The body of the loop, or of a helper that it calls.
+    """What is known at one point in the body of the loop, or of a helper that it calls.
 
     Attributes:
         elements: The names of the loop variable. A helper knows it by its parameters.
-        values: The `invariant_value` of each name that is bound inside the loop.
-        carried: The assignable locals that are declared before the loop.
-        in_pure_helper: Whether this is a helper without effects.
-        only_warns: Whether its reads belong to `Effects.tolerated_reads`.
-        only_for: Under `if q == e`, which at most one iteration passes, the `invariant_value` of `e`.
+        values: For each name that is bound inside the loop, its key from `invariant_value`.
+        in_pure_helper: Whether this is a helper that assigns nothing, sends nothing and changes no timer.
+        only_warns: Whether a conflict with a read here is only a warning; see `Effects.tolerated_reads`.
+        carried: The assignable locals that are declared before the loop, and so outlive an iteration.
+        only_for: Under `if q == e`, which at most one iteration passes, the key of `e`. Otherwise None.
     """
 
     tables: Tables
@@ -139,7 +149,10 @@ class Frame:
         return isinstance(node, syntax.Name) and node.name in self.elements
 
     def invariant_value(self, node: syntax.Expression) -> object:
-        """Return a key that is equal only for equal values, or None if the value can differ between iterations."""
+        """Return a key for an expression whose value is the same in all iterations, and None for any other.
+
+        Two expressions with equal keys have equal values.
+        """
         if id(node) in self.tables.choices:
             return None
         if isinstance(node, syntax.Name):
@@ -157,7 +170,7 @@ class Effects:
     """The read and write sets of a loop body.
 
     Attributes:
-        flags: Those of the loop; see `syntax.For`.
+        flags: The Boolean locals that have replaced the loop's `break` and `continue`; see `language.jumps`.
         live_branches: Returns the branches of an `if` that can run.
         writes: The writes to each variable. A timer counts as a variable named `timer t`.
         sends: The writes to each channel, named `messages to P`. They conflict only if the network keeps their order.
@@ -165,11 +178,11 @@ class Effects:
         own_reads: Variables read at the index of the loop variable.
         tolerated_reads: Reads that released versions overlooked. A conflict with one of them is only a warning, so
             that the spec stays valid; the lowering disables symmetry reduction for it.
-        users: For each variable and channel, the `Frame.only_for` of all its reads and writes.
+        users: For each variable and channel, which iterations use it: the `Frame.only_for` of each read and write.
         inlined: The helper calls that have been collected, so that nested helpers do not take exponential time.
-        returned: The `invariant_value` of each `return`.
+        returned: The key of each returned value, from `Frame.invariant_value`.
         queued: The sends whose recipient is not the loop variable.
-        skipped_at_first: Each `Accumulation.skipped_at_first`, with its tables.
+        skipped_at_first: The operands that only some orders evaluate, with their tables; see `Accumulation`.
         fault: The first statement that never commutes, such as `return q`.
     """
 
@@ -197,7 +210,13 @@ class Effects:
         self.users.setdefault(variable, set()).add(frame.only_for)
 
     def first_conflict(self, written: Mapping[str, list[Write]], reads: set[str], least: Grade) -> Conflict | None:
-        """Return the first of the `writes` or `sends` that does not commute with at least a grade."""
+        """Return the first statement that makes the order matter, or None if there is none.
+
+        Args:
+            written: Either `writes` or `sends`.
+            reads: The variables that any iteration may read.
+            least: The grade that the writes must reach.
+        """
         for variable, writes in written.items():
             has_one_user = len(self.users[variable]) == 1 and None not in self.users[variable]
             if has_one_user and least is Grade.UNLESS_IT_FAILS:
@@ -229,7 +248,10 @@ class Effects:
 
 
 def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
-    """Report a loop over unordered IDs whose result could depend on their order."""
+    """Report an error if a loop over process IDs, or over the values of an unordered type, may depend on the order.
+
+    `element` is the type of the loop variable. For a valid loop, this records in `ctx` what later stages need.
+    """
     over = ctx.tables.type_of[id(loop.binder.over)]
     process = process_within(element, ctx.declarations.unordered, ctx.types.records)
     values = isinstance(ctx.tables.name.get(id(loop.binder.over)), ValuesMeaning)
@@ -293,6 +315,7 @@ def _accumulators(effects: Effects) -> frozenset[str]:
 
 
 def _writes_whole_and_part(writes: list[Write]) -> bool:
+    """Return whether one write changes a value, such as `m`, and another a part of it, such as `m[k]`."""
     paths = {write.path for write in writes}
     return any(path[:length] in paths for path in paths for length in range(len(path)))
 
@@ -303,7 +326,11 @@ def _writes_whole_and_part(writes: list[Write]) -> bool:
 def effects_of(
     loop: syntax.For, tables: Tables, live_branches: Callable[[syntax.If], Branches], *, is_distinct: bool = True
 ) -> Effects:
-    """Collect the effects of a loop body. Unless the elements are distinct, no entry belongs to one iteration."""
+    """Collect the reads and writes of a loop body.
+
+    `live_branches` returns the branches of an `if` that can run. `is_distinct` is false if two iterations may have the
+    same element, as in a list. No entry then belongs to one iteration alone.
+    """
     name = loop.binder.name.name
     elements = frozenset({name} if is_distinct else ())
     effects = Effects(loop.flags, live_branches)

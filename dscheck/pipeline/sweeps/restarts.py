@@ -1,18 +1,25 @@
-"""Finds the passes that a restart may have caused, by erasing the evidence or by leaving a process idle.
+"""Finds the passes in `dscheck sweep` that may hold only because of a restart, so that the table can mark them.
 
-A sweep adds restarts to specs that were not written for them. Here the second charge goes unnoticed, since the
-restart also resets the counter that the invariant reads:
+A sweep adds crashes and restarts to specs that were not written for them. A restart resets each variable that is not
+`durable`, and that can erase the evidence of a violation. Here a second charge goes unnoticed, since the restart also
+resets the counter that the invariant reads:
 
     process Bank:
         var charges: 0..2 = 0
     invariant charged_once: Bank.charges <= 1
 
-A variable that the protocol itself sets back, such as a phase that returns to `idle`, is no record of the past, so its
-reset hides nothing. A counter can also hide a violation elsewhere, as when a lock issues the same token twice, so its
-value is followed through messages and other variables. An `assert`, a range and the capacity of a list are properties
-too. A variable that `on recover` restores is safe only if its copy is never behind it.
+A property is marked if it depends on a variable that only a restart sets back. An `assert`, the range of an integer and
+the capacity of a list count as properties too. In detail:
 
-The analysis is syntactic, and its findings change no outcome.
+- A variable that the protocol itself sets back, such as a phase that returns to `idle`, does not count. It is no record
+  of the past, so its reset hides nothing.
+- A variable that the handler `on recover` reloads does not count either, unless its saved copy can lag behind it.
+- A counter can hide a violation elsewhere, as when a lock issues the same token twice. So its value is followed through
+  messages and other variables, by `_DataFlow`.
+
+A restart can also leave a process idle, if it begins its work in `on start`, which does not run again.
+
+The analysis reads the rules of the lowered `System` without running them, and its findings change no outcome.
 """
 
 from collections import defaultdict
@@ -30,8 +37,9 @@ from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expr
 from dscheck.model.system import Property, Refinement, Rule, System, TimeLimit
 from dscheck.model.timer_entries import is_start
 
-_ENABLEDNESS = ("quiet", "silence")  # These read every guard, but only to tell whether the protocol has stopped.
-_REMOVING = frozenset({"difference", "remove_keys", "rest", "without", "take"})
+# The tests for quiescence read every guard, but only to tell whether the protocol has stopped. Those reads are ignored.
+_ENABLEDNESS = ("quiet", "silence")
+_REMOVING = frozenset({"difference", "remove_keys", "rest", "without", "take"})  # Operators that shrink a collection.
 _LIMITS = ("range", "capacity")  # The run-time errors that a value causes by growing.
 _Variables = frozenset[str]
 
@@ -49,7 +57,7 @@ class RestartEffects(NamedTuple):
 
 
 def restart_effects(checked: CheckedSpec, system: System) -> RestartEffects:
-    """Analyse the recoveries of a system. Without any, the result is empty."""
+    """Analyse the restarts of a system, which is the lowered form of `checked`. Without any, the result is empty."""
     restarting = dict.fromkeys(rule.process for rule in system.rules if rule.kind == "recover" and rule.process)
     if not restarting:
         return RestartEffects({}, ())
@@ -65,7 +73,7 @@ def restart_effects(checked: CheckedSpec, system: System) -> RestartEffects:
 
 
 def _formulas(prop: Property) -> Tree:
-    """Return the formulas that the user wrote, also where the search reads an observer instead."""
+    """Return the formulas of a property as the user wrote them, even if the lowering has replaced them by a monitor."""
     instances = (*prop.instances, *prop.declared_instances)
     formulas = [prop.condition, prop.limit, prop.declared]
     if isinstance(prop.origin, TimeLimit):
@@ -91,11 +99,12 @@ def _live_effects(effects: Effects) -> Iterator[Effect]:
 
 
 def _protocol_steps(system: System) -> list[Rule]:
+    """Return the rules that are no faults, and that the constants do not disable."""
     return [rule for rule in system.rules if not rule.is_fault and constant_truth(rule.guard) is not False]
 
 
 def _erased_variables(checked: CheckedSpec, system: System, process: str) -> Iterator[str]:
-    """Yield the volatile variables of a process that can leave their initial value, and return only by a restart."""
+    """Yield the non-durable variables of a process that can leave their initial value, and return only by a restart."""
     declared = checked.processes[process].variables
     volatile = {f"{process}.{name}": variable for name, variable in declared.items() if not variable.kind}
     steps = _protocol_steps(system)
@@ -116,7 +125,10 @@ def _erased_variables(checked: CheckedSpec, system: System, process: str) -> Ite
 
 
 def _loaded_from(system: System, values: list[Expression], named: Mapping[str, Expression]) -> _Variables:
-    """Return the variables that values are made of, also through `named` locals. A condition holds no copy."""
+    """Return the variables that some values are computed from, also through the locals in `named`.
+
+    A variable that is only tested, like `c` in `a if c else b`, is not among them.
+    """
     outcomes = [outcome for value in values for outcome in _outcomes(value)]
     used = {part.name for part in parts_of(tuple(outcomes)) if isinstance(part, Bound)} & named.keys()
     if not used:
@@ -126,10 +138,11 @@ def _loaded_from(system: System, values: list[Expression], named: Mapping[str, E
 
 
 def _outruns(system: System, name: str, copies: _Variables, body: Effects) -> bool:
-    """Return whether a step can leave a variable ahead of the copies from which a recovery restores it.
+    """Return whether a step can change the variable `name` without saving it to the `copies` that a restart loads.
 
-    It must also write a copy, either ahead, as in `disk = n + 1, n += 1`, or afterwards, as in `n += 1, disk = n`.
-    Loading the variable from a copy is harmless too.
+    To save it, the step must also write a copy: either before, as in `disk = n + 1, n += 1`, or afterwards, as in
+    `n += 1, disk = n`. Loading the variable from a copy is harmless too. `states` holds what the paths through the step
+    so far can have made of the copy: "equal" to the variable, "written ahead" of it, or "behind" it.
     """
 
     def after(effects: Effects, states: set[str]) -> set[str]:
@@ -197,6 +210,7 @@ def _plain(value: Expression) -> object:
 
 
 def _stays_idle(checked: CheckedSpec, system: System, process: str) -> bool:
+    """Return whether a process sends or starts a timer in `on start`, but has no `on recover` to do so again."""
     info = checked.processes[process]
     if "recover" in info.hooks:
         return False
@@ -210,14 +224,16 @@ def _stays_idle(checked: CheckedSpec, system: System, process: str) -> bool:
 
 
 class _DataFlow:
-    """The variables and kinds of message from which each variable and each kind of message is computed.
+    """A data-flow graph: for each variable and kind of message, the variables and messages that it is computed from.
 
-    A condition counts only if it decides nothing but assignments to ghosts and locals. Otherwise it is part of the
-    protocol, and a ghost records what the protocol did.
+    A *ghost* is a variable that only records history for the properties. A condition counts as a source only if it
+    controls nothing but assignments to ghosts and locals. Any other condition is part of the protocol, and a ghost
+    under it truly records what the protocol did.
 
     Attributes:
-        checked: By run-time error, what the assertions test, or what a range or capacity limits. A value that its step
-            tests first, as in `when tries < 2`, is limited by the protocol instead.
+        checked: For each kind of run-time error, the variables that can cause it: those that the assertions test, or
+            that a range or capacity limits. A value that its step tests first, as in `when tries < 2`, is limited by
+            the protocol instead.
     """
 
     def __init__(self, system: System) -> None:
@@ -238,11 +254,16 @@ class _DataFlow:
             self._collect(rule.body, bound, tested if is_observer else frozenset(), tested)
 
     def behind(self, read: _Variables) -> set[str]:
-        """Return these variables, those that they read if they are ghosts, and the counters that flow into them."""
+        """Return the variables on which a property depends if it reads these.
+
+        That adds the sources of ghosts and locals, and each *counter* that flows into any of them. A counter is a
+        variable that is computed from its own value.
+        """
         counters = {name for name in self._reached(read, self._sources) if name in self._sources.get(name, ())}
         return self._reached(read, self._ghosts_and_locals) | counters
 
     def _reached(self, start: _Variables, followed: Container[str]) -> set[str]:
+        """Return `start` and its sources, transitively. Only the sources of the names in `followed` are added."""
         reached = list(start)
         for name in reached:  # The list grows during iteration.
             if name in followed:
@@ -252,7 +273,14 @@ class _DataFlow:
     def _collect(
         self, effects: Effects, bound: Mapping[str, _Variables], deciding: _Variables, tested: _Variables
     ) -> None:
-        """Follow a block. `tested` is what its conditions read, and `deciding` the part of that which counts."""
+        """Add the edges of a block to the graph.
+
+        Args:
+            effects: The block.
+            bound: The sources of each local name.
+            deciding: What the enclosing conditions read, as far as they count as sources.
+            tested: What all enclosing conditions read.
+        """
         for effect in effects:
             self._collect_limits(effect, bound, tested)
             match effect:
@@ -287,5 +315,6 @@ class _DataFlow:
         return read_by(self._system, tree, skipped=_ENABLEDNESS).union(*(bound.get(name, ()) for name in names))
 
     def _only_records(self, effects: Effects) -> bool:
+        """Return whether some effects send nothing, and write only ghosts and locals."""
         sends = any(isinstance(effect, Note) for effect in effects_in(effects))
         return not sends and all(write.variable in self._ghosts_and_locals for write in writes_in(effects))

@@ -1,4 +1,12 @@
-"""The page of `dscheck run`: the timeline of one run, the text report, and the diagrams of a rejection."""
+"""Renders the report of `dscheck run` as one self-contained HTML page.
+
+The page has three parts: an interactive timeline of one run, the text report, and the diagrams of a violation. The
+timeline has a row for each process, with its log lines and its faults. If the run has a history of client operations,
+it shows their latencies too.
+
+This module only embeds the data as JSON, and `timeline.js` draws it. A log can be far too large for a page, so the
+lines and operations arrive in order of importance, and each list is cut at a budget of bytes.
+"""
 
 from collections.abc import Iterable
 from contextlib import suppress
@@ -15,9 +23,9 @@ from dscheck.report.text.runs_as_text import LABELS, fault_as_text, runs_as_text
 from dscheck.results.run_timeline import RunTimeline
 from dscheck.traces.run_results import RunReport, RunResult
 
-MAX_BYTES = 5_000_000
-_LINE_BYTES = 2_500_000
-_OPERATION_BYTES = 900_000
+MAX_BYTES = 5_000_000  # The diagrams are omitted if the page would reach this size with them.
+_LINE_BYTES = 2_500_000  # for the JSON of the log's lines
+_OPERATION_BYTES = 900_000  # for that of the operations
 _DECIMALS = 6  # of a time in seconds
 _CONTROLS = """<div class="controls interactive">
 <button type="button" id="closer" aria-label="Zoom in">+</button>
@@ -33,7 +41,7 @@ drag to move · <kbd>Ctrl</kbd> and the wheel to zoom</small>
 
 
 def runs_as_html(report: RunReport, run: RunResult | None, timeline: RunTimeline | None) -> str:
-    """Render the page. `timeline` is that of `run`; there is none if no run has a log."""
+    """Return the HTML document. `run` is the run to draw, and `timeline` its data. Without both, none is drawn."""
     label, role = LABELS[report.outcome]
     markup = f'<section class="run">\n<h1><span class="{role}">{label}</span> {escaped(report.file)}</h1>\n'
     markup += f'<p class="place">{escaped(summary_of_runs(report))}</p>\n'
@@ -59,6 +67,10 @@ def _asset(name: str) -> str:
 
 
 def _timeline(run: RunResult, timeline: RunTimeline) -> str:
+    """Return the markup and the data of the timeline. Each item is a plain list, to keep the JSON small.
+
+    `is_in_core` marks the *core*: the lines that the report quotes as the proof of a violation.
+    """
     lines = (
         [line.number, _rounded(line.time), line.lane, printable(line.text), line.event, int(line.is_in_core)]
         for line in timeline.lines

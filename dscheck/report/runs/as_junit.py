@@ -1,4 +1,8 @@
-"""The runs of a run file as JUnit XML, with a test case for each."""
+"""Renders the report of `dscheck run` as JUnit XML, so that a CI system can show it.
+
+Each run of the user's program is one test case, named after its seed. It is converted to a `Finding`, the neutral
+record from which `exports.junit` writes the XML for all commands.
+"""
 
 from collections.abc import Iterator
 
@@ -13,6 +17,7 @@ from dscheck.report.text.runs_as_text import (
 )
 from dscheck.traces.run_results import RunOutcome, RunReport, RunResult
 
+# In the XML, "met" is a pass, "not met" a failure, and the other two are errors.
 _KINDS: dict[RunOutcome, FindingKind] = {
     RunOutcome.ACCEPTED: "met",
     RunOutcome.FAILED: "not met",
@@ -23,7 +28,11 @@ _KINDS: dict[RunOutcome, FindingKind] = {
 
 
 def runs_as_junit(report: RunReport) -> str:
-    """Return the XML document. A further case is an error if the series is incomplete or has tested nothing."""
+    """Return the XML document.
+
+    If some runs did not finish, or no fault had an effect, CI must not see only passes. So an extra test case,
+    `all runs`, is then reported as an error.
+    """
     notes = [f"{label}: {text}" for label, text in coverage_lines(report)]
     return findings_as_junit(tuple(_findings(report)), notes)
 
@@ -49,6 +58,7 @@ def _findings(report: RunReport) -> Iterator[Finding]:
 
 
 def _details(run: RunResult, report: RunReport) -> str:
+    """Return the text of a run that was not accepted. As in the text report, only one run is explained in full."""
     if run is report.worst_run:
         return run_as_text(run) + ending_as_text(report)
     return f"{run_as_text(run)}log: {run.log}"

@@ -1,4 +1,18 @@
-"""The table of `dscheck sweep` for a run file, as text, CSV and HTML."""
+"""Renders the result of `dscheck sweep` for a real program, which says which faults it survives, as text, CSV or HTML.
+
+Each *row* of the table is a few runs under one kind of fault. Below the table come *remarks* on single rows: notes, and
+for a run that was not accepted, its log and the command that repeats it. In outline:
+
+                runs  result
+    no faults   3     accepted
+    pause       1     FAILED     mutual-exclusion
+
+    pause
+      log      /tmp/dscheck-run-…/run-1/run.log
+      repeat   dscheck run lock.run.toml --set faults.kinds=pause --seed 1
+
+If even the row without faults is not accepted, it is the only one, and the text explains its run in full.
+"""
 
 import csv
 import io
@@ -33,7 +47,7 @@ _MIN_REASON_WIDTH = 40
 
 
 class _Remark(NamedTuple):
-    """A line below the table. A command or a path is not wrapped."""
+    """A line below the table, with its label `key`. One that `is_literal`, a command or a path, is not wrapped."""
 
     key: str
     text: str
@@ -124,7 +138,7 @@ def survival_as_html(report: SurvivalReport) -> str:
 
 
 def _remarks(report: SurvivalReport) -> Iterator[tuple[str, list[_Remark]]]:
-    """Yield what follows the table, under the name of its row."""
+    """Yield the remarks in groups, each with its title. The last group may list what the accepted rows assume."""
     for row in report.rows:
         remarks = [_Remark("note", note) for note in row.notes]
         if row.outcome is not RowOutcome.NOT_RUN and (log := _log(row)):
@@ -136,7 +150,7 @@ def _remarks(report: SurvivalReport) -> Iterator[tuple[str, list[_Remark]]]:
 
 
 def _assumptions(report: SurvivalReport) -> Iterator[str]:
-    """Yield what the accepted rows with faults rest on. What is true of only some begins with their names."""
+    """Yield the assumptions of the accepted rows with faults. One that only some rows make begins with their names."""
     accepted = {row.name: row.report for row in report.rows[1:] if row.report and row.outcome is RowOutcome.ACCEPTED}
     for text in dict.fromkeys(text for runs in accepted.values() for text in runs.assumptions):
         names = [name for name, runs in accepted.items() if text in runs.assumptions]

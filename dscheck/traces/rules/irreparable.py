@@ -1,7 +1,8 @@
-"""Finds the violations that no further line of a totally ordered log can repair.
+"""Finds the violations of a user's rules that no further line of a totally ordered log can repair.
 
-Two leaders of one term remain two, whatever follows. A request without an answer may still get one. A single rule can
-have violations of both kinds, so its formula is rewritten and evaluated again on the log so far:
+`dscheck run` verifies a log while it grows, and may stop early only at such a violation. Two leaders of one term remain
+two, whatever follows. A request without an answer may still get one. A single rule can have violations of both kinds,
+so its formula is rewritten and evaluated again on the log so far. Here `a -> e` means that `a` precedes `e`:
 
     violation       count(a in ack if a -> e) < 2  or  not exists b in done: b.id == e.id
     always true     count(a in ack if a -> e) < 2

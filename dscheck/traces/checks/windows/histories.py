@@ -1,6 +1,17 @@
-"""Checks a history whose clients were killed, whose logs begin while operations are running, or that has gaps.
+"""Repairs a history of client operations that an incomplete log has damaged, so that its consistency can be checked.
 
-The missing halves of operations are supplied first. `confirmation` then examines a violation.
+As in Jepsen, an operation has two events, its *halves*: an invocation, and a completion that is `ok`, `fail`, or `info`
+for an unknown outcome. A log may lack one half if a client was killed, if the log begins in the middle of a run, or if
+the user has declared with `--gaps` that lines may be missing anywhere. The check would call such a history malformed.
+So the missing half is supplied, in the way that allows the most:
+
+    in the log                           repaired
+    invoke write 1, restart, invoke …    The write ends with `info`: it may take effect later, or never.
+    ok write 3, as a client's first      Its invocation is added, before all other events.
+    invoke write 1, gap, ok read 2       These are halves of two operations, so both repairs are made.
+
+A pass lists these repairs as assumptions. A violation may still be due to operations that the log lacks entirely, so
+`confirmation` examines it.
 """
 
 from collections import defaultdict
@@ -35,15 +46,18 @@ from dscheck.traces.options import VerifyOptions
 
 @mutable
 class _Halves:
-    """The operations of which a log has only one event.
+    """The operations of which a log has only one event. A *position* is an index into the events of the trace.
 
     Attributes:
-        unanswered: each invocation that a restart or a gap left open, by the position of the next one.
-        crossed: each invocation that a gap has put before the completion of another operation, by its own position.
+        unanswered: each invocation whose completion a restart or a gap has lost, by the position of the client's next
+            invocation.
+        crossed: each invocation that a gap has put right before the completion of another operation, by its own
+            position.
         begun: each completion without an invocation, by its position.
-        earliest: for one of those that is not the first of its client or id, the position of the event before it.
-        arguments: for each function, the kinds of argument in its complete operations: `none`, `echoed` if the
-            completion repeats it, or `other`.
+        earliest: for such a completion, the position of the previous event of its client and operation id, if there is
+            one. The lost invocation must have followed that.
+        arguments: for each function, such as `write`, the kinds of argument in its complete operations: `none`,
+            `echoed` if the completion repeats it, or `other`.
         keys: the keys of all invocations, by their hashable forms.
     """
 
@@ -56,7 +70,14 @@ class _Halves:
 
 
 def with_missing_halves(finding: TraceFinding, decide: Decide, trace: Trace, options: VerifyOptions) -> TraceFinding:
-    """Revise the finding of `decide` on a history whose events are in real-time order."""
+    """Return the finding of a consistency check, revised for what an incomplete log may lack.
+
+    Args:
+        finding: the result of the check on the history as it was logged.
+        decide: runs the same check on another history.
+        trace: the history, with its events in real-time order.
+        options: those of `dscheck verify`.
+    """
     if finding.kind != MALFORMED and finding.outcome is not TraceOutcome.REJECTED:
         return finding
     halves = _halves_in(trace) if finding.kind == MALFORMED or trace.header.gaps else _Halves()
@@ -83,6 +104,7 @@ def with_missing_halves(finding: TraceFinding, decide: Decide, trace: Trace, opt
 
 
 def _halves_in(trace: Trace) -> _Halves:
+    """Pair the events by client and operation id, and collect the leftovers that an incomplete log can explain."""
     halves = _Halves()
     pending: defaultdict[str, dict[str | None, Event]] = defaultdict(dict)
     latest: defaultdict[str, dict[str | None, int]] = defaultdict(dict)  # positions, by client and id
@@ -139,6 +161,7 @@ def _invocation_of(completion: Event, halves: _Halves, words: Mapping[str, str])
     """Return the invocation that a completion implies, or None if it omits the function, the key or the argument.
 
     `kind=ok f=write value=3` implies a write of 3 if the other writes repeat their arguments. `value=OK` does not.
+    `words` translates the log's names of functions to the built-in ones, such as `read`.
     """
     is_key_unknown = completion.key is None and len(halves.keys) > 1
     if completion.function is None or is_key_unknown:
@@ -155,7 +178,11 @@ def _invocation_of(completion: Event, halves: _Halves, words: Mapping[str, str])
 
 
 def _completed(trace: Trace, halves: _Halves, invocations: Mapping[int, Event | None]) -> Trace:
-    """Put the reconstructed invocations as early as possible, and end each unanswered operation with `info`."""
+    """Return the repaired history.
+
+    Each reconstructed invocation is put as early as possible, and each open operation ends with `info`. A completion
+    whose invocation cannot be reconstructed is removed.
+    """
     changes: Changes = {at: () for at, invocation in invocations.items() if invocation is None}
     for at, unanswered in halves.unanswered.items():
         successor = trace.events[at]
@@ -177,6 +204,7 @@ def _completed(trace: Trace, halves: _Halves, invocations: Mapping[int, Event | 
 
 
 def _assumptions(halves: _Halves, unread: Sequence[Event], *, has_gaps: bool) -> Iterator[Assumption]:
+    """Yield a sentence for each kind of repair that was made, with its count and its first location."""
     begun = [event for event in halves.begun.values() if event not in unread]
     cut = "A client's first event completes an operation that began before its log"
     origin, cause = ("whose invocation is missing", "gap") if has_gaps else ("that began before the log", "restart")
