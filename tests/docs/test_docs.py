@@ -16,7 +16,7 @@ from dscheck.base.source import SourceFile
 from dscheck.cli import commands
 from dscheck.language.grammar.layout import is_rule_file
 from dscheck.traces.declared.fields import read_rule_file
-from tests.support.fixtures.manual import PAGES, ROOT, blocks
+from tests.support.fixtures.manual import PAGES, ROOT, abridged, blocks
 
 SECONDS = re.compile(r"\d+\.\d+ s\b")
 
@@ -54,7 +54,8 @@ def test_documented_transcripts_match_the_output(text: str, examples: Path) -> N
         [sys.executable, "-m", "dscheck", *words],
         capture_output=True, text=True, cwd=examples, check=False, env={**os.environ, "NO_COLOR": "1"},
     )  # fmt: skip
-    assert SECONDS.sub("… s", run.stdout).strip() == SECONDS.sub("… s", expected).strip()
+    shown = SECONDS.sub("… s", expected).strip()
+    assert abridged(SECONDS.sub("… s", run.stdout).strip(), shown) == shown
 
 
 def test_relative_links_resolve() -> None:
