@@ -1,0 +1,176 @@
+"""Each phase of a run can deny it the acceptance. The processes and the time are simulated."""
+
+from contextlib import nullcontext
+from dataclasses import replace
+from itertools import pairwise
+from unittest.mock import Mock
+
+import pytest
+
+from dscheck.fault_injection.judging.verifier import Verifier
+from dscheck.fault_injection.messages import RunEnded, Verification
+from dscheck.fault_injection.workload.settings import ACKNOWLEDGED, DRIVER, HISTORY_NAME
+from dscheck.traces.run_results import NodeOperations, ProblemKind, RunOutcome, RunVerdict, WorkloadSummary
+from tests.support.fixtures.run_files import RULES, config_of, needs_linux
+from tests.support.fixtures.simulated_clusters import Simulation
+from tests.support.fixtures.workloads import workload_config
+
+pytestmark = needs_linux
+
+ACCEPTED, FAILED, INVALID, UNKNOWN = RunOutcome.ACCEPTED, RunOutcome.FAILED, RunOutcome.INVALID, RunOutcome.UNKNOWN
+NODE = "ready; every 0.1 works"
+TIMES = {"rest": "50ms", "patience": "300ms"}
+FAULTS = {"kinds": ["pause"], "gap": "50ms", "length": "50ms"}
+RESTARTS = {"kinds": ["restart"]}
+LOST_OUTPUT = "cannot create /dev/stderr: No such device or address"
+SURVIVOR = RULES + "rule survivor: forall d in down: exists w in works: d -> w\n"
+
+
+@pytest.fixture
+def simulation(tmp_path, monkeypatch):
+    def simulation(node=NODE, client=None, faults=(), timeout=60, **keys):
+        keys = TIMES | {"nodes": {"1": node}, "faults": FAULTS | dict(faults)} | keys
+        if client:
+            keys |= {"clients": {"c": client}, "progress": "ok"}
+        return Simulation(config_of(tmp_path, **keys), tmp_path, monkeypatch, timeout)
+
+    return simulation
+
+
+def own_fault(begin, end):
+    return {"faults": {"kinds": ["cut"], "commands": {"cut": [begin, end]}}}
+
+
+RUNS = {
+    "healthy": ({"client": "every 0.1 ok", "faults": RESTARTS}, ACCEPTED),
+    "never ready": ({"node": "every 0.1 works"}, INVALID),
+    "service never ready": ({"services": {"db": {"run": "ready", "ready": "accepts"}}}, INVALID),
+    "not ready again": ({"node": f"{NODE} | every 0.1 works", "faults": RESTARTS}, FAILED),
+    "exits before it is ready again": ({"node": f"{NODE} | exit 0", "faults": RESTARTS, "may_exit": [1]}, FAILED),
+    "first progress is late": ({"client": "sleep 0.4; every 0.1 ok"}, UNKNOWN),
+    "progress stops": ({"client": "ok"}, FAILED),
+    "client ends": ({"client": "ok; exit 0"}, UNKNOWN),
+    "client fails": ({"client": "ready; ok; exit 1"}, INVALID),
+    "client is killed in a request": ({"client": "asks for 1; gets 1; asks for 2; every 0.1 ok"}, UNKNOWN),
+    "no work": ({"node": "ready"}, UNKNOWN),
+    "victim has exited": ({"node": "works; ready; exit 0", "may_exit": [1]}, UNKNOWN),
+    "forbidden line": ({"node": f"panic; {NODE}", "fail_on": "panic"}, FAILED),
+    "forbidden line of a broken client": ({"client": "panic; exit 1", "fail_on": "panic"}, INVALID),
+    "lost output": ({"node": f"{LOST_OUTPUT}; {NODE}"}, INVALID),
+    "lost output at an exit": ({"services": {"db": f"unfinished {LOST_OUTPUT}; exit 1"}}, INVALID),
+    "lost output at an allowed exit": ({"client": f"ok; unfinished {LOST_OUTPUT}; exit 0"}, INVALID),
+    "violation in the last words": ({"node": f"unfinished goes wrong; {NODE} | {NODE}", "faults": RESTARTS}, FAILED),
+    "violation before the timeout": ({"node": f"goes wrong; {NODE}", "rest": "1h", "timeout": 3}, FAILED),
+    "timeout": ({"rest": "1h", "timeout": 0.5}, UNKNOWN),
+    "misattributed violation": ({"node": f"node 7 starts up; goes wrong; {NODE}", "rest": "1s"}, INVALID),
+    "fault does not begin": (own_fault("exit 1", "exit 0"), INVALID),
+    "fault does not end": (own_fault("exit 0", "sleep 9"), INVALID),
+    "restarted after all work": ({"node": "works; ready | ready", "faults": RESTARTS, "rules": SURVIVOR}, UNKNOWN),
+    "no survivor": ({"node": "works; ready", "faults": {"kinds": ["kill"]}, "rules": SURVIVOR}, FAILED),
+}
+
+
+@pytest.mark.parametrize(("keys", "outcome"), RUNS.values(), ids=RUNS)
+def test_outcome(simulation, keys, outcome):
+    verdict, _ = simulation(**keys).perform()
+    assert verdict.outcome is outcome, verdict
+
+
+@pytest.mark.parametrize("limit", ["_MAX_LINES", "_MAX_BYTES"])
+def test_flood_of_output_is_unknown(simulation, monkeypatch, limit):
+    monkeypatch.setattr(f"dscheck.fault_injection.processes.cluster.{limit}", 3)
+    assert simulation().perform()[0].outcome is UNKNOWN
+
+
+@pytest.mark.parametrize("doubt", [{"has_overflowed": True}, {"buffering_processes": lambda: ["1"]}])
+def test_unreliable_output_is_unknown(simulation, doubt):
+    run = simulation()
+    vars(run.output).update(doubt)
+    assert run.perform()[0].outcome is UNKNOWN
+
+
+@pytest.mark.parametrize(
+    ("node", "warning"),
+    [("works; ready", "tested nothing"), ("asks for 1; ready; sleep 0.3; gets 1", "longer wait")],
+)
+def test_weak_acceptance_has_a_warning(simulation, node, warning):
+    verdict, _ = simulation(node, **own_fault("exit 0", "exit 0")).perform()
+    assert (verdict.outcome, [warning in text for text in verdict.warnings]) == (ACCEPTED, [True])
+
+
+def test_busy_end_is_stated(simulation):
+    verdict, _ = simulation("ready; every 0.02 works").perform()
+    assert any("still appeared" in text for text in verdict.assumptions)
+
+
+@pytest.mark.parametrize("max_down", [1, 2])
+def test_each_fault_hits_a_node_that_works(simulation, max_down):
+    node = "ready; every 0.01 works | sleep 0.1; ready; every 0.01 works"
+    faults = {"kinds": ["restart", "pause"], "count": 8, "max_down": max_down, "gap": "1ms"}
+    run = simulation(nodes={"1": node, "2": node}, faults=faults, timeout=5)
+    _, faults = run.perform()
+    assert [fault.end is not None for fault in faults] == [True] * 8
+    for victims in ["12"] if max_down == 1 else ["1", "2"]:
+        for earlier, later in pairwise(fault for fault in faults if fault.victim in victims):
+            assert later.start >= earlier.end + (0.1 if earlier.kind == "restart" else 0)
+
+
+def networks_with(**methods):
+    return Mock(entered=nullcontext, **{"is_drained": lambda: True, "lost_datagrams": lambda: 0} | methods)
+
+
+def test_run_outlasts_the_delayed_packets(simulation):
+    run = simulation("works; ready; sleep 0.3; goes wrong", faults={"count": 0})
+    assert run.perform(networks_with(is_drained=lambda: run.now > 0.35))[0].outcome is FAILED
+
+
+def test_network_is_watched_during_the_run(simulation):
+    watch = Mock(side_effect=RunEnded(INVALID, "two nodes listen on one port"))
+    assert simulation().perform(networks_with(watch=watch))[0].outcome is INVALID
+
+
+@pytest.fixture
+def workload_run(tmp_path, monkeypatch):
+    """Return a function that simulates a workload whose history is correct, and returns the verdict and its time."""
+    (tmp_path / HISTORY_NAME).touch()
+    monkeypatch.setattr(Verifier, "answer", lambda *_: Verification(RunVerdict(ACCEPTED)))
+
+    def perform(count=1, listening=(5001,), node="idle", driver=f"every 0.1 {ACKNOWLEDGED} by 1", **keys):
+        keys |= {"nodes": {"1": node}, "ports": {"1": [5001]}, "faults": FAULTS | {"count": count}}
+        config = replace(workload_config(tmp_path, **TIMES, **keys), clients={DRIVER: driver})
+        monkeypatch.setattr("dscheck.host.linux.awaiting_ports", lambda _: set(listening))
+        run = Simulation(config, tmp_path, monkeypatch)
+
+        def control(cluster):
+            unrecovered = []
+            return Mock(
+                start=lambda: cluster.start(DRIVER),
+                finish=lambda: None,
+                summary=lambda: WorkloadSummary((NodeOperations("1", 1, 1),), {}, ()),
+                note_recovery=lambda: unrecovered.append("1"),
+                unrecovered_nodes=lambda: unrecovered,
+            )
+
+        return run.perform(workload=control)[0], run.now
+
+    return perform
+
+
+def test_workload_warns_of_a_node_that_has_not_recovered(workload_run):
+    verdict, _ = workload_run()
+    assert (verdict.outcome, len(verdict.warnings)) == (ACCEPTED, 1)
+
+
+def test_workload_without_faults_works_for_a_while(workload_run):
+    verdict, seconds = workload_run(count=0)
+    assert (verdict.outcome, seconds > 5) == (ACCEPTED, True)
+
+
+@pytest.mark.parametrize("keys", [{"listening": ()}, {"ready": "ready"}], ids=["port", "line"])
+def test_workload_needs_ready_nodes(workload_run, keys):
+    assert workload_run(**keys)[0].outcome is INVALID
+
+
+def test_only_the_workload_shows_its_progress(workload_run):
+    verdict, _ = workload_run(node=f"every 0.1 {ACKNOWLEDGED}", driver=f"{ACKNOWLEDGED} by 1")
+    assert verdict.problem_kind is ProblemKind.STALLED

@@ -1,0 +1,205 @@
+"""How a series and a sweep act on the results of their runs. The workers only send the messages of a script."""
+
+import signal
+from collections import Counter
+from functools import partial
+from types import SimpleNamespace
+from unittest.mock import Mock
+
+import pytest
+
+import dscheck
+from dscheck.base.diagnostics import UserError
+from dscheck.cli import commands
+from dscheck.fault_injection import series
+from dscheck.fault_injection.channel import CommandChannel
+from dscheck.fault_injection.messages import Finished, Job, RunEnded, Verification, VerifyRequest, Violation
+from dscheck.fault_injection.sweep.running import Sweep, SweepOptions
+from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome, RunVerdict
+from tests.support.fixtures.run_files import NODE, config_of, needs_linux, write_run_file
+
+pytestmark = needs_linux
+
+REJECTED = SimpleNamespace(findings=[SimpleNamespace(check="sound", outcome=TraceOutcome.REJECTED)])
+ACCEPTED = Finished(RunVerdict(RunOutcome.ACCEPTED))
+UNKNOWN = Finished(RunVerdict(RunOutcome.UNKNOWN))
+EXITED = Finished(RunVerdict(RunOutcome.FAILED))
+VIOLATED = Finished(RunVerdict(RunOutcome.FAILED, verification=SimpleNamespace(traces=[REJECTED], errors=())))
+STALLED = Finished(RunVerdict(RunOutcome.FAILED, "", ProblemKind.STALLED))
+BOTH = Finished(RunVerdict(RunOutcome.FAILED, "", ProblemKind.STALLED, verification=VIOLATED.verdict.verification))
+NO_FAULTS = "no faults"
+
+
+def after_faults(**effects):
+    faults = tuple(InjectedFault(kind, "1", 1, None, 1, effect=effect) for kind, effect in effects.items())
+    return Finished(ACCEPTED.verdict, faults)
+
+
+@pytest.fixture(scope="module")
+def run_file(tmp_path_factory):
+    return write_run_file(tmp_path_factory.mktemp("run"), nodes={"1": NODE, "2": NODE})
+
+
+@pytest.fixture(scope="module")
+def verifier(tmp_path_factory):
+    events = config_of(tmp_path_factory.mktemp("rules")).events
+    return Mock(templates=lambda *_, **__: [template for event in events.values() for template in event.templates])
+
+
+@pytest.fixture
+def scripts(tmp_path, monkeypatch):
+    """Return the messages that the workers will send, by their first kind of fault. Further runs are accepted."""
+    scripts = {}
+
+    class Child:
+        def send(self, message):
+            if isinstance(message, Job):
+                faults = message.config.faults
+                self.script = scripts.setdefault(faults.kinds[0] if faults.count else NO_FAULTS, [])
+
+        def receive(self):
+            message = self.script.pop(0) if self.script else ACCEPTED
+            if isinstance(message, type):
+                raise message
+            return message
+
+        close = wait = staticmethod(lambda: None)
+
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    monkeypatch.setattr(series, "Child", SimpleNamespace(start=lambda *_, **__: Child()))
+    monkeypatch.setattr(series, "readable", lambda children, _: children)
+    monkeypatch.setattr("dscheck.fault_injection.network.support.network_obstacle", lambda **_: None)
+    return scripts
+
+
+def report_of(run_file, verifier, **options):
+    with series.Series(series.SeriesOptions(run_file, **options), verifier) as runs:
+        while runs.next_run(lambda _: None):
+            pass
+    return runs.report()
+
+
+@pytest.mark.parametrize(
+    ("messages", "outcomes", "code"),
+    [
+        ([], "accepted accepted accepted", 0),
+        ([UNKNOWN], "unknown accepted accepted", 3),
+        ([EOFError], "unknown accepted accepted", 3),
+        ([ACCEPTED, EXITED], "accepted failed", 1),
+        ([after_faults(loss=0)], "accepted accepted accepted", 3),
+    ],
+)
+def test_series_goes_on_until_a_run_fails(run_file, verifier, scripts, messages, outcomes, code):
+    scripts["restart"] = list(messages)
+    report = report_of(run_file, verifier, runs=3)
+    assert (" ".join(run.verdict.outcome for run in report.runs), report.exit_code()) == (outcomes, code)
+
+
+@pytest.mark.parametrize(("is_irreparable", "outcome"), [(True, "failed"), (False, "unknown")])
+def test_known_violation_outlasts_the_timeout(run_file, verifier, scripts, monkeypatch, is_irreparable, outcome):
+    limits = []
+
+    def answer(*arguments):
+        limits.append(arguments[-1])
+        return Verification(EXITED.verdict, (Violation("sound", is_irreparable=is_irreparable),))
+
+    monkeypatch.setattr(series, "time", SimpleNamespace(monotonic=lambda: 2 * len(limits)))
+    scripts["restart"] = [VerifyRequest(), VerifyRequest(), EXITED]
+    assert report_of(run_file, Mock(templates=verifier.templates, answer=answer), timeout=1).outcome == outcome
+    assert all(seconds >= 1 for seconds in limits)
+
+
+def test_assertion_fails_unless_the_series_is_accepted(run_file, scripts):
+    scripts["restart"] = [UNKNOWN]
+    with pytest.raises(AssertionError, match="unknown"):
+        dscheck.assert_runs(run_file, runs=1)
+
+
+def sweep(run_file, verifier, kinds, **options):
+    options = SweepOptions(run_file, {"faults.kinds": kinds} | options.pop("settings", {}), **{"runs": 1} | options)
+    return Sweep(options, verifier, lambda _: None, lambda _: None).perform()
+
+
+SWEEPS = {
+    "healthy": ({}, {}, "accepted accepted accepted"),
+    "fails without faults": ({NO_FAULTS: [EXITED, EXITED]}, {}, "failed"),
+    "violated only beside others": ({NO_FAULTS: [VIOLATED]}, {}, "unknown"),
+    "needs this network": ({NO_FAULTS: [EXITED]}, {}, "accepted accepted not_run"),
+    "was only slow": ({NO_FAULTS: [STALLED]}, {}, "accepted accepted accepted"),
+    "given jobs": ({NO_FAULTS: [EXITED]}, {"jobs": 2}, "failed"),
+    "failure is not repeated": ({"restart": [EXITED]}, {}, "accepted failed accepted"),
+    "stall is repeated": ({"restart": [STALLED], "loss": [STALLED, STALLED]}, {}, "accepted accepted failed"),
+    "stall with a violation": ({"restart": [BOTH]}, {}, "accepted failed accepted"),
+    "stall alone": ({"restart": [STALLED]}, {"jobs": 1}, "accepted failed accepted"),
+    "no effect": ({"loss": [after_faults(loss=0)]}, {}, "accepted accepted no_effect"),
+    "file without faults": ({"loss": [EXITED]}, {"settings": {"faults.count": "0"}}, "accepted accepted failed"),
+    "interrupted": ({"restart": [KeyboardInterrupt]}, {"jobs": 1}, "accepted unknown unknown"),
+}
+
+
+@pytest.mark.parametrize(("messages", "options", "outcomes"), SWEEPS.values(), ids=SWEEPS)
+def test_rows_of_a_sweep(run_file, verifier, scripts, messages, options, outcomes):
+    scripts |= {kind: list(script) for kind, script in messages.items()}
+    report = sweep(run_file, verifier, "restart,loss", **options)
+    assert " ".join(row.outcome for row in report.rows) == outcomes
+
+
+def test_each_victim_is_killed_once(run_file, verifier, scripts):
+    scripts["kill"] = [ACCEPTED, EXITED]
+    assert sweep(run_file, verifier, "kill").rows[1].outcome == "failed"
+
+
+def test_accepted_row_names_a_kind_without_effect(run_file, verifier, scripts):
+    scripts["loss"] = [after_faults(loss=0, delay=1)]
+    _, row = sweep(run_file, verifier, "loss", varied={"faults.count": "2"}).rows
+    assert (row.outcome, len(row.notes)) == ("accepted", 1)
+
+
+def test_kind_that_the_file_does_not_allow_is_not_run(tmp_path, verifier, scripts):
+    report = Sweep(SweepOptions(write_run_file(tmp_path), runs=1), verifier, Mock(), Mock())
+    assert Counter(row.result.outcome for row in report._rows if row.result) == {"not_run": 2}
+
+
+@pytest.mark.parametrize("values", ["nap", "pause,", "2..1", "1..1001"])
+def test_bad_varied_value_is_refused(run_file, verifier, scripts, values):
+    key = "faults.count" if ".." in values else "faults.kinds"
+    with pytest.raises(UserError):
+        sweep(run_file, verifier, "pause", varied={key: values})
+
+
+@pytest.mark.parametrize(
+    "options", ["--bisect faults.count=1..9", "--max-states 9", "other.run.toml", "-- --strict"], ids=str
+)
+def test_sweep_refuses_what_it_would_ignore(run_file, scripts, options):
+    assert commands.run(["sweep", run_file, *options.split()]) == 2
+
+
+@pytest.mark.parametrize("option", ["--runs", "--jobs"])
+def test_sweep_of_a_spec_refuses_the_options_of_runs(tmp_path, option):
+    (tmp_path / "p.dsc").write_text("protocol P\nprocess P:\n    var a = true\nfinal: true\n", "utf-8")
+    assert commands.run(["sweep", str(tmp_path / "p.dsc"), option, "2"]) == 2
+
+
+@pytest.fixture
+def handlers(monkeypatch):
+    handlers = {}
+    monkeypatch.setattr(signal, "signal", handlers.__setitem__)
+    return handlers
+
+
+@pytest.mark.parametrize("is_closed", [True, False], ids=["closed", "signal"])
+def test_abandoned_worker_ends_its_run(handlers, is_closed):
+    channel = CommandChannel(Mock(receive=Mock(side_effect=EOFError if is_closed else None)))
+    if not is_closed:
+        handlers[signal.SIGTERM](signal.SIGTERM, None)
+    with pytest.raises(RunEnded):
+        channel.require_open()
+
+
+@pytest.mark.usefixtures("handlers")
+def test_earlier_verification_does_not_answer_a_request():
+    channel = CommandChannel(Mock(receive=partial(next, iter([Verification(ACCEPTED.verdict)]))))
+    channel.require_open()
+    channel.send(VerifyRequest())
+    assert channel.verification is None
