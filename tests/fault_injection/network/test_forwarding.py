@@ -106,7 +106,9 @@ def outcome_of_watch(networks):
     return None
 
 
-@pytest.mark.parametrize("failure", [{"poll.return_value": False}, {"recv.side_effect": EOFError}], ids=["mute", "dead"])
+@pytest.mark.parametrize(
+    "failure", [{"poll.return_value": False}, {"recv.side_effect": EOFError}], ids=["mute", "dead"]
+)
 def test_switch_that_has_failed_once_ends_the_run(networks, failure):
     networks._switch._connection = Mock(**failure)
     assert outcome_of_watch(networks) is RunOutcome.INVALID
