@@ -90,11 +90,13 @@ class Failure:
         property: A key of `FAILURES`.
         message: The text to report, such as `left is -1, outside 0..1`. `{value}` is replaced by the offending
             value.
+        subject: The variable or expression that fails, if the message names one.
     """
 
     property: str
     message: str
     span: Span | None = field(default=None, compare=False)
+    subject: str = field(default="", compare=False, repr=False)
 
 
 # The implicit properties of every check, each with a description of its violation.

@@ -46,7 +46,7 @@ def fit(value: Expression, target: Domain, what: str, span: Span | None) -> Expr
         case domains.List(element, int(capacity)), domains.List(other, _):
             if not includes(element, other):
                 value = Narrow(value, domains.List(element, None), _outside(what, element, span), span)
-            failure = Failure("capacity", f"{what} would hold more than {capacity}: {{value}}", span)
+            failure = _failure_of(what, "capacity", f"would hold more than {capacity}: {{value}}", span)
             return Narrow(value, target, failure, span)
         case _:
             return Narrow(value, target, _outside(what, target, span), span)
@@ -111,7 +111,7 @@ def unwrap(value: Expression, what: str, span: Span | None) -> Expression:
     """Return the inner value of an optional, failing with `absent` if it is `none`."""
     if not isinstance(value.domain, domains.Optional):
         return value
-    failure = Failure("absent", f"{what} is none where a value is needed", span)
+    failure = _failure_of(what, "absent", "is none where a value is needed", span)
     return Narrow(value, value.domain.inner, failure, span)
 
 
@@ -126,7 +126,11 @@ def without_checks(value: Expression) -> Expression:
 
 
 def _outside(what: str, target: Domain, span: Span | None) -> Failure:
-    return Failure("range", f"{what} would be {{value}}, outside {format_domain(target)}", span)
+    return _failure_of(what, "range", f"would be {{value}}, outside {format_domain(target)}", span)
+
+
+def _failure_of(what: str, kind: str, predicate: str, span: Span | None) -> Failure:
+    return Failure(kind, f"{what} {predicate}", span, what.replace("`", ""))
 
 
 def format_domain(domain: Domain) -> str:

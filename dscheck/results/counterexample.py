@@ -337,6 +337,7 @@ class Counterexample:
         contrast: how the steps differ under the constants of a check that expects the property to hold.
         unfair_actions: for a lasso, the actions that stay enabled but are never taken, because they are not `fair`.
         starts_from: the scenario at whose end the run starts, if any.
+        subject: for a run-time error, the variable or expression that fails. A saved report does not have it.
     """
 
     property: str
@@ -365,6 +366,7 @@ class Counterexample:
     contrast: Contrast | None = None
     unfair_actions: tuple[str, ...] = ()
     starts_from: str = ""
+    subject: str = field(default="", compare=False)
 
     @builtins.property  # The field `property` shadows the built-in.
     def length(self) -> int:

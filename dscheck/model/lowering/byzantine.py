@@ -126,7 +126,7 @@ def if_honest(lowering: Lowering, who: Expression, text: str, span: Span) -> Exp
         return who
     maybe = Optional(who.domain)
     failure = Failure(
-        "absent", f"`{text}` is Byzantine, so its variables are undefined: test `honest({text})` first", span
+        "absent", f"`{text}` is Byzantine, so its variables are undefined: test `honest({text})` first", span, text
     )
     return Narrow(Conditional(test, who, Literal(None, maybe), maybe), who.domain, failure)
 

@@ -115,7 +115,7 @@ def _extreme_element(
     """Lower `min` or `max` of a collection, which fails if the collection is empty."""
     text = lowering.checked.source.slice(span)
     element = Bound(f"{name}·", element_of(collection.domain))
-    failure = Failure("choice", f"`{text}`: there is nothing to choose from", span)
+    failure = Failure("choice", f"`{text}`: there is nothing to choose from", span, text)
     value = ranked(lowering, unwrap(element, f"an element of `{text}`", span), static)
     best = Collected(name, element.name, collection, None, value, value.domain, failure, span)
     return unranked(lowering, best, static)

@@ -185,7 +185,9 @@ class Embedding:
         for field in fields(expression):
             part = getattr(expression, field.name)
             if isinstance(part, Failure):
-                changes[field.name] = Failure(part.property, f"{self._system.source.path}: {part.message}", self._span)
+                changes[field.name] = replace(
+                    part, message=f"{self._system.source.path}: {part.message}", span=self._span
+                )
             elif isinstance(part, Expression):
                 changes[field.name] = self._at(part, state)
             elif field.name == "arguments":

@@ -490,7 +490,7 @@ def _aggregate(lowering: Lowering, expression: syntax.Aggregate, scope: Lowering
                 return total(name, over, test, rest, span)
             case "min" | "max" as kind:
                 text = lowering.checked.source.slice(span)
-                failure = Failure("choice", f"`{text}`: there is nothing to choose from", span)
+                failure = Failure("choice", f"`{text}`: there is nothing to choose from", span, text)
                 if position + 1 < len(expression.generators):
                     # An empty inner generator contributes nothing. Only an empty result is a failure.
                     assert isinstance(rest, Collected)
@@ -585,7 +585,7 @@ def _arithmetic(lowering: Lowering, operator: str, left: Expression, right: Expr
     failure = None
     if operator in {"/", "%"}:
         text = lowering.checked.source.slice(span)
-        failure = Failure("division", f"`{text}` divides by zero", span)
+        failure = Failure("division", f"`{text}` divides by zero", span, text)
     return Apply(operator, (left, right), arithmetic(operator, left.domain, right.domain), failure, span)
 
 
@@ -617,12 +617,12 @@ def _index(base: Expression, index: Expression, text: str, expression: syntax.In
     """Lower a map lookup, a list index or `Node[0]`. `text` is the source text for the failure message."""
     match base.domain:
         case domains.Map(_, value):
-            failure = Failure("absent", f"`{text}`: the map has no key {{value}}", expression.span)
+            failure = Failure("absent", f"`{text}`: the map has no key {{value}}", expression.span, text)
             base = with_typed_elements(base, index.domain)
             key = with_typed_empties(index, element_of(base.domain))
             return Apply("lookup", (base, key), value, failure, expression.span)
         case domains.List(element, _):
-            failure = Failure("absent", f"`{text}`: the list has no element {{value}}", expression.span)
+            failure = Failure("absent", f"`{text}`: the list has no element {{value}}", expression.span, text)
             return Apply("item", (base, index), element, failure, expression.span)
         case domains.Set(element):  # `Node[0]`
             return fit(index, element, f"`{text}`", expression.span)

@@ -190,7 +190,7 @@ class MonitorBuilder:
         is_pending = conjunction(_has(self._pending, client), self._is_named(entry_at(self._pending, client), name))
         message = f"`respond {name}` ran, but this process has no pending `{name}`; ignore repeated and late replies"
         body = (
-            Assert(is_pending, Failure("assertion", message, statement.span)),
+            Assert(is_pending, Failure("assertion", message, statement.span, f"respond {name}")),
             self._update_candidates(agrees, self._new_candidate(state, without_key(linearized, client), abandoned)),
             _assign(self._pending, without_key(self._pending, client)),
         )

@@ -102,7 +102,7 @@ def room_needed(lowering: Lowering, where: Read, span: Span | None, *, may_wait:
     if lowering.configuration.full == "block" and may_wait:
         return (Require(replace(room, span=span)),)
     text = f"a channel would hold more than its capacity of {lowering.configuration.capacity}"
-    return (Assert(room, Failure("capacity", text, span)),)
+    return (Assert(room, Failure("capacity", text, span, "a channel")),)
 
 
 def put_in_channel(where: Read, message: Expression) -> Effects:

@@ -141,11 +141,13 @@ def lower_slice(base: Expression, low: Expression | None, high: Expression | Non
     zero = Literal(0, Int(0, 0))
     outside = [Apply("<", (start, zero), BOOL), Apply("<", (end, start), BOOL), Apply("<", (length, end), BOOL)]
     fits = conjunction(*map(negation, outside))
-    failure = Failure("absent", f"`{text}` reaches outside the list", span)
+    failure = Failure("absent", f"`{text}` reaches outside the list", span, text)
     checked = Narrow(Conditional(fits, end, Literal(-1, Int(-1, -1)), Int(-1, max_size)), size, failure, span)
     at = internal("at", size)
     last = internal("last", size)
-    item = Apply("item", (whole, at), base.domain.element, Failure("absent", f"`{text}`: no element {{value}}", span))
+    item = Apply(
+        "item", (whole, at), base.domain.element, Failure("absent", f"`{text}`: no element {{value}}", span, text)
+    )
     inside = conjunction(Apply("<=", (start, at), BOOL), Apply("<", (at, last), BOOL))
     places: Expression = Apply("positions", (whole,), domains.List(size, None))
     if max_size <= MAX_RANGE_SIZE:

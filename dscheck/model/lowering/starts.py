@@ -164,4 +164,4 @@ def _given_duration(
     if high not in (UNLIMITED, low):
         tests.append(Apply("<=", (low, high), BOOL))
     message = f"the duration of `{timer}`, {text}, is negative, zero or empty; its upper bound must be positive"
-    return (Assert(conjunction(*tests), Failure("range", message, duration.span)),) if tests else (), (low, high)
+    return (Assert(conjunction(*tests), Failure("range", message, duration.span, timer)),) if tests else (), (low, high)

@@ -98,7 +98,7 @@ class TimedGuards(Comparisons):
             Write(_POINTS.variable, (), Apply("list", tuple(points), _POINTS.domain)),
             Write(_TESTED.variable, (), ZERO),
             *loop,
-            Assert(negation(is_open), Failure("capacity", message, action.span)),
+            Assert(negation(is_open), Failure("capacity", message, action.span, action.name)),
         )
         return ForEach(own.name, members.over, (If(is_stuck, body, ()),))
 

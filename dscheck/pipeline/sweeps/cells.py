@@ -4,7 +4,6 @@ A check stops at its first violation, which would hide the longer violation of a
 is followed by one for the properties that it left undecided. Without the violated ones, more reductions may apply.
 """
 
-import re
 import time
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
@@ -39,7 +38,6 @@ from dscheck.verdicts.vacuity.triggers import unchecked_endless_timers
 from dscheck.verdicts.vacuity.unordered_values import unordered_iterations
 
 _PASSES = {Outcome.HOLDS, Outcome.HOLDS_WITHIN}
-_FAILING_PART = r"`[^`]+`|.+?(?= would | is none )"  # The start of a run-time error's message.
 
 
 @record
@@ -189,9 +187,8 @@ def _cell(check: RowCheck, prop: PropertyResult, run: Counterexample | None) -> 
         return cell
     if prop.kind == "failure":
         message = run.why[0].text
-        subject = re.match(_FAILING_PART, message)
         note = f"{message} (line {run.line})" if run.line else message
-        cell = replace(cell, note=note, subject=subject[0].strip("`") if subject else "")
+        cell = replace(cell, note=note, subject=run.subject)
     return replace(
         cell,
         length=run.length if run.loop_from is None else None,

@@ -40,6 +40,19 @@ def test_the_search_goes_on_past_a_run_time_error_and_nothing_holds(tmp_path):
     assert "seen" in row.cell("range").subject
 
 
+@pytest.mark.parametrize(
+    ("statement", "name", "subject"),
+    [
+        ("total += 2 / total", "division", "2 / total"),
+        ("total += 5", "range", "total"),
+        ('assert total > 0, "the total would be zero"', "assertion", ""),
+    ],
+)
+def test_a_run_time_error_names_what_fails_whatever_its_message_says(tmp_path, statement, name, subject):
+    row = only_row(tmp_path, ADD.replace("total += 1", statement), "network.loss", 1)
+    assert row.cell(name).subject == subject
+
+
 def test_a_run_time_error_may_hide_the_way_out_of_a_trap(tmp_path):
     text = ADD.replace("total += 1", "total += 2") + "always reachable served: Server.total == 2\n"
     narrow, wide = swept(tmp_path, text, vary={"LIMIT": [1, 2]}).rows
