@@ -12,31 +12,37 @@ same whichever element it finds, and becomes a quantifier:
                                 else:
                                     n += x
 
-The nodes of the spec are shared, not copied, and each new node has the span of the text that it stands for.
+A quantifier has no branches, so nothing would report an `elif` of a search that never runs. Each such branch therefore
+gets a *probe*: `if exists q in Node: ENTERS or BREAKS: pass`, where ENTERS says that the iteration takes the branch. It
+evaluates nothing that the search does not. `model.lowering.search_coverage` makes it true only if the branch runs.
+
+Only the probes copy nodes of the spec. Each new node has the span of the text that it stands for.
 """
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import islice
 
 from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
-from dscheck.language.syntax.traversal import walk
+from dscheck.language.syntax.traversal import copied, walk
 
 _Written = Sequence[syntax.Statement | syntax.Jump]
 _TRUE, _FALSE = syntax.Name("true"), syntax.Name("false")
 
 
-def without_jumps(loop: syntax.For, source: SourceFile) -> syntax.Block:
+def without_jumps(loop: syntax.For, source: SourceFile, *, has_coverage: bool) -> syntax.Block:
     """Return statements that do what a loop does. The loops nested in it must have no jumps left.
 
-    `break` leaves the whole of `for a in S, b in T:`.
+    `break` leaves the whole of `for a in S, b in T:`. `has_coverage` is false in a function, whose branches are
+    never reported.
     """
     levels = syntax.joined_loops(loop)
     body = levels[-1].body
     if not any(_jumps_in(body)):
         return (loop,)
-    if search := _as_search(loop, tuple(level.binder for level in levels), body):
-        return (search,)
+    if search := _as_search(loop, tuple(level.binder for level in levels), body, has_coverage=has_coverage):
+        return search
     flags = _Flags(loop, source)
     rewritten = flags.iteration(body)
     for level in reversed(levels):  # After `break`, not even the range of an inner level is evaluated.
@@ -151,17 +157,78 @@ class _NoSearch(Exception):
     """An iteration that does not reach `break` may have an effect, or the effect depends on the element."""
 
 
-def _as_search(loop: syntax.For, binders: tuple[syntax.Binder, ...], body: _Written) -> syntax.If | None:
-    """Return `if exists …:` for a loop whose only effects come just before `break`, and are always the same."""
+def _as_search(
+    loop: syntax.For, binders: tuple[syntax.Binder, ...], body: _Written, *, has_coverage: bool
+) -> syntax.Block:
+    """Return `if exists …:` for a loop whose only effects come just before `break`, and are always the same.
+
+    Return nothing for any other loop.
+    """
     outcomes: list[syntax.Block] = []
     try:
         condition = _reaches_break(body, frozenset(binder.name.name for binder in binders), outcomes)
     except _NoSearch:
-        return None
+        return ()
     if len(set(outcomes)) != 1:
-        return None
+        return ()
     found = syntax.Quantifier("exists", binders, condition, span=_first_break(body).span)
-    return syntax.If(((found, outcomes[0]),), None, span=loop.span)
+    before: list[syntax.If] = []
+    within: list[syntax.If] = []  # If the search never succeeds, one warning about its effects is enough.
+    branches = _branches_in(body) if has_coverage else ()
+    for branch, enters in branches:
+        either = syntax.Binary("or", enters, condition, span=enters.span)
+        test = copied(syntax.Quantifier("exists", binders, either, span=enters.span))
+        probe = syntax.If(((test, (syntax.Pass(span=branch[0].span),)),), None, covers_search=True, span=loop.span)
+        if not _is_outcome(branch):
+            before.append(probe)
+        elif len(outcomes) > 1:
+            within.append(replace(probe, span=outcomes[0][0].span))
+    return (*before, syntax.If(((found, (*within, *outcomes[0])),), None, span=loop.span))
+
+
+def _is_outcome(block: _Written) -> bool:
+    """Return whether a block has no jump but the `break` at its end."""
+    return isinstance(block[-1], syntax.Break) and not any(_jumps_in(tuple(block[:-1])))
+
+
+def _branches_in(block: _Written) -> Iterator[tuple[_Written, syntax.Expression]]:
+    """Yield the branches in a block of a search, each with the condition under which the block enters it."""
+    if not block or _is_outcome(block):
+        return
+    match _with_rest_as_else(block):
+        case (syntax.LocalValue() as local, *rest):
+            for branch, enters in _branches_in(rest):
+                yield branch, syntax.LetBlock((local,), enters, span=enters.span)
+        case (syntax.If(branches, otherwise) as first, *rest):
+            skipped: list[syntax.Expression] = []
+            for condition, body in branches:
+                yield from _branches_under([*skipped, condition], body)
+                skipped.append(_negated(condition))
+            if otherwise:
+                is_only_more_tests = first is not block[0] and not _is_outcome(otherwise)  # They get their own probes.
+                yield from islice(_branches_under(skipped, otherwise), is_only_more_tests, None)
+            for branch, enters in _branches_in(rest):
+                yield branch, _all_of([_negated(_reaches_break((first,), frozenset(), [])), enters])
+
+
+def _branches_under(
+    conditions: list[syntax.Expression], body: _Written
+) -> Iterator[tuple[_Written, syntax.Expression]]:
+    yield body, _all_of(conditions)
+    for branch, enters in _branches_in(body):
+        yield branch, _all_of([*conditions, enters])
+
+
+def _negated(condition: syntax.Expression) -> syntax.Expression:
+    return syntax.Unary("not", condition, span=condition.span)
+
+
+def _all_of(conditions: list[syntax.Expression]) -> syntax.Expression:
+    """Join conditions with `and`. An explanation quotes the last."""
+    result = conditions[-1]
+    for condition in reversed(conditions[:-1]):
+        result = syntax.Binary("and", condition, result, span=result.span)
+    return result
 
 
 def _reaches_break(block: _Written, varying: frozenset[str], outcomes: list[syntax.Block]) -> syntax.Expression:

@@ -65,6 +65,7 @@ class _Statements:
     def __init__(self, source: SourceFile, findings: Findings) -> None:
         self._source = source
         self._findings = findings
+        self._is_in_function = False
 
     def member(self, node: syntax.Member) -> syntax.Member:
         if isinstance(node, syntax.Action | syntax.Handler | syntax.Hook | syntax.Timeout | syntax.Helper):
@@ -74,7 +75,10 @@ class _Statements:
     def function(self, node: syntax.Function) -> syntax.Function:
         if not isinstance(node.body, syntax.FunctionBody):
             return node
-        return replace(node, body=replace(node.body, statements=self._body(node.body.statements)))
+        self._is_in_function = True
+        statements = self._body(node.body.statements)
+        self._is_in_function = False
+        return replace(node, body=replace(node.body, statements=statements))
 
     def _body(self, body: syntax.Block) -> syntax.Block:
         jumps = [node for node in walk(body) if isinstance(node, syntax.Jump)]
@@ -111,7 +115,7 @@ class _Statements:
                 from dscheck.language.jumps import without_jumps
 
                 loop = replace(node, body=self._block(body, in_loop=True))
-                return (loop,) if joined else without_jumps(loop, self._source)
+                return (loop,) if joined else without_jumps(loop, self._source, has_coverage=not self._is_in_function)
         return (node,)  # type: ignore[return-value]  # A jump stays until its loop is rewritten.
 
     def _in_sequence(self, node: syntax.ParallelAssignment) -> Iterator[syntax.Statement]:

@@ -128,3 +128,40 @@ def test_break_in_the_last_iteration_leaves_no_branch_untaken():
 )
 def test_generated_jumps_agree_with_the_oracle(seeds):
     assert all(agrees_with_oracle(random_body_with_jumps(seed), 100) for seed in seeds)
+
+
+SEARCHER = """protocol P
+const IS_ON = false
+process Node[2]{order}:
+    var x: map[Node, 0..2] = {{q: 1 for q in Node}}
+    var found = false
+    action search when not found:
+        for {loop}
+    action change(q in Node) when x[q] == 1:
+        x[q] = 2
+final: IS_ON or true
+check c: expect holds
+"""
+STOP = "found = true; break"
+
+
+@pytest.mark.parametrize(
+    ("order", "loop", "dead_lines"),
+    [
+        ("", f"q in Node:|if x[q] == 1: {STOP}|elif x[q] == 0: {STOP}", [12]),
+        ("", f"q in Node:|if x[q] == 1: {STOP}|elif x[q] == 2: {STOP}", []),
+        ("", f"q in Node:|if x[q] == 0: continue|if x[q] == 2: {STOP}", [9]),
+        ("", f"q in Node:|if x[q] == 1: {STOP}|elif IS_ON and x[q] == 2: {STOP}", []),
+        ("", f"q in Node:|let n = x[q]|if n == 1: {STOP}|if n <= 1: {STOP}", [13]),
+        (" ordered", f"q in Node:|if x[q] == 2: {STOP}|elif x[q] == 1: {STOP}", []),
+        ("", f"i in [1, 0]:|if x[self] / i > 0: {STOP}|elif x[self] > i: {STOP}", [12]),
+        ("", f"q in Node, i in 0..1:|if x[q] > i: {STOP}|elif x[q] == i: {STOP}", [12]),
+    ],
+    ids=["elif", "live", "continue", "constant", "second if", "ordered", "later element", "joined"],
+)
+def test_branch_of_a_search_that_never_runs_is_reported(order, loop, dead_lines, tmp_path):
+    lines = loop.replace(": found", ":|    found").replace("; ", "|    ").replace(": continue", ":|    continue")
+    text = SEARCHER.format(order=order, loop=lines.replace("|", "\n            "))
+    (check,) = report_of(text, tmp_path).checks
+    assert check.met
+    assert [warning.line for warning in check.warnings] == dead_lines

@@ -181,11 +181,13 @@ class If(Node):
     """`if … elif … else`: one (condition, block) per tested branch.
 
     One that `tests_flag` was not written by the user, but skips the statements after a jump; see `language.jumps`.
+    Neither was one that `covers_search`. It does nothing, but stands for a branch of a loop that became a quantifier.
     """
 
     branches: tuple[tuple[Expression, "Block"], ...]
     otherwise: "Block | None"
     tests_flag: bool = field(default=False, repr=False)
+    covers_search: bool = field(default=False, repr=False)
 
 
 @record

@@ -20,6 +20,7 @@ from dscheck.model.lowering.expressions import inside, lower_expression, lower_i
 from dscheck.model.lowering.locals import blank_of, cell_for, cells_in, needs_cell, value_in
 from dscheck.model.lowering.probabilistic_choice import validate_probabilistic_choices, weighted_choice, with_key_checks
 from dscheck.model.lowering.scope import LoweringScope
+from dscheck.model.lowering.search_coverage import lower_probe
 from dscheck.model.lowering.sending import lower_send
 from dscheck.model.lowering.symmetry_whitelist import audit_loop
 from dscheck.model.range_checks import without_checks
@@ -58,6 +59,8 @@ class _Body:
                 case syntax.LocalValue() | syntax.LocalVariable() | syntax.Assign() if _binds(statement, scope):
                     self.grow(statement.span)
                     return (*effects, *self.with_choice(statement, scope, partial(self.binding, statement, rest)))
+                case syntax.If(covers_search=True):
+                    effects.extend(self.search_probe(statement, scope))
                 case syntax.If() if _returns(statement):
                     # What follows runs only in the branches that did not return.
                     return (*effects, *self.branch(statement, scope, rest))
@@ -114,7 +117,7 @@ class _Body:
         _, name = scope.bind_statement(written, element_of(over.domain))
         inner = scope.with_local(best.name.name, Bound(name, element_of(over.domain)))
         text = self.lowering.checked.source.slice(best.span)
-        failure = Failure("choice", f"`{text}`: there is nothing to choose from", best.span)
+        failure = Failure("choice", f"`{text}`: there is nothing to choose from", best.span, text)
         return (Choose(name, over, lower(inner), failure, written=written),)
 
     def assign(self, item: syntax.Assign, scope: LoweringScope) -> Effects:
@@ -136,7 +139,7 @@ class _Body:
         over = lower_expression(self.lowering, binder.over, scope)
         inner, name = scope.bind_statement(binder.name.name, element_of(over.domain))
         text = self.lowering.checked.source.slice(binder.over.span)
-        failure = Failure("choice", f"there is nothing to choose from in `{text}`", binder.span)
+        failure = Failure("choice", f"there is nothing to choose from in `{text}`", binder.span, text)
         choice = Choose(name, over, self.block(body, inner), failure, written=binder.name.name)
         return (weighted_choice(choice) if statement.by_chance else choice,)
 
@@ -161,6 +164,15 @@ class _Body:
             otherwise = (self.probed(If(test, self.block((*body, *rest), scope), otherwise, number)),)
         notes.sends = max(max_sends, notes.sends)
         return otherwise
+
+    def search_probe(self, statement: syntax.If, scope: LoweringScope) -> Effects:
+        """Lower an `if` that `covers_search`. The user did not write it, so it does not count as a statement."""
+        ((condition, body),) = statement.branches
+        test = lower_probe(self.lowering, condition, scope)
+        if constant_truth(test) is not None:
+            self.lowering.settled.add(id(condition))
+            return ()
+        return (self.probed(If(test, (), (), self.number(condition, body, statement, last=True))),)
 
     def probed(self, branch: If) -> If:
         """Replace the branch outcome whose reachability is being tested by a failing assertion."""
