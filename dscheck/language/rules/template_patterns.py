@@ -13,6 +13,7 @@ from dscheck.base.level_names import CAPITALS, LEVEL_WORDS
 
 SKIP = "..."
 DISCARD = "{_}"
+WHOLE_REST = "...}$"  # ends a template whose last phrase is meant to include any fields of the line
 VALUE_HOLE = re.compile(r"(\{[A-Za-z_]\w*(?:\.\.\.)?\})", re.ASCII)
 PHRASE = re.compile(r"\{[A-Za-z_]\w*\.\.\.\}", re.ASCII)
 _PHRASE_OR_SKIP = re.compile(rf"({PHRASE.pattern}|\.\.\.)", re.ASCII)
@@ -48,12 +49,17 @@ _PAIRS = rf"[A-Za-z_][\w.:/-]*+=[^\s=,;](?>{_CLOSER}++|\S)*?(?={_END_OF_WORD})" 
 def segments_of(text: str) -> list[str]:
     """Return the parts of a template between its `...`."""
     segments = [""]
-    for part in _PHRASE_OR_SKIP.split(text):
+    for part in _PHRASE_OR_SKIP.split(without_end_mark(text)):
         if part == SKIP:
             segments.append("")
         else:
             segments[-1] += part
     return [segment.strip() for segment in segments if segment.strip()]
+
+
+def without_end_mark(text: str) -> str:
+    """Remove the `$` of `WHOLE_REST`, which matches no text."""
+    return text.rstrip()[:-1] if text.rstrip().endswith(WHOLE_REST) else text
 
 
 def name_of(hole: str) -> str:

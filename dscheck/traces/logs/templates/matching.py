@@ -19,6 +19,7 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import TEXT
 from dscheck.traces.logs.templates.message_keys import MessageKeys
 from dscheck.traces.logs.templates.near_matches import near_match_remedy, quoted_near_match
 from dscheck.traces.logs.templates.needs import OF_LINE, Needs
+from dscheck.traces.logs.templates.trailing_fields import read_phrase, trailing_field, trailing_field_remedy
 
 
 class Matches(NamedTuple):
@@ -57,7 +58,9 @@ class TemplateMatcher:
     def __init__(self, rules: RuleFile) -> None:
         self.unmatched = set(rules.templates)
         self._has_fields = rules.has_fields
-        self._shadowed = Needs(rules).shadowed
+        needs = Needs(rules)
+        self._shadowed = needs.shadowed
+        self._phrases = {one: name for one in rules.templates if (name := read_phrase(one, needs.fields))}
         self._doubts: dict[str, Doubt] = {}
         self._in_fields: dict[Template, Doubt] = {}
         self._literals = [(max(one.words, key=len, default=""), one) for one in rules.templates]
@@ -97,6 +100,12 @@ class TemplateMatcher:
                 texts = [*texts, _own_pairs(entry.text, template)]
             if match := next(filter(None, map(template.exact.search, texts)), None):
                 captures: dict[str, Any] = template.captures(_unescaped(match, entry))
+                if (
+                    self._phrases
+                    and template.event not in found
+                    and self._takes_fields(template, captures, file, entry)
+                ):
+                    continue
                 if self._has_fields:
                     captures = declared_captures(template, captures, entry.fields(), process_id(entry.record))
                 for part in self._shadowed:
@@ -136,6 +145,17 @@ class TemplateMatcher:
                 self.doubt(template.event, Place(file, entry.line), problem, unit_remedy(template.text))
         return found
 
+    def _takes_fields(self, template: Template, captures: Mapping[str, str], file: str, entry: LogEntry) -> bool:
+        """Doubt a line whose last phrase has fields. It is then no event, since a wrong value can cause any verdict."""
+        name = self._phrases.get(template)
+        field = trailing_field(captures[name]) if name else None
+        if name is None or field is None:
+            return False
+        problem = f"has fields that `{{{name}...}}` of `{template.event}` captures too: {shortened(field.string)}"
+        self.doubt(template.event, Place(file, entry.line), problem, trailing_field_remedy(name, field))
+        self.unmatched.discard(template)
+        return True
+
     def _search_fields(self, template: Template, entry: LogEntry, place: Place) -> None:
         """Remember a template that matches a field other than the message, such as the level or the exception."""
         for key, value in entry.fields().items():
@@ -166,6 +186,9 @@ class TemplateMatcher:
                 if is_repeated or is_near_miss:
                     block.irregular.add(at)
             found.append(Matches(template, list(compress(indices, matches)), list(filter(None, matches))))
+            if template in self._phrases:
+                phrases = found[-1].values(self._phrases[template])
+                block.irregular.update(compress(found[-1].indices, map(trailing_field, phrases)))
             if not self._shadowed.isdisjoint(template.exact.groupindex):
                 block.irregular.update(found[-1].indices)
             if template in self.unmatched:
