@@ -77,6 +77,41 @@ def test_only_irreparable_violations_in_the_settled_part_end_a_run_early(tmp_pat
     assert [violation.rule for violation in verification.violations] == violated
 
 
+TWO_LEADERS = ["0 1 role=leader term=1", "1 2 role=leader term=1"]
+SHARDS = ["2 1 role=leader term=2 shard=a", "3 2 role=leader term=2 shard=b"]
+STALE_READ = [
+    "0 1 kind=invoke f=write value=1",
+    "1 1 kind=ok f=write value=1",
+    "2 1 kind=invoke f=write value=2",
+    "3 1 kind=ok f=write value=2",
+    "4 2 kind=invoke f=read",
+    "5 2 kind=ok f=read value=1",
+]
+WINS = 'event wins = "{node} wins {term}" as "role=leader term={term}"\n'
+WINS_SHARD = 'optional event shard = "{node} gets {shard} in {term}" as "role=leader term={term} group={shard}"\n'
+TWO_WINNERS = ["0 1 1 wins 1", "1 2 2 wins 1"]
+
+
+@pytest.mark.parametrize(
+    ("lines", "keys", "ends_run"),
+    [
+        (TWO_LEADERS, {"verify": "--checks single-leader"}, False),
+        ([*SHARDS, "4 2 role=leader term=2 shard=a"], {"verify": "--checks single-leader"}, True),
+        (TWO_WINNERS, {"rules": WINS}, True),
+        (TWO_WINNERS, {"rules": WINS + WINS_SHARD}, False),
+        (TWO_WINNERS, {"rules": WINS, "nodes": dict.fromkeys(["1", "2", "db-1"], "true")}, False),
+        (STALE_READ, {"verify": "--checks linearizability"}, False),
+        (STALE_READ, {"verify": "--model register"}, True),
+    ],
+    ids=["logged", "logged groups", "declared", "some with a group", "services", "detected model", "stated model"],
+)
+def test_rejection_that_rests_on_a_guess_awaits_the_end(tmp_path, lines, keys, ends_run):
+    run = ScriptedRun(tmp_path, **keys)
+    run.add(*lines)
+    assert bool(run.verify(VerifyRequest(is_ongoing=True)).violations) == ends_run
+    assert run.verify(VerifyRequest()).violations
+
+
 def test_undelivered_message_does_not_end_a_run_early(tmp_path):
     run = ScriptedRun(tmp_path, verify="--delivery lossless")
     run.add("0 1 kind=send msg=a peer=2", "1 2 kind=recv msg=a peer=1", "2 1 kind=send msg=b peer=2", "3 2 idle")

@@ -8,17 +8,16 @@ from tempfile import TemporaryDirectory
 from dscheck.base.diagnostics import UserError
 from dscheck.base.wording import hint
 from dscheck.fault_injection.config import RunConfig
+from dscheck.fault_injection.judging.early_ends import awaits_delivery, may_end_run, stays_violated
 from dscheck.fault_injection.judging.histories import is_unread, lines_before
 from dscheck.fault_injection.messages import LOG_NAME, Verification, VerifyRequest, Violation
 from dscheck.language.rules.templates import Template
 from dscheck.report.text.assumptions import WARNING, caveats_of_passes
-from dscheck.traces.checks import delivery, linearizability, mutual_exclusion, single_leader
 from dscheck.traces.errors import TraceError
 from dscheck.traces.finding import (
     ALL_EXCUSED,
     AWAITED_EVENTS,
     EXAMINES_END,
-    IRREPARABLE,
     OFFENDERS,
     STOPPED_WHILE_BUSY,
     STUCK,
@@ -37,8 +36,6 @@ from dscheck.traces.runner.verification import verify
 from dscheck.traces.verdict import TraceReport
 
 _ORDER_OPTIONS = ("--order", "total", "--skew", "0")  # One socket orders the lines, and one clock dates them.
-# Their violations in a part of a log are violations of the whole. A set, say, may still get its final read.
-_SAFETY_CHECKS = (mutual_exclusion.CHECK, single_leader.CHECK, linearizability.CHECK, delivery.CHECK)
 _OUTCOMES = {
     TraceOutcome.ACCEPTED: RunOutcome.ACCEPTED,
     TraceOutcome.REJECTED: RunOutcome.FAILED,
@@ -128,7 +125,8 @@ class Verifier:
             notes = (error.help,) if error.help else ()
             return Verification(RunVerdict(RunOutcome.INVALID, str(error), verify=arguments, notes=notes))
         if request.is_ongoing:
-            report = _with_findings(report, lambda finding: finding if _stays_violated(finding) else None)
+            options = self._parse(arguments[1:])
+            report = _with_findings(report, lambda finding: finding if may_end_run(finding, config, options) else None)
         elif not config.trace:
             report = _with_findings(report, _without_advice_to_finish)
         violated = [finding for finding in _findings(report) if finding.outcome is TraceOutcome.REJECTED]
@@ -205,25 +203,12 @@ def _without_advice_to_finish(finding: TraceFinding) -> TraceFinding:
     return replace(finding, reason=reason, assumptions=assumptions, warnings=tuple(warnings))
 
 
-def _awaits_delivery(finding: TraceFinding) -> bool:
-    return (finding.check, finding.kind) == (delivery.CHECK, delivery.LOST)
-
-
-def _stays_violated(finding: TraceFinding) -> bool:
-    """Return whether a finding about the start of a log is a violation, however that log goes on."""
-    if finding.outcome is not TraceOutcome.REJECTED:
-        return False
-    if is_of_rule(finding):
-        return bool(finding.data.get(IRREPARABLE))
-    return finding.check in _SAFETY_CHECKS and not _awaits_delivery(finding)
-
-
 def _violation(finding: TraceFinding) -> Violation:
     places = [place for group in finding.data.get(OFFENDERS, ()) for place in group["places"]]
     awaited = tuple(finding.data.get(AWAITED_EVENTS, ()))
-    is_about_end = bool(finding.data.get(EXAMINES_END)) or finding.kind == STUCK or _awaits_delivery(finding)
+    is_about_end = bool(finding.data.get(EXAMINES_END)) or finding.kind == STUCK or awaits_delivery(finding)
     is_built_in = not is_of_rule(finding) and finding.check not in EXAMINE_THE_END
-    is_irreparable = _stays_violated(finding) or (is_built_in and not is_about_end)
+    is_irreparable = stays_violated(finding) or (is_built_in and not is_about_end)
     # A built-in check names the offending event first. Its core may go on, as to the release of a lock.
     proof = (finding.core or finding.events) if is_of_rule(finding) else finding.events[:1]
     return Violation(

@@ -1,0 +1,54 @@
+"""Decides which rejections of the start of a log may end a run, because the whole log would be rejected too.
+
+A built-in check may guess from all lines how to read each. `add` and `read` fit a counter until a read returns a list.
+Two leaders of one term conflict until later lines have `shard=1` and `shard=2`. Such a rejection awaits the end.
+"""
+
+from dscheck.fault_injection.config import RunConfig
+from dscheck.traces.checks import delivery, linearizability, mutual_exclusion, single_leader
+from dscheck.traces.events.event import GROUP_NAMES
+from dscheck.traces.finding import IRREPARABLE, TraceFinding, TraceOutcome, is_of_rule
+from dscheck.traces.logs.syntax.service_names import service_of
+from dscheck.traces.options import VerifyOptions
+
+# Their violations in a part of a log are violations of the whole. A set, say, may still get its final read.
+_SAFETY_CHECKS = (mutual_exclusion.CHECK, single_leader.CHECK, linearizability.CHECK, delivery.CHECK)
+
+
+def awaits_delivery(finding: TraceFinding) -> bool:
+    """Return whether a finding is about a message that has not arrived."""
+    return (finding.check, finding.kind) == (delivery.CHECK, delivery.LOST)
+
+
+def stays_violated(finding: TraceFinding) -> bool:
+    """Return whether a finding is a violation however its log goes on, if the lines so far are read as they are now."""
+    if finding.outcome is not TraceOutcome.REJECTED:
+        return False
+    if is_of_rule(finding):
+        return bool(finding.data.get(IRREPARABLE))
+    return finding.check in _SAFETY_CHECKS and not awaits_delivery(finding)
+
+
+def may_end_run(finding: TraceFinding, config: RunConfig, options: VerifyOptions) -> bool:
+    """Return whether a finding `stays_violated`, and rests on no guess that a later line can change."""
+    if not stays_violated(finding):
+        return False
+    if is_of_rule(finding):
+        return True
+    if finding.check == linearizability.CHECK:
+        return options.model is not None or options.object is not None
+    if finding.check == single_leader.CHECK:
+        return _has_fixed_groups(finding, config)
+    return True
+
+
+def _has_fixed_groups(finding: TraceFinding, config: RunConfig) -> bool:
+    """Return whether no later line can move the rejected events out of their election."""
+    if len(set(map(service_of, config.nodes))) > 1:  # `db-1` and `cache-1` may turn out to elect separately.
+        return False
+    if "groups" in finding.counts:  # Events without a group are then never compared.
+        return True
+    templates = (template for event in config.events.values() for template in event.templates)
+    declared = [{field.key for field in template.fields} for template in templates]
+    has_group = {not keys.isdisjoint(GROUP_NAMES) for keys in declared if keys & {"role", "term"}}
+    return len(has_group) == 1
