@@ -6,12 +6,15 @@ import os
 import socket
 import struct
 import termios
+import time
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from itertools import islice
 from pathlib import Path
 from typing import NamedTuple
 
 _PR_SET_CHILD_SUBREAPER = 36
+_START_TIME_FIELD = 19  # counted from the state
 _AWAITING_STATES = {"tcp": "0A", "tcp6": "0A", "udp": "07", "udp6": "07"}
 
 
@@ -73,6 +76,36 @@ def descendants(ancestor: int) -> list[Process]:
     return found
 
 
+def command_line(pid: int) -> tuple[str, ...]:
+    """Return the program of a process and its arguments, or nothing if it has ended."""
+    try:
+        text = Path(f"/proc/{pid}/cmdline").read_bytes().rstrip(b"\0")
+    except OSError:
+        return ()
+    return tuple(map(os.fsdecode, text.split(b"\0"))) if text else ()
+
+
+def current_tick() -> int:
+    """Return the time since the system's start, in the unit of `start_tick`."""
+    return int(time.clock_gettime(time.CLOCK_BOOTTIME) * os.sysconf("SC_CLK_TCK"))
+
+
+def start_tick(pid: int) -> int:
+    """Return `starttime` of proc_pid_stat(5), which usually counts hundredths of a second; 0 if the process is gone."""
+    try:
+        return int(Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()[_START_TIME_FIELD])
+    except (OSError, IndexError):
+        return 0
+
+
+def reads_pipe(pid: int) -> bool:
+    """Return whether the standard input of a process is known to be a pipe without a name."""
+    try:
+        return Path(f"/proc/{pid}/fd/0").readlink().name.startswith("pipe:")
+    except OSError:
+        return False
+
+
 def session_of(pid: int) -> int | None:
     """Return the session of a process, or None if it has been reaped."""
     try:
@@ -83,17 +116,43 @@ def session_of(pid: int) -> int | None:
 
 def awaiting_ports(pid: int) -> set[int]:
     """Return the TCP and UDP ports that await peers in the network namespace of a process; see proc_net(5)."""
-    ports = set()
+    return {port for port, _ in _awaiting_sockets(pid)}
+
+
+def holders_of_port(port: int, pid: int, candidates: Iterable[int]) -> list[int] | None:
+    """Return those processes that await peers on a port, in the network namespace of `pid`.
+
+    Return None if nobody does, or if it may be one whose descriptors are hidden, as those of another user are.
+    """
+    sockets = {f"socket:[{inode}]" for own_port, inode in _awaiting_sockets(pid) if own_port == port}
+    holders = []
+    is_certain = bool(sockets)
+    for candidate in candidates:
+        try:
+            if not sockets.isdisjoint(_open_files(candidate)):
+                holders.append(candidate)
+        except OSError:
+            is_certain = False
+    return holders if holders or is_certain else None
+
+
+def _open_files(pid: int) -> Iterator[str]:
+    for descriptor in Path(f"/proc/{pid}/fd").iterdir():
+        with suppress(FileNotFoundError):  # It has been closed meanwhile.
+            yield str(descriptor.readlink())
+
+
+def _awaiting_sockets(pid: int) -> Iterator[tuple[int, str]]:
+    """Yield the port and the inode of each."""
     for table, awaiting in _AWAITING_STATES.items():
         # IPv6 may be disabled, or the process gone.
         with suppress(OSError), Path(f"/proc/{pid}/net/{table}").open(encoding="ascii") as rows:
             for row in islice(rows, 1, None):
-                _, local_address, _, state, _ = row.split(maxsplit=4)
+                _, local_address, _, state, *_, inode, _ = row.split(maxsplit=10)
                 if state == awaiting:
-                    ports.add(int(local_address.partition(":")[2], 16))
+                    yield int(local_address.partition(":")[2], 16), inode
                 elif table.startswith("tcp"):  # The listeners come before all connections, which may be many.
                     break
-    return ports
 
 
 def close_descriptors_except(*kept: int) -> None:

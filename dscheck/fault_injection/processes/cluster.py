@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable
 from contextlib import ExitStack, nullcontext
 from math import inf
 from pathlib import Path
+from typing import NamedTuple
 
 from dscheck.fault_injection.channel import CommandChannel
 from dscheck.fault_injection.clocks import Clocks
@@ -37,11 +38,19 @@ _MAX_LINES = 2_000_000
 _MAX_BYTES = 500_000_000
 
 
+class Readiness(NamedTuple):
+    """When a process became ready, by `linux.current_tick`, and which of its descendants said so, if any."""
+
+    tick: int
+    printer: int = 0
+
+
 class Cluster:
     """Starts, pauses and kills the processes, and logs what they print.
 
     Attributes:
         running: the processes that have been started and not ended, including paused ones.
+        readiness: how each of them last became ready.
         while_waiting: is called whenever the run waits and checks its processes. It may raise `RunEnded`.
     """
 
@@ -55,7 +64,7 @@ class Cluster:
         clocks: Clocks,
     ) -> None:
         self._job = job
-        self._config = config = job.config
+        self.config = config = job.config
         self._channel = channel
         self._commands = config.commands
         self._last_line_times: dict[str, int] = {}
@@ -66,6 +75,7 @@ class Cluster:
         self.output = SharedOutput(log.now)
         self.seen = Observations(config, log.withdraw)
         self.running: dict[str, Session] = {}
+        self.readiness: dict[str, Readiness] = {}
         self.own_faults = OwnFaults(config, self, guard)
         self.clocks = clocks
         self.while_waiting: Callable[[], None] = lambda: None
@@ -84,7 +94,7 @@ class Cluster:
 
     def variables_of(self, name: str) -> dict[str, str]:
         """Return what is added to the environment of a process, or of a command that hits it."""
-        return {"HERE": str(self._config.folder), "NAME": name, "SEED": str(self._job.seed), "PYTHONUNBUFFERED": "1"}
+        return {"HERE": str(self.config.folder), "NAME": name, "SEED": str(self._job.seed), "PYTHONUNBUFFERED": "1"}
 
     # --- Processes ---
 
@@ -98,8 +108,8 @@ class Cluster:
         with ExitStack() as stack:
             started = None
             stdin = subprocess.PIPE
-            if name in self._config.nodes:
-                started = self.say(own_line(self._config.events, STARTED, name), name)
+            if name in self.config.nodes:
+                started = self.say(own_line(self.config.events, STARTED, name), name)
                 stdin = self._open_stdin(folder)
                 stack.callback(os.close, stdin)
             self.seen.expect_start(name, started)
@@ -127,7 +137,7 @@ class Cluster:
         """
         stop_time = self._stop(node)
         self.end(node)
-        return self._say_after(node, stop_time, own_line(self._config.events, DOWN, node))
+        return self._say_after(node, stop_time, own_line(self.config.events, DOWN, node))
 
     def pause(self, node: str, text: str) -> Line:
         """Stop a node, and return the line of the runner that says so. It is placed as in `crash`."""
@@ -182,7 +192,10 @@ class Cluster:
     def _add(self, lines: Iterable[Line]) -> None:
         for line in lines:
             self.log.add(line)
+            was_ready = line.name in self.seen.ready
             self.seen.add(line)
+            if not was_ready and line.name in self.seen.ready:
+                self.readiness[line.name] = Readiness(linux.current_tick(), self.output.last_writer)
             self._last_line_times[line.name] = max(line.time, self._last_line_times.get(line.name, 0))
 
     # --- Waiting ---
@@ -216,7 +229,7 @@ class Cluster:
 
     def _check_ports(self) -> None:
         """Without `ready`, count a node as ready once the port of its clients listens, or if it has none."""
-        config = self._config
+        config = self.config
         if config.ready or not config.workload or time.monotonic() < self._next_port_check:
             return
         self._next_port_check = time.monotonic() + _POLL_SECONDS
@@ -224,9 +237,10 @@ class Cluster:
             port = config.workload.ports.get(node)
             if port is None or port in linux.awaiting_ports(self.running[node].keeper):
                 self.seen.ready.add(node)
+                self.readiness[node] = Readiness(linux.current_tick())
 
     def _check_processes(self) -> None:
-        config = self._config
+        config = self.config
         if self.networks:
             self.networks.watch()
         name = self.seen.failed
@@ -244,6 +258,6 @@ class Cluster:
         if code is None:
             return
         self.end(name)
-        require_writable_output(self._config, self.seen, self.log)
-        require_allowed_exit(self._config, self.seen, self.log, name, code)
+        require_writable_output(self.config, self.seen, self.log)
+        require_allowed_exit(self.config, self.seen, self.log, name, code)
         self.say(f"the process of {name} exits with 0")

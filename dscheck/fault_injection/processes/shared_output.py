@@ -41,6 +41,7 @@ class SharedOutput:
     Attributes:
         writer: the standard output and error of every process.
         sessions: the name of each command's session, and of its keeper's. The owner of the processes fills it.
+        last_writer: the process that has written the latest line.
         byte_count: how much has been read.
         has_overflowed: a write may have been refused.
     """
@@ -51,6 +52,7 @@ class SharedOutput:
         self.reader.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
         self.writer.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, _BUFFER_SIZE)
         self.sessions: dict[int, str] = {}
+        self.last_writer = 0
         self.byte_count = 0
         self.has_overflowed = False
         self._names: dict[int, str] = {}
@@ -73,7 +75,7 @@ class SharedOutput:
             self._keep_blocking()
             data, control, _, _ = self.reader.recvmsg(_READ_SIZE, socket.CMSG_SPACE(_CREDENTIALS.size))
             self.byte_count += len(data)
-            pid = _CREDENTIALS.unpack(control[0][2])[0]
+            self.last_writer = pid = _CREDENTIALS.unpack(control[0][2])[0]
             name = self._name_of(pid)
             arrival = self._now()
             text = self._open_lines.pop(pid).text if pid in self._open_lines else bytearray()
