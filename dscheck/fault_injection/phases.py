@@ -18,6 +18,7 @@ from dscheck.fault_injection.log_checks import LogChecks
 from dscheck.fault_injection.messages import Job, RunEnded, Status, Verification
 from dscheck.fault_injection.own_lines import WORKLOAD_ENDS
 from dscheck.fault_injection.processes.cluster import Cluster
+from dscheck.fault_injection.processes.reach import require_within_reach
 from dscheck.fault_injection.schedule import plan_faults
 from dscheck.fault_injection.workload.control import WorkloadControl, with_remarks
 from dscheck.traces.run_results import ProblemKind, RunOutcome, RunVerdict
@@ -68,11 +69,15 @@ class Run:
         if not config.trace:
             cluster.while_waiting = self._stop_at_violation
         plan = plan_faults(config.faults, self._job.seed)
+        has_built_in_fault = any(fault.kind.name not in config.faults.commands for fault in plan)
+        hit_directly = config.faults.victims if has_built_in_fault else ()
+        require_within_reach(cluster, hit_directly)
         for number, fault in enumerate(plan, 1):
             self._report(f"fault {number} of {len(plan)}")
             self._injector.inject(fault)
         self._report("recovering")
         self._injector.recover()
+        require_within_reach(cluster, hit_directly)  # A script may call a relay only after it has printed `ready`.
         if self.workload and plan:
             self.workload.note_recovery()
         if cluster.networks:  # A packet may be delayed by a fault of its sender, and by one of its receiver.
@@ -82,8 +87,7 @@ class Run:
         if self.workload:
             self._report("reading the keys")
             cluster.say(WORKLOAD_ENDS)
-            unreadable = self.workload.finish()
-            return self._verdict(is_at_rest=True, without_progress=without_progress or unreadable)
+            return self._verdict(is_at_rest=True, without_progress=self.workload.finish(without_progress))
         self._end_clients()
         self._report("coming to rest")
         is_at_rest = self._await_rest(config.rest, time.monotonic())

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from threading import Lock
 
 from dscheck.fault_injection.workload.classes import ClassConnection
+from dscheck.fault_injection.workload.other_replies import OtherReplies
 from dscheck.fault_injection.workload.replies import Connection, Indeterminate, LearnedReplies, Request, Result
 from dscheck.fault_injection.workload.settings import CAS, READ, WorkloadKind, WorkloadSettings
 from dscheck.traces.recorder import TraceRecorder
@@ -24,6 +25,7 @@ class Tally:
         self._answered: Counter[str] = Counter()
         self._others: Counter[str] = Counter()
         self._last_answers: dict[str, float] = {}
+        self.other_replies = OtherReplies()
 
     def add(self, node: str, operation: str, error: Indeterminate | None = None) -> None:
         """Count an operation that has ended."""
@@ -86,9 +88,16 @@ class Client:
 
     def perform_unrecorded(self, request: Request) -> Result:
         """Like `perform`, but leave the history as it is."""
+        others = self._tally.other_replies
+        start_time = others.begin(request)
+        reply = None
         try:
-            result = self._replies.result_of(request.operation, self._connection.send(request, self._settings.timeout))
+            reply = self._connection.send(request, self._settings.timeout)
+            if request.operation == READ:
+                others.add_values(reply)
+            result = self._replies.result_of(request.operation, reply)
         except Indeterminate as error:
+            others.add(self.node, request, start_time, str(error), reply)
             self._tally.add(self.node, request.operation, error)
             raise
         self._tally.add(self.node, request.operation)

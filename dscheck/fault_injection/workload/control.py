@@ -20,7 +20,7 @@ from dscheck.fault_injection.workload.messages import (
     load,
     save,
 )
-from dscheck.fault_injection.workload.settings import DRIVER, FINAL_READER, HISTORY_NAME, WorkloadSettings
+from dscheck.fault_injection.workload.settings import DRIVER, FINAL_READER, HISTORY_NAME, READ, WorkloadSettings
 from dscheck.host import linux
 from dscheck.traces.checks import linearizability, workload_findings
 from dscheck.traces.finding import TraceOutcome
@@ -41,6 +41,10 @@ _RECOVERED_VALUES = f"{workload_findings.CHECK}: {RECOVERED.name} "
 _WEAKER_CHECKS = (
     "If the store allows stale reads, test a set with `add`, which finds lost writes. Registers without `cas` can also "
     'have verify = "--checks session-guarantees", which may miss them.'
+)
+_SAME_REPLY = (
+    "let the command print the same after every success, without the leader, a term or an address. "
+    "If it cannot, write a class; see `dscheck docs stores`."
 )
 
 
@@ -81,13 +85,30 @@ class WorkloadControl:
         last_answers = state.last_answers if state else {}
         return sorted(node for node, last in last_answers.items() if last < self._recovery_times.get(node, last))
 
-    def finish(self) -> RunVerdict | None:
-        """Stop the clients, and await the final reads. If a key is unreadable, return that failure."""
+    def finish(self, stall: RunVerdict | None = None) -> RunVerdict | None:
+        """Stop the clients, and await the final reads. Return the verdict if updates or reads no longer work.
+
+        Args:
+            stall: the verdict if no update was acknowledged after the faults. It gets the replies that came instead.
+        """
         (self._folder / STOP_FILE).touch()
-        problem = self._await_phase_after(Phase.WORKING).problem
-        if problem is None:
+        state = self._await_phase_after(Phase.WORKING)
+        since = max(self._recovery_times.values(), default=0)
+        successes = {operation: one.text for operation, one in state.unknown_successes.items() if one.time > since}
+        if stall:
+            if updates := sorted(successes.keys() - {READ}):
+                return _changed_reply(updates[0], successes[updates[0]], state)
+            quotes = [one.text for _, one in sorted(state.failed_updates.items()) if one.time > since]
+            notes = (
+                (f"If one of the replies is a success, {_SAME_REPLY}",) if quotes and self._settings.commands else ()
+            )
+            output = tuple(OutputLine(DRIVER, text) for text in quotes)
+            return replace(stall, output=(*output, *stall.output), notes=(*stall.notes, *notes))
+        if state.problem is None:
             return None
-        return replace(_ended(RunOutcome.FAILED, problem).verdict, problem_kind=ProblemKind.STALLED)
+        if READ in successes:
+            return _changed_reply(READ, successes[READ], state)
+        return replace(_ended(RunOutcome.FAILED, state.problem).verdict, problem_kind=ProblemKind.STALLED)
 
     def summary(self) -> WorkloadSummary | None:
         """Return what the clients have done so far, or None if the trial has not succeeded."""
@@ -138,6 +159,12 @@ def with_remarks(verdict: RunVerdict, summary: WorkloadSummary | None, unrecover
         if is_rejected and not any(witness.text.startswith(FINAL_READER) for witness in finding.events):
             return replace(verdict, notes=(*verdict.notes, _WEAKER_CHECKS))
     return verdict
+
+
+def _changed_reply(operation: str, quote: str, state: DriverState) -> RunVerdict:
+    text = f"`{operation}` still seems to work, but its reply is no longer the one that was learned"
+    quotes = (quote, f"learned: {state.learned[operation]}")
+    return _ended(RunOutcome.UNKNOWN, Problem(text, f"Unless that is an error, {_SAME_REPLY}", quotes)).verdict
 
 
 def _ended(outcome: RunOutcome, problem: Problem) -> RunEnded:

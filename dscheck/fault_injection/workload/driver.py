@@ -161,5 +161,6 @@ class Driver:
     def _save(self, phase: Phase, problem: Problem | None = None) -> None:
         answered, attempted, others = self._tally.counts()
         learned = {meaning: str(reply) for meaning, reply in self._replies.replies.items()}
-        state = DriverState(phase, answered, attempted, learned, others, problem, self._tally.last_answers())
+        quotes = self._tally.other_replies.quotes()
+        state = DriverState(phase, answered, attempted, learned, others, problem, self._tally.last_answers(), *quotes)
         save(self._folder / STATE_FILE, state)

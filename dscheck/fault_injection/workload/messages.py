@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from dscheck.base.record import record
+from dscheck.fault_injection.workload.other_replies import Quote
 from dscheck.fault_injection.workload.settings import WorkloadSettings
 
 JOB_FILE = ".job"  # a `DriverJob`
@@ -55,6 +56,8 @@ class DriverState:
         learned: the replies that the trial has learned, by their meaning.
         others: how often each other reply came.
         last_answers: when each node last answered, by `time.monotonic`, which all processes share.
+        failed_updates: the latest indeterminate update of each node.
+        unknown_successes: for each operation, the latest reply that was not learned, but seems to be a success.
     """
 
     phase: Phase
@@ -64,6 +67,8 @@ class DriverState:
     others: Mapping[str, int]
     problem: Problem | None = None
     last_answers: Mapping[str, float] = field(default_factory=dict)
+    failed_updates: Mapping[str, Quote] = field(default_factory=dict)
+    unknown_successes: Mapping[str, Quote] = field(default_factory=dict)
 
 
 def save(path: Path, message: DriverJob | DriverState) -> None:

@@ -1,6 +1,7 @@
 """What the driver has saved decides how a run goes on."""
 
 import socket
+from contextlib import suppress
 from math import inf
 from types import SimpleNamespace
 from unittest.mock import Mock
@@ -11,9 +12,10 @@ import dscheck
 from dscheck.fault_injection.messages import Job, RunEnded, Verification
 from dscheck.fault_injection.workload.control import WorkloadControl, with_remarks
 from dscheck.fault_injection.workload.messages import STATE_FILE, DriverState, Phase, Problem, save
+from dscheck.fault_injection.workload.replies import FIRST_VALUE, Indeterminate, Request
 from dscheck.traces.run_results import RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import needs_linux
-from tests.support.fixtures.workloads import workload_config
+from tests.support.fixtures.workloads import REGISTERS, MemoryStore, clients_of, workload_config
 
 PROBLEM = Problem("it has failed", "Repair it.", ("node 1: exit 7",))
 
@@ -103,3 +105,39 @@ def test_acceptance_warns_of_a_node_that_did_not_answer_after_the_faults(tmp_pat
     control.note_recovery()
     verdict = with_remarks(RunVerdict(RunOutcome.ACCEPTED), control.summary(), control.unrecovered_nodes())
     assert any("Node 1" in warning for warning in verdict.warnings) == is_warned
+
+
+class ReadOnlyStore(MemoryStore):
+    def apply(self, request):
+        return "write" if request.operation == "write" else super().apply(request)
+
+
+@pytest.mark.parametrize(
+    ("store", "is_before_recovery", "outcome", "quoted"),
+    [
+        (MemoryStore(write=(0, "OK, term 2")), False, RunOutcome.UNKNOWN, "term 2"),
+        (MemoryStore(write=(0, "OK, term 2"), read=(0, "{values}, term 2")), False, RunOutcome.UNKNOWN, "term 2"),
+        (MemoryStore(read=(0, "{values}, term 2")), False, RunOutcome.UNKNOWN, "term 2"),
+        (ReadOnlyStore(write=(0, "READONLY")), False, RunOutcome.FAILED, "READONLY"),
+        (MemoryStore(write=(1, "no quorum")), False, RunOutcome.FAILED, "no quorum"),
+        (MemoryStore(write=(0, "OK, term 2")), True, RunOutcome.FAILED, ""),
+        (MemoryStore(read=(0, "corrupt at 1234567")), False, RunOutcome.FAILED, "exit 7"),
+    ],
+    ids=["write", "both", "read", "refused", "applied error", "during the faults", "garbled"],
+)
+def test_changed_reply_is_told_from_a_store_that_has_stopped(tmp_path, store, is_before_recovery, outcome, quoted):
+    control = control_after(tmp_path, Phase.DONE, running=["1"])
+    control.note_recovery()
+    (client,), _, tally = clients_of([store], REGISTERS)
+    for request in (Request("write", "key", FIRST_VALUE), Request("read", "key")):
+        with suppress(Indeterminate):
+            client.perform(request)
+    if is_before_recovery:
+        control.note_recovery()
+    quotes = tally.other_replies.quotes()
+    stall = RunVerdict(RunOutcome.FAILED) if quotes[0] else None
+    learned = {"write": "OK", "read": "$VALUE"}
+    save(tmp_path / STATE_FILE, DriverState(Phase.UNREADABLE, {}, {}, learned, {}, PROBLEM, {}, *quotes))
+    verdict = control.finish(stall)
+    assert verdict.outcome is outcome
+    assert [quoted in line.text for line in verdict.output[:1]] == [True] * bool(quoted)

@@ -1,0 +1,65 @@
+"""Tells a store that has stopped working from one whose replies have changed.
+
+A new leader may answer `OK (term 2)` where the trial has learned `OK (term 1)`. Every update is then indeterminate,
+as it is after `READONLY`, which `redis-cli` also prints with exit code 0. Only the values show the difference: a read
+finds that of the first update, but not that of the second.
+"""
+
+import time
+from threading import Lock
+from typing import NamedTuple
+
+from dscheck.fault_injection.workload.replies import Reply, Request
+from dscheck.fault_injection.workload.settings import READ
+
+
+class Quote(NamedTuple):
+    """What a node has answered, and when the request began, by `time.monotonic`, which all processes share."""
+
+    time: float
+    text: str
+
+
+class OtherReplies:
+    """The latest replies that the trial has not learned. All clients share it."""
+
+    def __init__(self) -> None:
+        self._lock = Lock()
+        self._written: set[int] = set()
+        self._unconfirmed: dict[int, tuple[str, Quote]] = {}  # the updates that may have succeeded, by their values
+        self._latest: dict[str, Quote] = {}
+        self._successes: dict[str, Quote] = {}
+
+    def begin(self, request: Request) -> float:
+        """Note that a request is about to be sent, and return the time."""
+        if request.value is not None:
+            with self._lock:
+                self._written.add(request.value)
+        return time.monotonic()
+
+    def add_values(self, reply: Reply) -> None:
+        """Note the reply to a read, whether it is known or not."""
+        with self._lock:
+            for value in self._unconfirmed.keys() & reply.values:
+                self._add_success(*self._unconfirmed.pop(value))
+
+    def add(self, node: str, request: Request, start_time: float, text: str, reply: Reply | None) -> None:
+        """Note an indeterminate operation. `reply` is None after a timeout or an exception."""
+        quote = Quote(start_time, f"node {node}, {request.operation}: {text}")
+        with self._lock:
+            if request.operation != READ:
+                self._latest[node] = quote
+            if reply is None or reply.code != 0:
+                return
+            if request.value is not None:
+                self._unconfirmed[request.value] = (request.operation, quote)
+            elif reply.values and self._written.issuperset(reply.values):
+                self._add_success(READ, quote)
+
+    def _add_success(self, operation: str, quote: Quote) -> None:
+        self._successes[operation] = max(quote, self._successes.get(operation, quote))
+
+    def quotes(self) -> tuple[dict[str, Quote], dict[str, Quote]]:
+        """Return each node's latest indeterminate update, and each operation's latest reply that seems a success."""
+        with self._lock:
+            return self._latest.copy(), self._successes.copy()
