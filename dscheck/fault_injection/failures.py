@@ -1,48 +1,122 @@
 """Adds to a failed run what helps to find its cause: whether a fault mattered, the first exception, and advice."""
 
+from collections.abc import Iterator
 from dataclasses import replace
 
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.injector import Injector
 from dscheck.fault_injection.judging import advice
-from dscheck.fault_injection.judging.excerpts import first_exception
+from dscheck.fault_injection.judging.excerpts import first_exception, lines_before
+from dscheck.fault_injection.judging.signs import Signs
+from dscheck.fault_injection.judging.stack_traces import StackTrace
+from dscheck.fault_injection.judging.timing import Sign, timing_of
 from dscheck.fault_injection.kinds import RESTART
 from dscheck.fault_injection.log_checks import LogChecks
 from dscheck.fault_injection.messages import Violation
 from dscheck.fault_injection.processes.cluster import Cluster
-from dscheck.fault_injection.run_log import Line
-from dscheck.traces.run_results import ProblemKind, RunVerdict
+from dscheck.fault_injection.run_log import MICROSECONDS, Line, RunLog
+from dscheck.traces.run_results import InjectedFault, Position, ProblemKind, RunVerdict
+
+_SAME_MOMENT_SECONDS = 0.5  # from the stack trace of a process to its exit
 
 
 def explained(
     verdict: RunVerdict,
     violations: tuple[Violation, ...],
+    last_progress: list[Line],
     config: RunConfig,
     cluster: Cluster,
     injector: Injector,
     checks: LogChecks,
 ) -> RunVerdict:
-    """Complete the verdict of a failed run. That may verify variants of its log, but changes no outcome."""
+    """Complete the verdict of a failed run. That may verify variants of its log, but changes no outcome.
+
+    Args:
+        last_progress: if `progress` has stopped, the lines that matched it until then.
+    """
+    signs = Signs(config, cluster.log, injector.injected(), injector.lines_before())
+    found = list(_signs_of_violations(violations, signs, config, checks))
+    if last_progress and verdict.problem_kind is ProblemKind.STALLED:
+        found.append(signs.of_stall(last_progress))
+    elif cluster.seen.failed and not found:
+        found.append(signs.at_line("that line", cluster.seen.failed))
+    verdict = with_timing(verdict, found or [signs.at_end("the failure")], signs, config, cluster.log)
     notes = list(verdict.notes)
-    faults_before = verdict.faults_before
     if violations and not config.trace:
         lines = cluster.log.lines()
         notes += advice.notes_on_log(config, lines, violations)
         notes += _notes_on_order(config, lines, violations, checks)
-        # The report may cite a later violation than the first, as that of a rule which counts does.
-        if faults_before and checks.verify_variant(lines[: injector.lines_before()[0]], is_ongoing=True):
-            faults_before = 0
-    if config.faults.count and not injector.injected():  # as when a node exits early
-        faults_before = 0
-    faults = injector.injected()[:faults_before]
+    faults = injector.injected()[: verdict.faults_before]
     notes += advice.notes_on_clocks(config, faults)
     if violations:
         notes += advice.warnings_on_trace_times(config, faults)
     if violations or verdict.problem_kind is ProblemKind.STALLED:
         restarted = cluster.seen.restarted & {fault.victim for fault in faults if fault.kind == RESTART.name}
         notes += advice.notes_on_restarts(list(map(cluster.folder_of, restarted)))
-    exception = first_exception(cluster.log, config.nodes)
-    return replace(verdict, faults_before=faults_before, notes=tuple(notes), exception=exception)
+    return replace(verdict, notes=tuple(notes))
+
+
+def with_timing(verdict: RunVerdict, found: list[Sign], signs: Signs, config: RunConfig, log: RunLog) -> RunVerdict:
+    """Add when a failure came, by the most telling of the signs that were `found`, and what was printed by then."""
+    faults = signs.faults
+    sign = min(found, key=lambda one: (not one.is_before_faults, one.awaits_line, one.begun, one.seconds or 0))
+    latest = _latest_cause(sign, faults, log)
+    trace = first_exception(log, config.commands, latest, [line.line for line in verdict.output])
+    exception = None
+    if trace:
+        exception = signs.at_line("the exception", trace.gist[0])
+        verdict = _with_exception(verdict, trace, log)
+        if trace.is_uncaught and exception.is_before_faults:
+            sign = replace(sign, is_overdue=True)
+        if _tells_no_more(exception, sign):
+            exception = None
+    if config.trace and sign.seconds is not None and not any(line.line for line in verdict.output):
+        printed = lines_before(log, [*config.services, *config.nodes], latest)  # A history has only the clients' view.
+        verdict = replace(verdict, output=(*verdict.output, *printed))
+    timing = timing_of(sign, exception, faults, signs.log_name)
+    is_before_faults = timing.position is Position.BEFORE_ANY_FAULT
+    return replace(verdict, timing=timing, faults_before=0 if is_before_faults else verdict.faults_before)
+
+
+def _signs_of_violations(
+    violations: tuple[Violation, ...], signs: Signs, config: RunConfig, checks: LogChecks
+) -> Iterator[Sign]:
+    found = [signs.of_violation(violation) for violation in violations]
+    if config.trace or not found or not signs.faults or any(sign.is_before_faults for sign in found):
+        yield from found
+        return
+    # The report may cite a later violation than the first, as that of a rule which counts does.
+    for earlier in checks.verify_variant(signs.faultless_lines, is_ongoing=True) or ():
+        yield replace(signs.of_violation(earlier, f"a first violation of `{earlier.rule}`"), begun=0)
+    at_first_fault = None
+    if any(sign.awaits_line and not sign.begun for sign in found):
+        at_first_fault = checks.verify_variant(signs.faultless_lines)
+    for violation, sign in zip(violations, found, strict=True):
+        if at_first_fault is None or sign.begun:
+            yield sign
+        else:
+            yield signs.of_unanswered(violation, at_first_fault)
+
+
+def _latest_cause(sign: Sign, faults: tuple[InjectedFault, ...], log: RunLog) -> int:
+    """Return the time of the log after which nothing can have caused a failure."""
+    if sign.seconds is not None and not sign.awaits_line:
+        return round(sign.seconds * MICROSECONDS)
+    return round(faults[0].start * MICROSECONDS) if faults and sign.is_before_faults else log.end_time()
+
+
+def _with_exception(verdict: RunVerdict, trace: StackTrace, log: RunLog) -> RunVerdict:
+    """Quote an exception. If it was uncaught, drop the advice to wait longer, since no wait revives a thread."""
+    lines = [trace.message, *(line for line in trace.gist if line is not trace.message)]
+    is_dead = trace.is_uncaught and verdict.problem_kind in (ProblemKind.STALLED, ProblemKind.LATE)
+    return replace(verdict, exception=log.quoted(lines), notes=() if is_dead else verdict.notes)
+
+
+def _tells_no_more(exception: Sign, sign: Sign) -> bool:
+    """Return whether an exception came at about the time of a failure, and after the same faults."""
+    if sign.seconds is None or exception.seconds is None or exception.begun != sign.begun:
+        return False
+    return abs(sign.seconds - exception.seconds) < _SAME_MOMENT_SECONDS and not sign.awaits_line
 
 
 def _notes_on_order(

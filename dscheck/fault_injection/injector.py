@@ -116,7 +116,8 @@ class Injector:
             node = self._starting()[0]
             problem = f"node {node} did not {config.readiness_of(node)} within {config.patience:g} s of its restart"
             remedy = "If it is only slow, raise `patience`."
-            raise RunEnded(RunOutcome.FAILED, problem, remedy, last_lines(self._cluster.log, node), ProblemKind.LATE)
+            output = last_lines(self._cluster.log, node, config.commands)
+            raise RunEnded(RunOutcome.FAILED, problem, remedy, output, ProblemKind.LATE)
 
     def _begin(self, fault: PlannedFault, victim: str, trigger: str | None) -> None:
         self._triggers.count_hit(victim)

@@ -3,11 +3,14 @@
 from collections.abc import Callable
 from enum import Flag, auto
 from functools import partial
+from itertools import islice
+from pathlib import Path
 from random import Random
 from typing import TYPE_CHECKING
 
 from dscheck.base.record import mutable, record
-from dscheck.fault_injection.config import FaultSettings
+from dscheck.base.wording import counted
+from dscheck.fault_injection.config import STDIN_NAME, FaultSettings
 from dscheck.fault_injection.network import links
 from dscheck.fault_injection.run_log import Line
 
@@ -15,6 +18,7 @@ if TYPE_CHECKING:  # It needs Linux.
     from dscheck.fault_injection.processes.cluster import Cluster
 
 _IMMEDIATE_RESTART_SHARE = 0.5
+_MAX_LISTED_PATHS = 3
 
 
 class Need(Flag):
@@ -34,7 +38,7 @@ class Hit:
     Attributes:
         seconds: how long it is to last; None if it is permanent.
         random: the source of its further choices, which the seed of the run determines.
-        detail: `begin` may describe these choices here.
+        detail: `begin` may describe these choices here, and `end` what the fault has left behind.
         effect: `end` counts here what the fault has affected, if its kind has a `unit`.
         onset: the time of the log from which it may have acted, if that is before the line that reports it.
     """
@@ -98,7 +102,20 @@ def _crash(cluster: "Cluster", hit: Hit) -> Line:
 
 
 def _start_again(cluster: "Cluster", hit: Hit) -> None:
+    hit.detail = _files_in(cluster.folder_of(hit.victim))
     cluster.start(hit.victim)
+
+
+def _files_in(folder: Path) -> str:
+    """Describe what a restarted node finds, if that is little. A kill within a rewrite leaves an empty file."""
+    try:
+        paths = list(islice((path for path in folder.rglob("*") if path.name != STDIN_NAME), _MAX_LISTED_PATHS + 1))
+        sizes = {str(path.relative_to(folder)): path.stat().st_size for path in paths if path.is_file()}
+    except OSError:  # The node runs as another user, say.
+        return ""
+    if len(paths) > _MAX_LISTED_PATHS or not sizes:
+        return ""
+    return "finds " + ", ".join(f"`{name}` with {counted(size, 'byte')}" for name, size in sorted(sizes.items()))
 
 
 def _pause(cluster: "Cluster", hit: Hit) -> Line:

@@ -9,6 +9,7 @@ from dscheck.fault_injection.failures import explained
 from dscheck.fault_injection.injector import Injector
 from dscheck.fault_injection.judging.advice import (
     FLUSH,
+    may_be_settled,
     warnings_on_trace_times,
 )
 from dscheck.fault_injection.judging.excerpts import last_lines, last_lines_of_all
@@ -19,6 +20,7 @@ from dscheck.fault_injection.messages import Job, RunEnded, Status, Verification
 from dscheck.fault_injection.own_lines import WORKLOAD_ENDS
 from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.fault_injection.processes.reach import require_within_reach
+from dscheck.fault_injection.run_log import Line
 from dscheck.fault_injection.schedule import plan_faults
 from dscheck.fault_injection.workload.control import WorkloadControl, with_remarks
 from dscheck.traces.run_results import ProblemKind, RunOutcome, RunVerdict
@@ -42,6 +44,7 @@ class Run:
         self._checks = LogChecks(job, channel, cluster)
         self._killed_clients: KilledClients | None = None
         self._attempts: list[Attempt] = []
+        self._last_progress: list[Line] = []  # the lines of `progress` up to a stall
         self.workload = WorkloadControl(job, job.config.workload, cluster) if job.config.workload else None
 
     def perform(self) -> RunVerdict:
@@ -60,7 +63,9 @@ class Run:
         if verdict.outcome is not RunOutcome.FAILED:
             return verdict
         violations = () if verdict.verification is None else self._attempts[-1].verification.violations
-        return explained(verdict, violations, self._config, self._cluster, self._injector, self._checks)
+        return explained(
+            verdict, violations, self._last_progress, self._config, self._cluster, self._injector, self._checks
+        )
 
     def _test(self) -> RunVerdict:
         config = self._config
@@ -165,10 +170,10 @@ class Run:
             notes = []
             if seen.change_count > changes_before:
                 notes.append("Other events still appeared. If the program is only slow, raise `patience`.")
-            is_rare = before <= len(config.nodes) * (config.faults.count + 1)  # as with one line for each election
-            if is_rare and not config.clients:
+            if may_be_settled(config, seen.progress, self._injector.injected()):
                 notes.append("If a settled system prints nothing, as after an election, remove `progress`.")
-            output = last_lines_of_all(config, self._cluster.log)
+            self._last_progress = list(seen.progress)
+            output = last_lines_of_all(config, self._cluster.log, since=seen.progress[-1])
             return RunVerdict(RunOutcome.FAILED, problem, ProblemKind.STALLED, output, notes=tuple(notes))
         if config.faults.count == 0:
             return None

@@ -11,6 +11,7 @@ from dscheck.base.record import mutable, record
 from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.run_results import OutputLine
+from dscheck.traces.runner.excerpts.masking import masked
 
 MICROSECONDS = 1_000_000  # in a second
 UNKNOWN_WRITER = "?"  # a short-lived child that was reaped before its line was read
@@ -99,8 +100,18 @@ class RunLog:
     def quoted(self, lines: Iterable[Line]) -> tuple[OutputLine, ...]:
         """Return some lines for a report."""
         return tuple(
-            OutputLine(line.name, line.text[:_MAX_QUOTE_WIDTH], self.count_before(line.time) + 1) for line in lines
+            OutputLine(line.name, _quote(line.text), self.number_of(line), self._timestamp(line.time)) for line in lines
         )
+
+    def number_of(self, line: Line) -> int:
+        """Return the number of a line in the file. A kill may have the time of its victim's last line."""
+        first = bisect_left(self._lines, line.time, key=attrgetter("time"))
+        ties = next(at for at in range(first, len(self._lines)) if self._lines[at] is line) - first
+        return self.count_before(line.time) + ties + 1
+
+    def end_time(self) -> int:
+        """Return the time of the last line."""
+        return self._lines[-1].time
 
     def count_before(self, time: int) -> int:
         """Return how many lines of the file are earlier than a time."""
@@ -144,3 +155,8 @@ class RunLog:
 
     def _timestamp(self, time: int) -> str:
         return f"{self._start_date + timedelta(microseconds=time):%Y-%m-%dT%H:%M:%S.%f}Z"
+
+
+def _quote(text: str) -> str:
+    """Shorten a text, and hide its secrets, also one that the cut would leave unrecognizable."""
+    return masked(text[: 4 * _MAX_QUOTE_WIDTH])[:_MAX_QUOTE_WIDTH]

@@ -47,11 +47,53 @@ class ProblemKind(StrEnum):
 
 @record
 class OutputLine:
-    """A line that a process has printed. `line` is its number in the log, or 0 if it stands for no output at all."""
+    """A line that a process, or dscheck, has printed.
+
+    Attributes:
+        line: its number in the log, or 0 if it is not from there.
+        time: its timestamp in the log.
+        similar: how many later lines of its process differ from it only in their numbers, and are omitted.
+        is_last: its process has printed nothing later, although the run went on.
+    """
 
     process: str
     text: str
     line: int = 0
+    time: str = ""
+    similar: int = 0
+    is_last: bool = False
+
+
+class Position(StrEnum):
+    """Where a failure lies among the faults.
+
+    AT_THE_FIRST_FAULT means that a line never came which was awaited, but not yet overdue, when that fault began.
+    """
+
+    BEFORE_ANY_FAULT = "before_any_fault"
+    AT_THE_FIRST_FAULT = "at_the_first_fault"
+    DURING_A_FAULT = "during_a_fault"
+    AFTER_A_FAULT = "after_a_fault"
+
+
+@record
+class FailureTiming:
+    """When a failure began to show: by a violation, a request without an answer, the last `progress`, or an exit.
+
+    Attributes:
+        text: the evidence for `position`.
+        line: where the log shows it, or 0.
+        seconds: since the first line of the log; None in a `trace` without the times of the wall clock.
+        active_faults: the `line` of each temporary fault that was in force.
+        latest_fault: the `line` of the last fault that had begun, if any.
+    """
+
+    position: Position
+    text: str
+    line: int
+    seconds: float | None
+    active_faults: tuple[int, ...]
+    latest_fault: int | None
 
 
 @record
@@ -64,7 +106,7 @@ class InjectedFault:
         line: where the log reports it.
         start: when it began, in seconds since the first line of the log.
         end: when it ended, likewise; None if it lasted until the end of the run.
-        detail: what else was drawn for it, such as its links.
+        detail: what else was drawn for it, such as its links; or the files that a restarted node has found.
         effect: how many of `unit` it has affected; None if it always has an effect, or was cut short.
         unit: `packet` or `reading`; empty if it always has an effect.
         trace_line: if a `trace` is verified, the number of the last line of that file before the fault.
@@ -93,7 +135,8 @@ class RunVerdict:
         verification: the report of `dscheck verify`, unless that has accepted the run or was not reached.
         verify: the arguments of that command.
         faults_before: how many faults preceded the violation; None if all may matter, as when a line never came.
-        exception: after a failure, the message and the innermost frame of the first exception that a node printed.
+        timing: when a failure came.
+        exception: after a failure, the message of the likeliest exception, and then its program's innermost frames.
         warnings: what weakens an acceptance.
         assumptions: what an acceptance rests on.
         notes: advice on any other outcome.
@@ -106,6 +149,7 @@ class RunVerdict:
     verification: TraceReport | None = None
     verify: tuple[str, ...] = ()
     faults_before: int | None = None
+    timing: FailureTiming | None = None
     exception: tuple[OutputLine, ...] = ()
     warnings: tuple[str, ...] = ()
     assumptions: tuple[str, ...] = ()

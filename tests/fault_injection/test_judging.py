@@ -53,7 +53,7 @@ def test_source_code_in_a_traceback_is_no_work(config):
 
 
 def test_the_first_forbidden_line_is_blamed(config):
-    assert observed(config, ("c", "acked"), ("2", "panic"), ("1", "panic")).failed == "2"
+    assert observed(config, ("c", "acked"), ("2", "panic"), ("1", "panic")).failed.name == "2"
 
 
 def test_a_service_is_ready_only_by_its_own_line(config):

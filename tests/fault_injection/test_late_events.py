@@ -5,7 +5,6 @@ from itertools import count
 import pytest
 
 from dscheck.fault_injection.judging.advice import late_line, notes_on_log
-from dscheck.fault_injection.judging.excerpts import first_exception
 from dscheck.fault_injection.messages import VerifyRequest, Violation
 from dscheck.fault_injection.own_lines import WORKLOAD_ENDS
 from dscheck.traces.run_results import RunOutcome
@@ -132,16 +131,3 @@ def test_only_a_close_line_of_a_program_that_may_buffer_can_be_late(tmp_path, la
     run = ScriptedRun(tmp_path, nodes={"1": "./a.out", "c": "./a.out", "py": "python3 node.py"})
     run.add("0 1 goes wrong", later)
     assert late_line(run.config, run.log.lines(), Violation("sound", moment=2)) == number
-
-
-PYTHON = ["Traceback (most recent call last):", '  File "a.py"', "    f()", '  File "b.py"', "    g()", "KeyError: 7"]
-JAVA = ['Exception in thread "main" java.lang.IllegalStateException: 7', "\tat B.g(B.java:1)", "\tat A.f(A.java:1)"]
-NODE_JS = ["TypeError: 7", "    at g (b.js:1)", "    at f (a.js:1)"]
-
-
-@pytest.mark.second_tier
-@pytest.mark.parametrize(("lines", "quoted"), [(PYTHON, [5, 3]), (JAVA, [0, 1]), (NODE_JS, [0, 1]), (["fine"], [])])
-def test_first_exception_is_quoted_with_its_innermost_frame(tmp_path, lines, quoted):
-    run = ScriptedRun(tmp_path)
-    run.add(*(f"0 1 {text}" for text in lines), "1 1 works", *(f"2 1 {text.replace('7', '8')}" for text in lines))
-    assert [line.text for line in first_exception(run.log, ["1"])] == [lines[index] for index in quoted]

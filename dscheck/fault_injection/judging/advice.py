@@ -43,6 +43,14 @@ def notes_on_restarts(folders: list[Path]) -> Iterator[str]:
         )
 
 
+def may_be_settled(config: RunConfig, progress: Sequence[Line], faults: Sequence[InjectedFault]) -> bool:
+    """Return whether `progress` looks like the line of an election, which only a start or a fault brings about."""
+    if config.clients or len(progress) > len(config.nodes) * (config.faults.count + 1):
+        return False
+    printers = [line.name for line in progress if faults and line.time < faults[0].start * MICROSECONDS]
+    return len(printers) == len(set(printers))
+
+
 def late_line(config: RunConfig, lines: list[Line], violation: Violation) -> int | None:
     """Return the number of an event that another process may have held back until just after a violation."""
     last = violation.moment

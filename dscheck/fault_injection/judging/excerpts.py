@@ -1,66 +1,154 @@
-"""Quotes the output of a process that has failed."""
+"""Quotes what the processes have printed around the moment of a failure.
 
-from collections.abc import Collection, Iterator
-from itertools import groupby
+The last lines of a log are mostly heartbeats or retries. So a quotation has only a few lines of each shape before that
+moment, and the first of each shape after it, which shows what has changed. The lines of the faults are merged in.
+"""
+
+from bisect import bisect_right
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import replace
+from operator import attrgetter
 
 from dscheck.fault_injection.config import RunConfig
+from dscheck.fault_injection.judging.stack_traces import StackTrace, stack_traces
 from dscheck.fault_injection.run_log import Line, RunLog
-from dscheck.traces.logs.syntax.service_logs.log_lines import TRACEBACK_START
+from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.run_results import OutputLine
+from dscheck.traces.runner.excerpts.shapes import shape_of
 
-_LINES_PER_PROCESS = 4
-
-
-def last_lines(log: RunLog, name: str, count: int = 15, *, prefers_traceback: bool = False) -> tuple[OutputLine, ...]:
-    """Quote the last `count` lines of a process, or its last traceback, which later lines may have buried."""
-    lines = [line for line in log.output_of(name) if line.text.strip()]
-    if not lines:
-        return (OutputLine(name, "has printed nothing"),)
-    tracebacks = list(_tracebacks(lines)) if prefers_traceback else []
-    return log.quoted(_shortened(tracebacks[-1]) if tracebacks else lines[-count:])
+_LINES_OF_CULPRIT = 12
+_LINES_OF_BYSTANDER = 2
+_LINES_OF_ALL = 12  # on each side of the moment, which the processes share
+_MIN_LINES, _MAX_LINES = 2, 4  # of each process, on each side
+_MAX_ALIKE = 3  # lines of one shape before the moment
+_REACH = 5000  # lines of each process that are examined on each side
+_LINES_OF_RUNNER = 3  # on each side
 
 
-def last_lines_of_all(config: RunConfig, log: RunLog) -> tuple[OutputLine, ...]:
-    """Quote a few lines of each process."""
-    names = (*config.services, *config.nodes, *config.clients)
-    return tuple(line for name in names for line in last_lines(log, name, _LINES_PER_PROCESS, prefers_traceback=True))
+class _Output:
+    """The lines of one process, in which each stack trace is cut down to its gist."""
+
+    def __init__(self, log: RunLog, name: str) -> None:
+        printed = [line for line in log.output_of(name) if line.text.strip()]
+        self.traces = list(stack_traces(printed))
+        self.lines: list[Line] = []
+        end = 0
+        for trace in self.traces:
+            self.lines += [*printed[end : trace.start], *trace.gist]
+            end = trace.end
+        self.lines += printed[end:]
+
+    def before(self, moment: int, count: int) -> list[Line]:
+        """Return the last lines up to a time, but few of one shape."""
+        end = bisect_right(self.lines, moment, key=attrgetter("time"))
+        shapes: Counter[str] = Counter()
+        chosen: list[Line] = []
+        for line in reversed(self.lines[max(0, end - _REACH) : end]):
+            if len(chosen) == count:
+                break
+            shape = shape_of(line.text)
+            shapes[shape] += 1
+            if shapes[shape] <= min(_MAX_ALIKE, max(1, count // 2)):
+                chosen.append(line)
+        return chosen
+
+    def after(self, moment: int, count: int, quoted: Collection[Line]) -> list[tuple[Line, int]]:
+        """Return the first line of each shape after a time, and how many more it has. New shapes are preferred."""
+        start = bisect_right(self.lines, moment, key=attrgetter("time"))
+        known = {shape_of(line.text) for line in self.lines[max(0, start - _REACH) : start]}
+        alike: dict[str, list[Line]] = {}
+        for line in self.lines[start : start + _REACH]:
+            if line not in quoted:
+                alike.setdefault(shape_of(line.text), []).append(line)
+        shapes = sorted(alike, key=known.__contains__)[:count]
+        return [(alike[shape][0], len(alike[shape]) - 1) for shape in shapes]
+
+    def trace_near(self, moment: int) -> tuple[Line, ...]:
+        """Return the gist of the first stack trace that ends after a time, or else of the last one."""
+        later = [trace for trace in self.traces if trace.gist[-1].time >= moment]
+        return next((trace.gist for trace in later or reversed(self.traces)), ())
 
 
-def first_exception(log: RunLog, nodes: Collection[str]) -> tuple[OutputLine, ...]:
-    """Quote the message and the innermost frame of the first stack trace that a node has printed, if any."""
-    printers = {line.name for line in log.lines() if line.in_stack_trace and line.name in nodes}
-    found = [gist for name in printers for gist in map(_gist, _tracebacks(log.output_of(name))) if gist]
-    return log.quoted(min(found, key=lambda gist: gist[0].time, default=[]))
+def last_lines(log: RunLog, name: str, bystanders: Iterable[str] = ()) -> tuple[OutputLine, ...]:
+    """Quote the last lines of a process, and fewer of some others."""
+    counts = dict.fromkeys(bystanders, _LINES_OF_BYSTANDER) | {name: _LINES_OF_CULPRIT}
+    now = log.end_time()
+    lines = [line for process, count in counts.items() for line in _Output(log, process).before(now, count)]
+    return (*_quoted(log, lines, now), *_silent(log, [name]))
 
 
-def _tracebacks(lines: list[Line]) -> Iterator[list[Line]]:
-    """Yield the stack traces among the lines of one process."""
-    before: list[Line] = []
-    for in_stack_trace, group in groupby(lines, lambda line: line.in_stack_trace):
-        part = list(group)
-        if in_stack_trace:  # Node.js gives the message no form of its own.
-            yield before[-1:] + part if _is_frame(part[0]) else part
-        before = part
+def lines_up_to(log: RunLog, culprit: Line) -> tuple[OutputLine, ...]:
+    """Quote a line, those of its process that lead to it, and the stack trace that it belongs to or announces."""
+    output = _Output(log, culprit.name)
+    trace = output.trace_near(culprit.time)
+    return _quoted(log, [*output.before(culprit.time, _LINES_OF_CULPRIT), culprit, *trace], culprit.time)
 
 
-def _gist(traceback: list[Line]) -> list[Line]:
-    """Return the message and the innermost frame, or nothing if there is no frame."""
-    if TRACEBACK_START.removesuffix(":") not in traceback[0].text:  # The JVM names the exception first.
-        frames = list(filter(_is_frame, traceback))
-        return [traceback[0], frames[0]] if frames else []
-    frame = None
-    for line in traceback[1:]:
-        if line.text.lstrip(" |>").startswith("File "):
-            frame = line
-        elif frame and not line.text.startswith((" ", "\t")) and line.text:
-            return [line, frame]
-    return []
+def lines_before(log: RunLog, names: Collection[str], moment: int) -> tuple[OutputLine, ...]:
+    """Quote a few lines of some processes up to a time of the log, without those of the runner."""
+    lines = [line for name in names for line in _Output(log, name).before(moment, _share(names))]
+    return log.quoted(sorted(lines, key=attrgetter("time")))
 
 
-def _is_frame(line: Line) -> bool:
-    return line.text.lstrip().startswith("at ")
+def last_lines_of_all(config: RunConfig, log: RunLog, since: Line | None = None) -> tuple[OutputLine, ...]:
+    """Quote a few lines and a stack trace of each process: at the end, or on both sides of the line `since`."""
+    names = list(config.commands)
+    moment = since.time if since else log.end_time()
+    lines: list[Line] = []
+    last: set[int] = set()
+    similar: dict[int, int] = {}
+    for name in names:
+        output = _Output(log, name)
+        trace = output.trace_near(moment)
+        lines += [*output.before(moment, _share(names)), *trace]
+        for line, count in output.after(moment, _share(names), trace):
+            lines.append(line)
+            similar[id(line)] = count
+        if since:
+            last.update(map(id, output.lines[-1:]))
+    return (*_quoted(log, lines, moment, similar, last), *_silent(log, names))
 
 
-def _shortened(traceback: list[Line]) -> list[Line]:
-    """Keep both ends, since the JVM names the exception first, and Python last."""
-    return traceback[:4] + traceback[4:][-10:]
+def first_exception(log: RunLog, names: Iterable[str], latest: int, quoted: Collection[int] = ()) -> StackTrace | None:
+    """Return the stack trace that is the likeliest cause of a failure, among those that began by the time `latest`.
+
+    That is the first uncaught one, since servers also log the exceptions that they handle. Next come those whose
+    message is among the `quoted` lines, as that of a process which has exited is.
+    """
+    traces = [trace for name in names for trace in _Output(log, name).traces if trace.gist[0].time <= latest]
+
+    def rank(trace: StackTrace) -> tuple[bool, bool, int]:
+        return not trace.is_uncaught, log.number_of(trace.message) not in quoted, trace.message.time
+
+    return min(traces, key=rank, default=None)
+
+
+def _share(names: Collection[str]) -> int:
+    return max(_MIN_LINES, min(_MAX_LINES, _LINES_OF_ALL // len(names)))
+
+
+def _silent(log: RunLog, names: Iterable[str]) -> list[OutputLine]:
+    silent = (name for name in names if not any(line.text.strip() for line in log.output_of(name)))
+    return [OutputLine(name, "has printed nothing") for name in silent]
+
+
+def _quoted(
+    log: RunLog, lines: list[Line], moment: int, similar: Mapping[int, int] | None = None, last: Collection[int] = ()
+) -> tuple[OutputLine, ...]:
+    """Quote lines in the order of the log, with the runner's nearest. `similar` and `last` know a line by its `id`."""
+    faults = _lines_of_faults(log)
+    split = bisect_right(faults, moment, key=attrgetter("time"))
+    nearest = faults[max(0, split - _LINES_OF_RUNNER) : split + _LINES_OF_RUNNER]
+    unique = sorted({id(line): line for line in (*lines, *nearest)}.values(), key=log.number_of)
+    return tuple(
+        replace(quote, similar=(similar or {}).get(id(line), 0), is_last=id(line) in last)
+        for line, quote in zip(unique, log.quoted(unique), strict=True)
+    )
+
+
+def _lines_of_faults(log: RunLog) -> list[Line]:
+    """Return the lines of the runner, without the heading and the starts that precede all others."""
+    own = [line for line in log.lines()[1:] if not line.is_output]
+    first = next((at for at, line in enumerate(own) if line.name == RUNNER), len(own))
+    return own[first:]

@@ -3,10 +3,10 @@
 import signal
 
 from dscheck.fault_injection.config import RunConfig
-from dscheck.fault_injection.judging.excerpts import last_lines
+from dscheck.fault_injection.judging.excerpts import last_lines, lines_up_to
 from dscheck.fault_injection.judging.observations import Observations
 from dscheck.fault_injection.messages import RunEnded
-from dscheck.fault_injection.run_log import RunLog
+from dscheck.fault_injection.run_log import Line, RunLog
 from dscheck.traces.run_results import RunOutcome
 
 
@@ -39,15 +39,16 @@ def require_allowed_exit(config: RunConfig, seen: Observations, log: RunLog, nam
         remedy += " It must stay in the foreground."
         if " " in str(config.folder):
             remedy += """ $HERE contains a space, so quote it: 'python3 "$HERE/node.py"'."""
-    outcome = RunOutcome.INVALID if is_in_setup(config, seen, name) else RunOutcome.FAILED
-    raise RunEnded(outcome, problem, remedy, last_lines(log, name))
+    if is_in_setup(config, seen, name):
+        raise RunEnded(RunOutcome.INVALID, problem, remedy, last_lines(log, name))
+    raise RunEnded(RunOutcome.FAILED, problem, remedy, last_lines(log, name, config.commands))
 
 
-def forbidden_line(config: RunConfig, log: RunLog, name: str) -> RunEnded:
+def forbidden_line(config: RunConfig, log: RunLog, line: Line) -> RunEnded:
     """Return the failure of a process that has printed `fail_on`."""
     assert config.fail_on is not None
-    problem = f"{config.title_of(name)} printed `{config.fail_on.text}`, which `fail_on` forbids"
-    return RunEnded(RunOutcome.FAILED, problem, output=last_lines(log, name, prefers_traceback=True))
+    problem = f"{config.title_of(line.name)} printed `{config.fail_on.text}`, which `fail_on` forbids"
+    return RunEnded(RunOutcome.FAILED, problem, output=lines_up_to(log, line))
 
 
 def require_writable_output(config: RunConfig, seen: Observations, log: RunLog) -> None:

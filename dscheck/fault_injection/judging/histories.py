@@ -39,6 +39,13 @@ def lines_before(trace: Trace, path: Path, fault_times: Sequence[tuple[int, int]
     return tuple(lines)
 
 
+def time_of_line(trace: Trace, line: int, near: int) -> int | None:
+    """Return the time of a line in nanoseconds since 1970, unless it has none within a day of the time `near`."""
+    unit = NANOSECONDS[trace.header.unit]
+    times = (event.time * unit for event in trace.events if event.place.line == line and event.time is not None)
+    return next((time for time in times if abs(time - near) < _DAY), None)
+
+
 def is_unread(trace: Trace, options: VerifyOptions, time: int, line: int) -> bool:
     """Return whether a history has updates and reads, but no successful read that was invoked after a fault began.
 

@@ -30,14 +30,14 @@ class Observations:
     Attributes:
         restarted: the nodes that have been started more than once.
         ready: the processes that have printed `ready`, or opened their port, since they were last started.
-        progress_count: the lines that match `progress`.
+        progress: the lines that match `progress`.
         event_count: the lines that are events or match `progress`.
         last_event_time: when the latest of those was read, by `time.monotonic`.
         change_count: the events that are no repetitions; see `Line.event`.
         last_work: the latest line that matches `progress`, or an event other than `started`, `down` and `stopped`.
         printers: the processes that have printed each event.
         last_events: the latest line of each process that is an event.
-        failed: the first process that has printed `fail_on`.
+        failed: the first line that matches `fail_on`.
         unopened_output: the first line which says that /dev/stdout or /dev/stderr cannot be opened.
     """
 
@@ -52,16 +52,21 @@ class Observations:
         self._captured_nodes: defaultdict[str, set[str]] = defaultdict(set)
         self.restarted: set[str] = set()
         self.ready: set[str] = set()
-        self.progress_count = 0
+        self.progress: list[Line] = []
         self.event_count = 0
         self.change_count = 0
         self.last_work: Line | None = None
         self.last_event_time = time.monotonic()
         self.printers: dict[str, set[str]] = {}
         self.last_events: dict[str, Line] = {}
-        self.failed: str | None = None
+        self.failed: Line | None = None
         self.unopened_output: Line | None = None
         self.triggers = Triggers([pattern.text for pattern in config.faults.after], config.nodes)
+
+    @property
+    def progress_count(self) -> int:
+        """How many lines have matched `progress`."""
+        return len(self.progress)
 
     def expect_start(self, name: str, started: Line | None) -> None:
         """Note that a process starts. The runner's line `started` is withdrawn if the node prints that event too."""
@@ -85,7 +90,7 @@ class Observations:
         part = self._stack_traces.part_of(line.text, name)
         line.in_stack_trace = part in (LinePart.FRAME, LinePart.EXCEPTION)
         if self.failed is None and matches(config.fail_on, line.text):
-            self.failed = name
+            self.failed = line
         if part is LinePart.FRAME:  # It quotes source code, which may be the very statement that prints an event.
             return
         if self.unopened_output is None and _OUTPUT_PATH.search(line.text) and _CANNOT_OPEN.search(line.text):
@@ -94,8 +99,8 @@ class Observations:
         if name not in self.ready and matches(own_ready or config.ready, line.text):
             self.ready.add(name)
         is_progress = matches(config.progress, line.text) and (name == DRIVER or not config.workload)
-        self.progress_count += is_progress
         if is_progress:
+            self.progress.append(line)
             self.last_work = line
         if self._add_events(line) or is_progress:
             self.event_count += 1
@@ -146,6 +151,11 @@ class Observations:
 def matches(pattern: LinePattern | None, text: str) -> bool:
     """Return whether there is a pattern, and the text of a line matches it."""
     return pattern is not None and any(_captures(pattern, text))
+
+
+def captures_of(pattern: LinePattern, text: str) -> dict[str, str] | None:
+    """Return the values in the text of a line, by the first template that matches it; or None."""
+    return next((captures for _, captures in _captures(pattern, text)), None)
 
 
 def _captures(pattern: LinePattern, text: str) -> Iterator[tuple[Template, dict[str, str]]]:

@@ -9,7 +9,7 @@ from dscheck.base.diagnostics import UserError
 from dscheck.base.wording import hint
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.judging.early_ends import awaits_delivery, may_end_run, stays_violated
-from dscheck.fault_injection.judging.histories import is_unread, lines_before
+from dscheck.fault_injection.judging.histories import is_unread, lines_before, time_of_line
 from dscheck.fault_injection.messages import LOG_NAME, Verification, VerifyRequest, Violation
 from dscheck.language.rules.templates import Template
 from dscheck.report.text.assumptions import WARNING, caveats_of_passes
@@ -158,7 +158,8 @@ class Verifier:
         lines = lines_before(traces[0], path, times)
         is_accepted = verification.verdict.outcome is RunOutcome.ACCEPTED
         unread = is_accepted and is_unread(traces[0], options, times[-1][0], lines[-1])
-        return replace(verification, fault_lines=lines[:-1], is_unread=unread)
+        dated = (replace(one, time=time_of_line(traces[0], one.moment, times[0][0])) for one in verification.violations)
+        return replace(verification, violations=tuple(dated), fault_lines=lines[:-1], is_unread=unread)
 
     def _report(self, arguments: Sequence[str], seconds: float | None) -> TraceReport:
         options = self._parse(arguments[1:])

@@ -243,12 +243,12 @@ class Cluster:
         config = self.config
         if self.networks:
             self.networks.watch()
-        name = self.seen.failed
-        if name is not None:
+        if line := self.seen.failed:
+            name = line.name
             self.wait(lambda: False, _TRACEBACK_SECONDS, checks_processes=False)
             if name in self.running and self.running[name].exit_code() and is_in_setup(config, self.seen, name):
                 self._check_exit(name)
-            raise forbidden_line(config, self.log, name)
+            raise forbidden_line(config, self.log, line)
         require_writable_output(config, self.seen, self.log)
         for name in list(self.running):
             self._check_exit(name)

@@ -18,6 +18,7 @@ _MAX_FAULTS = 20  # The earlier ones are only counted.
 _MAX_OPERATIONS = 8
 _MAX_OTHER_REPLIES = 3
 _MAX_OPERATION_WIDTH = 60
+_TIME_OF_DAY = slice(len("2000-01-01T"), len("2000-01-01T00:00:00.000"))
 LABELS: dict[RunOutcome, tuple[str, Role]] = {
     RunOutcome.ACCEPTED: ("accepted", "good"),
     RunOutcome.FAILED: ("FAILED", "bad"),
@@ -103,7 +104,7 @@ def fault_as_text(fault: InjectedFault) -> str:
     """Describe a fault, as in `clock of 1 (+5.559 s) for 0.37 s, 1 reading`."""
     text = f"{fault.kind} of {fault.victim}"
     if fault.detail:
-        text += f" ({fault.detail})"
+        text += f" ({printable(fault.detail)})"
     if fault.seconds:
         text += f" for {fault.seconds:.2f} s"
     if fault.effect is not None:
@@ -141,14 +142,19 @@ def details_of(run: RunResult, report: RunReport, style: Style = plain) -> Itera
     # The line of an unknown run has given its problem.
     if verdict.problem and (verdict.outcome is not RunOutcome.UNKNOWN or verification is None):
         yield verdict.problem if verification is None else f"\n{verdict.problem}"
-    yield from (f"  {_quote(line)}" for line in verdict.output)
-    if rows := _exception_rows(run):
-        yield ""
-        yield _rows("exception", rows, style)
+    if verdict.problem:
+        yield from _quotes(run, verdict.output)
+    elif verdict.output:
+        yield _rows("output", _quotes(run, verdict.output), style)
+    if not {line.line for line in verdict.exception} <= {line.line for line in verdict.output}:
+        yield _rows("exception", _quotes(run, sorted(verdict.exception, key=lambda line: line.line)), style)
     yield from _remarks("note", verdict.notes, style)
-    if run.faults or verdict.faults_before is not None:
+    if run.faults or verdict.timing:
         yield ""
-        yield _rows("faults", _fault_rows(run), style)
+    if timing := verdict.timing:
+        yield from _remarks("when", [f"{timing.position.replace('_', ' ')}: {printable(timing.text)}"], style)
+    if rows := _fault_rows(run):
+        yield _rows("faults", rows, style)
     if not run.log:  # Nothing was started.
         return
     yield _field("log", run.log, style)
@@ -157,18 +163,19 @@ def details_of(run: RunResult, report: RunReport, style: Style = plain) -> Itera
     yield _field("repeat", dscheck_command("run", [report.file], *report.repeat), style)
 
 
-def _quote(line: OutputLine) -> str:
-    number = f":{line.line:<5} " if line.line else ""
-    return f"{number}[{line.process}] {printable(line.text.expandtabs(4))}"
-
-
-def _exception_rows(run: RunResult) -> list[str]:
-    """Quote the first exception, unless the output shows it, and say if no fault can have caused it."""
-    exception = run.verdict.exception
-    rows = [] if set(exception) <= set(run.verdict.output) else list(map(_quote, exception))
-    if exception and run.faults and exception[0].line < run.faults[0].line:
-        rows.append(f"It came before any fault, at line {exception[0].line}.")
-    return rows
+def _quotes(run: RunResult, lines: Sequence[OutputLine]) -> Iterator[str]:
+    """Yield rows as in the excerpts of `verify`. `>` marks the line at which the failure began to show."""
+    log = PurePath(run.log).name if run.trace else ""
+    width = max((len(str(line.line)) for line in lines), default=0)
+    for line in lines:
+        text = f"[{line.process}] {printable(line.text.expandtabs(4))}"
+        if not line.line:
+            yield f"  {text}"
+            continue
+        mark = ">" if run.verdict.timing and run.verdict.timing.line == line.line else " "
+        remarks = [f"+{line.similar} similar"] * bool(line.similar) + ["its last line"] * line.is_last
+        remark = f"  ({', '.join(remarks)})" if remarks else ""
+        yield f"{mark} {log}:{line.line:<{width}}  {line.time[_TIME_OF_DAY]}  {text}{remark}"
 
 
 def _fault_rows(run: RunResult) -> list[str]:
@@ -176,7 +183,7 @@ def _fault_rows(run: RunResult) -> list[str]:
     relevant = run.faults[: run.verdict.faults_before]
     later = len(run.faults) - len(relevant)
     if not relevant:
-        return ["none: the violation came before any fault"]
+        return []
     shown = relevant[-_MAX_FAULTS:]
     if run.trace and (operations := _core_of(run)):
         rows = _among_operations(run, shown, operations)

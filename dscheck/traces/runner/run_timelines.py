@@ -69,7 +69,7 @@ def timeline_of(run: RunResult, options: VerifyOptions) -> RunTimeline:
     cells = log.lane * parts + _part_of(log.times, seconds, parts)
     activity = np.bincount(cells, minlength=len(log.lanes) * parts).reshape(-1, parts)
 
-    quoted = (line.line for line in (*run.verdict.output, *run.verdict.exception))
+    quoted = (line.line for line in (*run.verdict.output, *run.verdict.exception) if line.process != RUNNER)
     core = _core_lines(run, run.log).union(quoted)
     indices = _ranked_lines(log, cells, sorted(core), [fault.line for fault in run.faults]).tolist()
     texts = _texts_at(run.log, set(indices))

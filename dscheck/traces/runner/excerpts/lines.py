@@ -13,15 +13,13 @@ from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.logs.syntax.times.timestamps import parse_time
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.excerpts.outline import Outline, OutlinedEvent
+from dscheck.traces.runner.excerpts.shapes import shape_of
 from dscheck.traces.runner.quotations import whole_message
 
 _WIDE = 300  # lines on each side of the core, and before the end of the run
 _NARROW = 20  # lines on each side of a landmark
 _MAX_FAULTS = 8  # lines of `dscheck run` that are sought before the core
 _MAX_PROBED = 8  # nodes whose labels are sought at the start of a file
-_MAX_SHAPE = 200  # characters
-_VALUES = re.compile(r"(?<![\w.:-])[\w.:-]*?\d[\w.:-]*+")
-_LISTS = re.compile(r"#(?:\W++#)++")
 
 
 class Line:
@@ -49,7 +47,7 @@ class Line:
         self.entry = entry
         self.event = event
         self.text = whole_message(entry)
-        self.shape = _LISTS.sub("#", _VALUES.sub("#", self.text[:_MAX_SHAPE]))
+        self.shape = shape_of(self.text)
 
     @property
     def kind(self) -> tuple[str, str]:

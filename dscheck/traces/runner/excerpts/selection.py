@@ -54,7 +54,9 @@ def selected(lines: Sequence[Line], focus: Focus, budget: int) -> list[Line]:
     turns = [[[line] for line in own if not _is_start_up(line) and not line.is_fault] for own in ranked]
     turns.append(faults[len(urgent) : budget // 6])
     chosen: set[Line] = set()
-    for group in chain(([line] for line in (*focus.proof, *focus.core)), urgent, _in_turns(turns, chosen)):
+    core = ([line] for line in (*focus.proof, *focus.core))
+    if_room = ([line] for line in lists.latest_of_each())
+    for group in chain(core, urgent, _in_turns(turns, chosen), if_room):
         cost = sum(1 if line in focus.quoted else _rows(line) for line in group if line not in chosen)
         if cost <= budget:
             chosen.update(group)
@@ -226,6 +228,14 @@ class _Candidates:
         inside = {line.writer for line in self._focus.proof}
         nearest = self.by_distance(line for line in self._others if line.writer not in inside and not line.event)
         return _distinct(nearest[:_RECENT], 4)
+
+    def latest_of_each(self) -> list[Line]:
+        """Return what each writer did just before the offending line, such as a server that has issued its value."""
+        if not self._focus.proof:
+            return []
+        end = self._focus.proof[0].position
+        recent = (line for line in self._others if end - _RECENT <= line.position < end and not _is_start_up(line))
+        return self.by_distance(_distinct(reversed(list(recent)), 4))
 
 
 def _round_of(start: Line, lines: Iterable[Line]) -> Iterator[Line]:

@@ -1,0 +1,99 @@
+"""Finds the line at which each kind of failure began to show."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import PurePath
+
+from dscheck.base.wording import counted
+from dscheck.fault_injection.config import RunConfig
+from dscheck.fault_injection.judging.timing import Sign, as_seconds
+from dscheck.fault_injection.judging.waits import waits_between, waits_for_answers
+from dscheck.fault_injection.messages import LOG_NAME, Violation
+from dscheck.fault_injection.run_log import MICROSECONDS, Line, RunLog
+from dscheck.traces.events.durations import NANOSECONDS
+from dscheck.traces.run_results import InjectedFault
+
+
+class Signs:
+    """The signs of one failed run.
+
+    Args:
+        lines_before: for each fault, the last line of the log that it cannot have caused.
+
+    Attributes:
+        log_name: what precedes the number of a line of the log. It is empty unless a trace is cited too.
+        faultless_lines: the lines of the log before the first fault.
+    """
+
+    def __init__(
+        self, config: RunConfig, log: RunLog, faults: Sequence[InjectedFault], lines_before: Sequence[int]
+    ) -> None:
+        self._config = config
+        self._log = log
+        self._lines = log.lines()
+        self._end = max(log.now(), log.end_time())
+        self.faults = tuple(faults)
+        self._lines_before = lines_before
+        self.log_name = LOG_NAME if config.trace else ""
+        self.faultless_lines = self._lines[: lines_before[0]] if faults else self._lines
+
+    def at_line(self, name: str, line: Line) -> Sign:
+        """Return the sign that a line of the log is."""
+        number = self._log.number_of(line)
+        begun = sum(last < number for last in self._lines_before)
+        return Sign(f"{name} ({self.log_name}:{number})", number, line.time / MICROSECONDS, begun)
+
+    def at_end(self, name: str) -> Sign:
+        """Return the sign of what has just happened, such as an exit."""
+        return Sign(name, 0, self._end / MICROSECONDS, len(self.faults))
+
+    def of_violation(self, violation: Violation, name: str = "the violation") -> Sign:
+        """Return the line that completes a violation, or the one that it blames if a line is missing."""
+        number = violation.line if violation.lacks_line else violation.moment
+        if violation.lacks_line:
+            name = f"the line that `{violation.rule}` blames"
+        if self._config.trace and number:
+            begun = sum(fault.trace_line < number for fault in self.faults)
+            seconds = violation.time and (violation.time - self._log.unix_time(0)) / NANOSECONDS["s"]
+            sign = Sign(f"{name} ({PurePath(self._config.trace).name}:{number})", 0, seconds, begun)
+        elif 0 < number <= len(self._lines):  # The blamed line may be `stopped`, which only the file has.
+            sign = self.at_line(name, self._lines[number - 1])
+        else:
+            return self._violated_at_end(violation)
+        return replace(sign, awaits_line=violation.lacks_line)
+
+    def of_unanswered(self, violation: Violation, at_first_fault: Sequence[Violation]) -> Sign:
+        """Like `of_violation`, if a line is missing and the blamed one is among the `faultless_lines`.
+
+        Args:
+            at_first_fault: the violations of those lines alone. `follows 3`, say, is not blamed until 3 is killed.
+        """
+        sign = self.of_violation(violation)
+        of_rule = (one for one in at_first_fault if one.rule == violation.rule)
+        if not any(violation.line in (one.line, *one.all_lines) for one in of_rule):
+            evidence = f"line {violation.line} did not violate it before the first fault"
+            return replace(self._violated_at_end(violation), evidence=evidence)
+        blamed = self._lines[violation.line - 1]
+        waits = waits_for_answers(self._config, self.faultless_lines, blamed, violation.awaited)
+        awaited = " or ".join(f"`{name}`" for name in violation.awaited)
+        speed = f"within {as_seconds(waits.longest)}" if waits.longest else "beforehand"
+        evidence = f"until then, {counted(waits.count, 'such line')} had {awaited} {speed}" if waits.count else ""
+        is_overdue = waits.is_overdue(self._seconds_to_first_fault(blamed), self._config.rest)
+        return replace(sign, is_overdue=is_overdue, evidence=evidence)
+
+    def of_stall(self, progress: Sequence[Line]) -> Sign:
+        """Return the last of the lines that match `progress`."""
+        assert self._config.progress is not None
+        sign = replace(self.at_line(f"the last `{self._config.progress.text}`", progress[-1]), awaits_line=True)
+        if sign.begun or not self.faults:
+            return sign
+        waits = waits_between(progress)
+        evidence = f"until then, one came at least every {as_seconds(waits.longest)}" if waits.count else ""
+        is_overdue = waits.is_overdue(self._seconds_to_first_fault(progress[-1]), self._config.rest)
+        return replace(sign, is_overdue=is_overdue, evidence=evidence)
+
+    def _violated_at_end(self, violation: Violation) -> Sign:
+        return self.at_end(f"the end of the run, which violates `{violation.rule}`,")
+
+    def _seconds_to_first_fault(self, line: Line) -> float:
+        return self.faults[0].start - line.time / MICROSECONDS

@@ -1,0 +1,92 @@
+"""Says where a failure lies among the faults: before any, during one, or after one."""
+
+from collections.abc import Sequence
+
+from dscheck.base.record import record
+from dscheck.fault_injection.kinds import RESTART
+from dscheck.traces.run_results import FailureTiming, InjectedFault, Position
+
+
+@record
+class Sign:
+    """Something that shows a failure, such as the line that completes a violation.
+
+    Attributes:
+        name: the subject of a sentence, such as "the violation (:23)".
+        line: its number in the log, or 0.
+        seconds: since the first line of the log; None in a trace without the times of the wall clock.
+        begun: how many faults had begun by then.
+        awaits_line: the failure is that some line did not follow it, which the next fault may have prevented.
+        is_overdue: that line was overdue before the first fault.
+        evidence: a clause that supports `is_overdue`, or its opposite.
+    """
+
+    name: str
+    line: int
+    seconds: float | None
+    begun: int
+    awaits_line: bool = False
+    is_overdue: bool = False
+    evidence: str = ""
+
+    @property
+    def is_before_faults(self) -> bool:
+        """Whether no fault can have caused the failure."""
+        return not self.begun and (self.is_overdue or not self.awaits_line)
+
+
+def timing_of(sign: Sign, exception: Sign | None, faults: Sequence[InjectedFault], log: str = "") -> FailureTiming:
+    """Place a failure, and the exception that may have caused it. `log` names the file of the faults' lines."""
+    active = _active(sign, faults)
+    if sign.is_before_faults or not faults:
+        position = Position.BEFORE_ANY_FAULT
+    elif not sign.begun:
+        position = Position.AT_THE_FIRST_FAULT
+    else:
+        position = Position.DURING_A_FAULT if active else Position.AFTER_A_FAULT
+    text = _clause(sign, faults, log) if faults else "none was injected"
+    if faults and sign.evidence:
+        text += f"; {sign.evidence}"
+        if position is Position.AT_THE_FIRST_FAULT:
+            text += ", so nothing was overdue before that fault"
+    if faults and exception:
+        text += f"; {_clause(exception, faults, log)}"
+    latest = faults[sign.begun - 1].line if sign.begun else None
+    return FailureTiming(position, text, sign.line, sign.seconds, tuple(fault.line for fault in active), latest)
+
+
+def _active(sign: Sign, faults: Sequence[InjectedFault]) -> list[InjectedFault]:
+    """Return the temporary faults that had begun, and not ended."""
+    if sign.seconds is None:
+        return []
+    temporary = (fault for fault in faults[: sign.begun] if fault.seconds is not None)
+    return [fault for fault in temporary if fault.end is None or sign.seconds < fault.end]
+
+
+def _clause(sign: Sign, faults: Sequence[InjectedFault], log: str) -> str:
+    def named(fault: InjectedFault) -> str:
+        return f"the {fault.kind} of {fault.victim} ({log}:{fault.line}{', without effect' * (fault.effect == 0)})"
+
+    def distance(seconds: float) -> str:
+        return "" if sign.seconds is None else f"{as_seconds(abs(sign.seconds - seconds))} "
+
+    earlier = faults[: sign.begun]
+    parts = []
+    if active := _active(sign, faults):
+        parts.append(f"during {' and '.join(map(named, active))}")
+    elif earlier and sign.seconds is None:
+        parts.append(f"after the start of {named(earlier[-1])}")
+    elif earlier:
+        latest = max(earlier, key=lambda fault: fault.end or fault.start)
+        has_ended = latest.end is not None and latest.kind != RESTART.name  # The restart is the end of that fault.
+        parts.append(f"{distance(latest.end or latest.start)}after {named(latest)}{' had ended' * has_ended}")
+    if sign.begun < len(faults) and (sign.awaits_line or not earlier):
+        following = faults[sign.begun]
+        name = named(following) if sign.awaits_line and not sign.is_overdue else "the first fault"
+        parts.append(f"{distance(following.start)}before {name}")
+    return f"{sign.name} came {', and '.join(parts)}"
+
+
+def as_seconds(seconds: float) -> str:
+    """Format a duration, such as `0.84 s` or `0.003 s`."""
+    return f"{seconds:.2f} s" if seconds >= 0.01 else f"{seconds:.3f} s"
