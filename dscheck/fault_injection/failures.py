@@ -116,7 +116,8 @@ def _tells_no_more(exception: Sign, sign: Sign) -> bool:
     """Return whether an exception came at about the time of a failure, and after the same faults."""
     if sign.seconds is None or exception.seconds is None or exception.begun != sign.begun:
         return False
-    return abs(sign.seconds - exception.seconds) < _SAME_MOMENT_SECONDS and not sign.awaits_line
+    is_evidence = sign.awaits_line and not sign.begun
+    return abs(sign.seconds - exception.seconds) < _SAME_MOMENT_SECONDS and not is_evidence
 
 
 def _notes_on_order(

@@ -18,6 +18,7 @@ from dscheck.traces.run_results import OutputLine
 from dscheck.traces.runner.excerpts.shapes import shape_of
 
 _LINES_OF_CULPRIT = 12
+_LINES_BEFORE_TRACE = 8
 _LINES_OF_BYSTANDER = 2
 _LINES_OF_ALL = 12  # on each side of the moment, which the processes share
 _MIN_LINES, _MAX_LINES = 2, 4  # of each process, on each side
@@ -72,9 +73,14 @@ class _Output:
 
 def last_lines(log: RunLog, name: str, bystanders: Iterable[str] = ()) -> tuple[OutputLine, ...]:
     """Quote the last lines of a process, and fewer of some others."""
-    counts = dict.fromkeys(bystanders, _LINES_OF_BYSTANDER) | {name: _LINES_OF_CULPRIT}
     now = log.end_time()
-    lines = [line for process, count in counts.items() for line in _Output(log, process).before(now, count)]
+    output = _Output(log, name)
+    lines = output.before(now, _LINES_OF_CULPRIT)
+    trace = output.trace_near(now)
+    if any(line in lines for line in trace):  # Node.js adds the properties of its error, which bury what led to it.
+        lines += [*output.before(trace[0].time, _LINES_BEFORE_TRACE), *trace]
+    for other in set(bystanders) - {name}:
+        lines += _Output(log, other).before(now, _LINES_OF_BYSTANDER)
     return (*_quoted(log, lines, now), *_silent(log, [name]))
 
 

@@ -17,7 +17,7 @@ _MAX_MESSAGE_LINES = 12  # between the start of a message and its first frame, a
 _LIBRARY = re.compile(
     r'/lib/python\d|-packages/|"<frozen '
     r"|\bat (?:java|javax|jdk|sun|kotlin|scala)\.|\bnode:|/node_modules/"
-    r"|/pkg/mod/|/src/(?:runtime|internal|sync|net|os|io|bufio|encoding|reflect|log|time)/"
+    r"|/pkg/mod/|/go[\d.-]*/src/(?![^/]*\.)"  # The standard library has no domain name.
 )
 _UNCAUGHT = re.compile(r"Exception in thread |Task exception was never retrieved|\A(?:panic|fatal error): ")
 
@@ -155,7 +155,9 @@ def _of_go(lines: Sequence[Line], floor: int, heading: int) -> StackTrace:
             end += 1
         else:
             break
-    own = _own(lines, [at for at in places if at < others])
+    places = [at for at in places if at < others]
+    in_main = [at for at in places if lines[at - 1].text.startswith("main.")]  # It may be in /go/src/app.
+    own = sorted({*in_main, *(at for at in places if not _LIBRARY.search(lines[at].text))})[:_MAX_FRAMES] or places[:1]
     named = _nearest(lines, _GO_MESSAGE, floor, heading, _MAX_MESSAGE_LINES)
     message = heading - 1 if named is None else named
     return _trace(lines, message, end, message, [*own, *(at - 1 for at in own)])

@@ -44,7 +44,7 @@ def timing_of(sign: Sign, exception: Sign | None, faults: Sequence[InjectedFault
         position = Position.AT_THE_FIRST_FAULT
     else:
         position = Position.DURING_A_FAULT if active else Position.AFTER_A_FAULT
-    text = _clause(sign, faults, log) if faults else "none was injected"
+    text = _clause(sign, faults, log) if faults else "none had been injected"
     if faults and sign.evidence:
         text += f"; {sign.evidence}"
         if position is Position.AT_THE_FIRST_FAULT:
