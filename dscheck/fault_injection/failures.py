@@ -87,7 +87,8 @@ def _signs_of_violations(
         return
     # The report may cite a later violation than the first, as that of a rule which counts does.
     for earlier in checks.verify_variant(signs.faultless_lines, is_ongoing=True) or ():
-        yield replace(signs.of_violation(earlier, f"a first violation of `{earlier.rule}`"), begun=0)
+        completing = signs.faultless_lines[earlier.moment - 1]  # Without a moment, that is the last of them.
+        yield signs.at_line(f"a first violation of `{earlier.rule}`", completing)
     at_first_fault = None
     if any(sign.awaits_line and not sign.begun for sign in found):
         at_first_fault = checks.verify_variant(signs.faultless_lines)

@@ -84,7 +84,7 @@ class Violation:
         line: that of the event which its report blames, or 0.
         all_lines: those of all events that violate it, if the check lists them.
         moment: the line with which it became a fact, or 0.
-        time: in a `trace` with the times of the wall clock, that of `moment`, in nanoseconds since 1970.
+        time: in a `trace` with the times of the wall clock, that of `first_sign`, in nanoseconds since 1970.
         awaited: the names of the events that could still have satisfied it.
         is_about_end: it demands something of the end of the run, so more time may satisfy it.
         lacks_line: it seems to be a line that has not come. Unlike the others, this changes no outcome.
@@ -100,6 +100,11 @@ class Violation:
     lacks_line: bool = False
     is_irreparable: bool = False
     time: int | None = None
+
+    @property
+    def first_sign(self) -> int:
+        """The line with which it began to show, or 0."""
+        return self.line if self.lacks_line else self.moment
 
 
 @record

@@ -47,11 +47,10 @@ class Signs:
         """Return the sign of what has just happened, such as an exit."""
         return Sign(name, 0, self._end / MICROSECONDS, len(self.faults))
 
-    def of_violation(self, violation: Violation, name: str = "the violation") -> Sign:
+    def of_violation(self, violation: Violation) -> Sign:
         """Return the line that completes a violation, or the one that it blames if a line is missing."""
-        number = violation.line if violation.lacks_line else violation.moment
-        if violation.lacks_line:
-            name = f"the line that `{violation.rule}` blames"
+        number = violation.first_sign
+        name = f"the line that `{violation.rule}` blames" if violation.lacks_line else "the violation"
         if self._config.trace and number:
             begun = sum(fault.trace_line < number for fault in self.faults)
             seconds = violation.time and (violation.time - self._log.unix_time(0)) / NANOSECONDS["s"]

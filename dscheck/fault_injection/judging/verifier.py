@@ -158,7 +158,9 @@ class Verifier:
         lines = lines_before(traces[0], path, times)
         is_accepted = verification.verdict.outcome is RunOutcome.ACCEPTED
         unread = is_accepted and is_unread(traces[0], options, times[-1][0], lines[-1])
-        dated = (replace(one, time=time_of_line(traces[0], one.moment, times[0][0])) for one in verification.violations)
+        dated = (
+            replace(one, time=time_of_line(traces[0], one.first_sign, times[0][0])) for one in verification.violations
+        )
         return replace(verification, violations=tuple(dated), fault_lines=lines[:-1], is_unread=unread)
 
     def _report(self, arguments: Sequence[str], seconds: float | None) -> TraceReport:
