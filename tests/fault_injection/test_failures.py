@@ -1,14 +1,20 @@
 """What the report of a failed run says about its cause. The logs are written by hand."""
 
+from random import Random
+from types import SimpleNamespace
+
 import pytest
 
 from dscheck.fault_injection.failures import with_timing
 from dscheck.fault_injection.judging.advice import may_be_settled
 from dscheck.fault_injection.judging.excerpts import first_exception, last_lines, last_lines_of_all, lines_up_to
 from dscheck.fault_injection.judging.signs import Signs
+from dscheck.fault_injection.kinds import RESTART, Hit
 from dscheck.fault_injection.messages import Violation
 from dscheck.traces.run_results import InjectedFault, Position, ProblemKind, RunOutcome, RunVerdict
 from tests.support.fixtures.scripted_runs import ScriptedRun
+
+pytestmark = pytest.mark.second_tier  # An explanation guards no pass.
 
 BEFORE, AT_FIRST, DURING, AFTER = Position
 STALL = RunVerdict(RunOutcome.FAILED, "stalled", ProblemKind.STALLED, notes=("Raise `patience`.",))
@@ -186,3 +192,12 @@ def test_progress_that_a_node_repeats_without_a_fault_is_no_election(tmp_path, s
     run = ScriptedRun(tmp_path, progress="works")
     run.add(*(f"{second} 1 works" for second in seconds))
     assert may_be_settled(run.config, run.seen.progress, signs_of(run).faults) is is_settled
+
+
+@pytest.mark.parametrize(("files", "is_listed"), [(["stdin"], False), (["stdin", "state"], True), ("abcd", False)])
+def test_restart_lists_the_few_files_that_its_node_finds(tmp_path, files, is_listed):
+    for name in files:
+        (tmp_path / name).touch()
+    hit = Hit(RESTART, "1", 0, Random(1))
+    RESTART.end(SimpleNamespace(folder_of=lambda _: tmp_path, start=lambda _: None), hit)
+    assert hit.detail == "finds `state` with 0 bytes" * is_listed

@@ -14,7 +14,7 @@ from dscheck.fault_injection.judging.observations import Observations
 from dscheck.fault_injection.judging.verdicts import Attempt, Evidence, judge
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.messages import RunEnded, Verification, Violation
-from dscheck.fault_injection.run_log import Line
+from dscheck.fault_injection.run_log import Line, RunLog
 from dscheck.traces.run_results import InjectedFault, RunOutcome, RunReport, RunResult, RunVerdict
 from tests.support.fixtures.run_files import NODE, needs_linux, write_run_file
 
@@ -82,9 +82,10 @@ EXITS = {
 
 
 @pytest.mark.parametrize(("name", "code", "is_ready", "is_restarted", "outcome"), EXITS.values(), ids=EXITS)
-def test_an_exit_ends_the_run_unless_it_is_allowed(config, name, code, is_ready, is_restarted, outcome):
+def test_an_exit_ends_the_run_unless_it_is_allowed(tmp_path, config, name, code, is_ready, is_restarted, outcome):
     seen = SimpleNamespace(ready={name} if is_ready else set(), restarted={name} if is_restarted else set())
-    log = SimpleNamespace(output_of=lambda _: [])
+    log = RunLog(tmp_path / "run.log")
+    log.save()
     assert ending_of(lambda: require_allowed_exit(config, seen, log, name, code)) is outcome
 
 
@@ -116,7 +117,8 @@ def ending_of(phase):
 def test_a_service_that_is_never_ready_is_invalid(tmp_path, config):
     from dscheck.fault_injection.phases import Run
 
-    log = SimpleNamespace(output_of=lambda _: [])
+    log = RunLog(tmp_path / "run.log")
+    log.save()
     cluster = SimpleNamespace(seen=observed(config), log=log, start=lambda _: None, wait=lambda done, _: done())
     run = Run(SimpleNamespace(config=config), None, cluster, None)
     assert ending_of(lambda: run._start_service("db")) is INVALID
