@@ -1,4 +1,15 @@
-"""Adds to a failed run what helps to find its cause: whether a fault mattered, the first exception, and advice."""
+"""Adds to the verdict of a failed run of `dscheck run` what helps the user to find the cause.
+
+A violated rule does not say whether the faults mattered, or whether the test itself is to blame. So the verdict gets:
+
+- when the failure began to show: before any fault, during one, or after one. Each piece of evidence for that, such as
+  the line that completes a violation or the last line that reports progress, is a `Sign`;
+- the exception in the program's output that is the likeliest cause;
+- the notes of `judging.advice`, for example that buffered output may have swapped two lines of the log.
+
+Some of these come from an experiment: a shortened or reordered copy of the log is verified again. If the run file has
+the key `trace`, the violations are in that file of the program, and not in the log, so there is no such experiment.
+"""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -17,7 +28,7 @@ from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.fault_injection.run_log import MICROSECONDS, Line, RunLog
 from dscheck.traces.run_results import InjectedFault, Position, ProblemKind, RunVerdict
 
-_SAME_MOMENT_SECONDS = 0.5  # from the stack trace of a process to its exit
+_SAME_MOMENT_SECONDS = 0.5  # A process may take this long from printing a stack trace to its exit.
 
 
 def explained(
@@ -29,10 +40,18 @@ def explained(
     injector: Injector,
     checks: LogChecks,
 ) -> RunVerdict:
-    """Complete the verdict of a failed run. That may verify variants of its log, but changes no outcome.
+    """Return the verdict of a failed run with these additions. Its outcome stays the same.
 
     Args:
-        last_progress: if `progress` has stopped, the lines that matched it until then.
+        verdict: the verdict so far.
+        violations: the rules and checks that the last verification found violated. There are none if the run failed for
+            another reason, such as the exit of a node.
+        last_progress: if work no longer succeeded after the faults, the lines that had matched the run file's
+            `progress` until then.
+        config: the run file.
+        cluster: the processes of the run, and their log.
+        injector: has the faults that were injected.
+        checks: verifies the changed copies of the log.
     """
     signs = Signs(config, cluster.log, injector.injected(), injector.lines_before())
     found = list(_signs_of_violations(violations, signs, config, checks))
@@ -57,7 +76,11 @@ def explained(
 
 
 def with_timing(verdict: RunVerdict, found: list[Sign], signs: Signs, config: RunConfig, log: RunLog) -> RunVerdict:
-    """Add when a failure came, by the most telling of the signs that were `found`, and what was printed by then."""
+    """Add when a failure came, the exception that may have caused it, and what was printed by then.
+
+    Of the signs that were `found`, one that precedes all faults decides. Otherwise the earliest does, and a line that
+    is wrong in itself is preferred to one that only lacks an answer.
+    """
     faults = signs.faults
     sign = min(found, key=lambda one: (not one.is_before_faults, one.awaits_line, one.begun, one.seconds or 0))
     latest = _latest_cause(sign, faults, log)
@@ -81,11 +104,12 @@ def with_timing(verdict: RunVerdict, found: list[Sign], signs: Signs, config: Ru
 def _signs_of_violations(
     violations: tuple[Violation, ...], signs: Signs, config: RunConfig, checks: LogChecks
 ) -> Iterator[Sign]:
+    """Yield the signs of the violations. The log up to the first fault is also verified alone, to find earlier ones."""
     found = [signs.of_violation(violation) for violation in violations]
     if config.trace or not found or not signs.faults or any(sign.is_before_faults for sign in found):
         yield from found
         return
-    # The report may cite a later violation than the first, as that of a rule which counts does.
+    # The violation that a report cites need not be the earliest of its rule.
     for earlier in checks.verify_variant(signs.faultless_lines, is_ongoing=True) or ():
         completing = signs.faultless_lines[earlier.moment - 1]  # Without a moment, that is the last of them.
         yield signs.at_line(f"a first violation of `{earlier.rule}`", completing)
@@ -100,7 +124,7 @@ def _signs_of_violations(
 
 
 def _latest_cause(sign: Sign, faults: tuple[InjectedFault, ...], log: RunLog) -> int:
-    """Return the time of the log after which nothing can have caused a failure."""
+    """Return the time, in microseconds of the run, after which nothing can have caused a failure."""
     if sign.seconds is not None and not sign.awaits_line:
         return round(sign.seconds * MICROSECONDS)
     return round(faults[0].start * MICROSECONDS) if faults and sign.is_before_faults else log.end_time()
@@ -128,7 +152,7 @@ def _notes_on_order(
     late = advice.late_line(config, lines, violations[0]) if len(violations) == 1 else None
     if late is None:
         return []
-    early = violations[0].moment
+    early = violations[0].moment  # the number of the line that completed the violation
     remaining = checks.verify_variant(advice.reordered(lines, late, early))
     if remaining is None or any(one.moment <= late for one in remaining):
         return []

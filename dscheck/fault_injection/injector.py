@@ -1,7 +1,14 @@
-"""Injects the faults of a run, and undoes them.
+"""Injects the faults of one run of `dscheck run` at the right moments, and ends each when its time is up.
+
+`schedule` has planned the faults, and `kinds` knows how each begins and ends. This module chooses the exact moment and
+the *victim*, the node that is hit. It lets no more nodes be down at once than the run file's `max_down` allows.
 
 A kill at a random time rarely hits a narrow window, such as that between an acknowledgement and the write to disk. So
-most faults wait for a line of the log, and hit the node that has printed it.
+most faults wait for a *trigger*, one of the lines that the run file lists in `after`, and hit the node that printed it.
+
+The module also records where each fault lies in the log, so that a report can tell which faults preceded a violation.
+If the run file has the key `trace`, the program writes a file that is verified instead of the log. The size of that
+file is then recorded too.
 """
 
 import time
@@ -26,9 +33,12 @@ class _Injection:
     """A fault that has begun.
 
     Attributes:
-        due: when it is to end, by `time.monotonic`.
-        trace_sizes: the bytes in the `trace` at its onset, and at its line.
-        end: when it has ended, in seconds of the log.
+        hit: its kind, its victim and its effect.
+        trigger: the entry of `after` that has triggered it, if any.
+        line: the line of the log that reports it.
+        due: when it is to end, by `time.monotonic`; infinite if it is permanent.
+        trace_sizes: the bytes in the trace file just before and just after the fault was begun.
+        end: when it has ended, in seconds since the run began.
     """
 
     hit: Hit
@@ -40,15 +50,19 @@ class _Injection:
 
     @property
     def onset(self) -> int:
-        """The time of the log from which it may have acted."""
+        """The earliest time at which it may have affected the program, in microseconds since the run began."""
         return self.hit.onset or self.line.time
 
 
 class Injector:
-    """The faults of one run. A node is *down* while a fault lasts, and after a restart until it is ready.
+    """The faults of one run.
+
+    A node is *down* while a fault lasts, and after a restart until it is ready. It is *free* if it runs and is not
+    down. Each method that waits may raise `RunEnded`.
 
     Attributes:
-        trace_lines: for each fault, the last line of the `trace` before it, once that is known.
+        trace_lines: for each fault, the number of the last line of the trace file before it, once that file is
+            verified.
     """
 
     def __init__(self, job: Job, cluster: Cluster) -> None:
@@ -82,14 +96,17 @@ class Injector:
         )
 
     def times(self) -> tuple[tuple[int, int], ...]:
-        """Return the `fault_times` of a `VerifyRequest`."""
+        """Return the onset of each fault, in nanoseconds since 1970, with the size of the trace file at that time.
+
+        One more pair says when the last fault was fully in force. The result is `VerifyRequest.fault_times`.
+        """
         unix_time = self._cluster.log.unix_time
         onsets = [(unix_time(one.onset), one.trace_sizes[0]) for one in self._injections]
         in_force = [(unix_time(one.line.time), one.trace_sizes[1]) for one in self._injections[-1:]]
         return (*onsets, *in_force)
 
     def lines_before(self) -> tuple[int, ...]:
-        """Return for each fault the last line of the log that it cannot have caused."""
+        """Return for each fault the number of the last line of the log that it cannot have caused."""
         log = self._cluster.log
         numbers = log.line_numbers()
         return tuple(
@@ -97,11 +114,11 @@ class Injector:
         )
 
     def inject(self, fault: PlannedFault) -> None:
-        """Await the moment of a fault, and begin it. It is omitted if all victims have exited."""
+        """Await the moment of a fault, and begin it. It is omitted if all the nodes that it may hit have exited."""
         longest_wait = self._settings.length + self._config.patience
         if not self._wait(self._has_room, longest_wait):
             self.recover()
-        if fault.seconds is None:  # The victim whose turn it is may still be under another fault.
+        if fault.seconds is None:  # The plan fixes the victim of a permanent fault, so await its recovery.
             self._wait(lambda: not self._will_be_free(fault.victims[0]), longest_wait)
         self._wait(lambda: False, fault.delay)
         trigger, printer = self._await_trigger(fault)
@@ -145,6 +162,7 @@ class Injector:
     # --- Choosing the moment ---
 
     def _starting(self) -> list[str]:
+        """Return the nodes that run, but are not ready yet."""
         cluster = self._cluster
         return [node for node in self._config.nodes if node in cluster.running and node not in cluster.seen.ready]
 
@@ -153,16 +171,23 @@ class Injector:
         return [node for node in nodes if node in running and node in ready and node not in self._active]
 
     def _will_be_free(self, node: str) -> bool:
+        """Return whether a node is down only for the time being."""
         return self._active[node].due < inf if node in self._active else node in self._starting()
 
     def _has_room(self) -> bool:
+        """Return whether no node is down, or `max_down` allows one more and a possible victim is free."""
         down = {*self._active, *self._starting()}
         if not down:
             return True
         return len(down) < self._settings.max_down and bool(self._free(self._settings.victims))
 
     def _await_trigger(self, fault: PlannedFault) -> tuple[str | None, str | None]:
-        """Draw an entry of `after`, and await it. Return it and the node to hit for it. Either may be None."""
+        """Choose an entry of `after`, and wait for at most `gap` until it is printed.
+
+        Returns:
+            The entry, and the process that the fault should hit because of it. Both are None if nobody printed the
+            entry, and the second is None for a permanent fault.
+        """
         if fault.trigger is None:
             return None, None
         triggers = self._triggers

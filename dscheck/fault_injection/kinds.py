@@ -1,4 +1,14 @@
-"""The kinds of fault. Each is one row of `BUILT_IN`, which says how it begins and ends, and what it needs."""
+"""The kinds of fault that `dscheck run` can inject into a real program, such as `pause`, `restart` and `partition`.
+
+Each kind is one `Kind` in the table `BUILT_IN`, which says how it begins and ends, and what it needs. Other modules
+work from that table, so a new kind needs no change to them. `injector` decides when to begin a fault, and on which
+node, its *victim*. The functions here then act on the `Cluster`, which holds the processes of the run.
+
+A fault is also reported in the run's log, where the user's rules can match it:
+
+    pause of 2 begins
+    pause of 2 ends
+"""
 
 from collections.abc import Callable
 from enum import Flag, auto
@@ -25,7 +35,7 @@ class Need(Flag):
     """What a kind demands of the run file and of the system."""
 
     NOTHING = 0
-    DOWN_LINE = auto()  # The rule file must understand the line that reports a kill.
+    DOWN_LINE = auto()  # The user's rules must recognize the line that reports a kill, such as `killed node 2`.
     PEERS = auto()  # There must be a second node.
     NETWORK = auto()  # Each node must have a network of its own.
     CLOCK = auto()  # Each node must preload the library that shifts its wall clock.
@@ -33,14 +43,14 @@ class Need(Flag):
 
 @mutable
 class Hit:
-    """One fault on one node.
+    """One fault on one node. The functions `begin` and `end` of its kind receive it, and fill in its last fields.
 
     Attributes:
         seconds: how long it is to last; None if it is permanent.
-        random: the source of its further choices, which the seed of the run determines.
+        random: the source of its further choices, such as the links to cut. The seed of the run determines it.
         detail: `begin` may describe these choices here, and `end` what the fault has left behind.
         effect: `end` counts here what the fault has affected, if its kind has a `unit`.
-        onset: the time of the log from which it may have acted, if that is before the line that reports it.
+        onset: set by `begin` if the fault may act before its line is logged: that time, in microseconds of the run.
     """
 
     kind: "Kind"
@@ -52,12 +62,12 @@ class Hit:
     onset: int | None = None
 
     def line(self, verb: str) -> str:
-        """Return the line which says that the fault `begins` or `ends`. Rules may match it."""
+        """Return the text which says that the fault `begins` or `ends`."""
         detail = f" ({self.detail})" if self.detail and verb == "begins" else ""
         return f"{self.kind.name} of {self.victim} {verb}{detail}"
 
     def announce(self, cluster: "Cluster", verb: str) -> Line:
-        """Log that `line`."""
+        """Add that text to the log, and return the new line."""
         return cluster.say(self.line(verb))
 
 
@@ -66,6 +76,7 @@ def _up_to_length(length: float, random: Random) -> float:
 
 
 def _often_none(length: float, random: Random) -> float:
+    """Draw the duration of a restart, which is often 0 so that the node comes back immediately."""
     return 0 if random.random() < _IMMEDIATE_RESTART_SHARE else _up_to_length(length, random)
 
 
@@ -74,13 +85,14 @@ class Kind:
     """A kind of fault.
 
     Attributes:
-        begin: returns the line that reports the fault.
-        end: None if the fault is permanent.
-        duration: draws the seconds of a temporary fault from `length`.
-        unit: what its effect is counted in; empty if it always has one.
-        without_effect: why a program may never be affected, as the end of a sentence.
-        is_idle_safe: a program that it never affects is immune to it, so a pass stands.
-        is_reserved: a run file may not define a kind of this name.
+        begin: begins the fault, and returns the line of the log that reports it.
+        end: ends the fault; None if it is permanent.
+        duration: draws the seconds of a temporary fault, given the run file's `length`, which is the maximum.
+        unit: what its effect is counted in, such as `packet`. It is empty if the fault always has an effect.
+        without_effect: tells the user why that count may have stayed 0, as the end of a sentence.
+        is_idle_safe: the runs pass even if no fault has had an effect. A wrong clock cannot harm a program that never
+            reads it, whereas a partition that meets no packet has tested nothing.
+        is_reserved: a run file may not define a kind of its own under this name.
     """
 
     name: str
@@ -182,7 +194,7 @@ def _restore_clock(cluster: "Cluster", hit: Hit) -> None:
     hit.effect = cluster.clocks.restore(hit.victim, cluster.process_ids(hit.victim))
 
 
-# --- The user's commands ---
+# --- Kinds that the run file defines by two shell commands ---
 
 
 def _begin_own(cluster: "Cluster", hit: Hit) -> Line:
@@ -233,7 +245,7 @@ def known_kinds(settings: FaultSettings) -> dict[str, Kind]:
 
 
 def listed_kinds(settings: FaultSettings) -> tuple[Kind, ...]:
-    """Return the kinds in `kinds`. One that is listed twice is drawn twice as often."""
+    """Return the kinds that the run file lists in `kinds`. One that is listed twice is drawn twice as often."""
     known = known_kinds(settings)
     return tuple(known[name] for name in settings.kinds)
 

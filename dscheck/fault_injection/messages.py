@@ -1,4 +1,17 @@
-"""The messages between the command and the worker that performs a run, and the exception that ends a run."""
+"""The messages between the two processes of `dscheck run`, and the exception that ends a run early.
+
+The *main process* reads the run file and verifies logs. For each run it starts a *worker*, which starts the user's
+program and injects the faults. They exchange these pickled records:
+
+    main process                       worker
+    Job                     ──>
+                            <──        Status           any number, for the progress display
+                            <──        VerifyRequest    any number, each of which is answered
+    Verification            ──>
+                            <──        Finished
+
+The verified file is the run's log, unless the run file names a *trace file* that the program writes itself.
+"""
 
 from collections.abc import Iterable
 from math import inf
@@ -14,7 +27,13 @@ LOG_NAME = "run.log"
 
 
 class RunEnded(Exception):
-    """Ends a run before its end. `output` quotes its processes."""
+    """Raised anywhere in the worker to end the run early, with a verdict.
+
+    Args:
+        problem: what went wrong, in one line.
+        remedy: what the user can do about it.
+        output: the lines of the program that show the problem.
+    """
 
     def __init__(
         self,
@@ -40,7 +59,9 @@ class Job:
     """The first message to a worker.
 
     Attributes:
-        folder: it is absolute, and exists.
+        config: the run file.
+        seed: determines the faults.
+        folder: the absolute path of an existing folder, for the log and the files of the processes.
         deadline: when `--timeout` abandons the run, by `time.monotonic`, which all processes share.
     """
 
@@ -52,21 +73,21 @@ class Job:
 
 @record
 class Status:
-    """A worker says what it is doing."""
+    """What a worker is doing, such as `fault 3 of 12`."""
 
     text: str
 
 
 @record
 class VerifyRequest:
-    """A worker awaits the `Verification` of a file in its folder.
+    """Asks for the `Verification` of a file in the run's folder.
 
     Attributes:
-        is_at_rest: no further event is expected.
+        is_at_rest: the program has ceased to print events, so all its work must be finished.
         is_ongoing: the run has not ended, so only violations that no further line can repair count.
         prefix: the part to verify of a log that is still being written.
-        fault_times: when each fault began, in nanoseconds since 1970, and the size of the `trace` in bytes by then.
-            One more entry says when the last of them was in force, since a user's command may take a while.
+        fault_times: for each fault, when it began in nanoseconds since 1970, and the size of the trace file in bytes by
+            then. One more pair says when the last fault was fully in force, since a user's command may take a while.
     """
 
     file: str = LOG_NAME
@@ -78,17 +99,18 @@ class VerifyRequest:
 
 @record
 class Violation:
-    """A violated rule or check.
+    """A violated rule or built-in check. The examples are for the rule that each request gets a reply.
 
     Attributes:
-        line: that of the event which its report blames, or 0.
-        all_lines: those of all events that violate it, if the check lists them.
-        moment: the line with which it became a fact, or 0.
-        time: in a `trace` with the times of the wall clock, that of `first_sign`, in nanoseconds since 1970.
-        awaited: the names of the events that could still have satisfied it.
-        is_about_end: it demands something of the end of the run, so more time may satisfy it.
-        lacks_line: it seems to be a line that has not come. Unlike the others, this changes no outcome.
-        is_irreparable: no later line can undo it, as with two holders of a lock.
+        rule: the name of the rule or check.
+        line: the number of the line that the report blames, such as that of an unanswered request; or 0.
+        all_lines: the numbers of all lines that violate the rule, if the check lists them.
+        moment: the number of the last line that is needed to prove the violation, or 0.
+        awaited: the names of the events that could still have satisfied the rule, such as `reply`.
+        is_about_end: the rule demands something of the end of the run, so more time may satisfy it.
+        lacks_line: the cause seems to be a line that has not come. This guess only shapes the explanation.
+        is_irreparable: no later line can undo the violation, as with two holders of a lock.
+        time: that of the line `first_sign` in nanoseconds since 1970, if it is in a trace file with such timestamps.
     """
 
     rule: str
@@ -103,7 +125,7 @@ class Violation:
 
     @property
     def first_sign(self) -> int:
-        """The line with which it began to show, or 0."""
+        """The number of the line with which the violation began to show, or 0."""
         return self.line if self.lacks_line else self.moment
 
 
@@ -112,9 +134,10 @@ class Verification:
     """The reply to a `VerifyRequest`.
 
     Attributes:
-        verdict: on the file alone.
-        fault_lines: for each fault, the last line of the `trace` before it.
-        is_unread: the file has updates and reads, but no successful read was invoked after the last fault began.
+        verdict: the verdict on the file alone. The worker then also weighs what else the run has shown.
+        fault_lines: for each fault, the number of the last line of the trace file before it.
+        is_unread: the file is a history of updates and reads, but no successful read was invoked after the last fault
+            began. A lost update could then not have been seen.
     """
 
     verdict: RunVerdict

@@ -1,4 +1,19 @@
-"""One run, from the start of its processes to its verdict. It gathers the evidence, which `judging` weighs."""
+"""Performs one run of `dscheck run`, from the start of the user's processes to the verdict.
+
+The phases are these. The names in backticks are keys of the run file; see `config.RunConfig`.
+
+    1. Start the services, the nodes and the clients. Await each node's `ready` line, and a first `progress` line,
+       which shows that work succeeds.
+    2. Inject the planned faults, and wait until the nodes have recovered.
+    3. Await another `progress` line, and kill the clients.
+    4. Wait until the run is *at rest*: no *event*, a line that the user's rules recognize, has come for `rest` seconds.
+    5. Verify the log. If the program may only be slow, wait longer and verify it again.
+
+A wait for the program is limited by `patience`. With `[workload]`, dscheck's own clients do the work, and read all keys
+in place of step 4. With `trace`, a file that the program has written is verified instead of the log.
+
+This module only acts and gathers the evidence. The function `judge` in `judging.verdicts` weighs it.
+"""
 
 import time
 from dataclasses import replace
@@ -27,12 +42,12 @@ from dscheck.traces.run_results import ProblemKind, RunOutcome, RunVerdict
 
 _SILENT_SERVICE_SECONDS = 1.0  # after which a service without its own `ready` counts as ready
 _FAULTLESS_SECONDS = 10.0  # for which a workload works if there are no faults
-_LONGER_REST = 4  # times `rest`, before a rejection is believed
-_MAX_EXTENSION = 6  # times `patience`, for a rejected run in which events still appear
+_LONGER_REST = 4  # After a rejection, the events must cease for this many times `rest`.
+_MAX_EXTENSION = 6  # While events still appear, a rejected run goes on for about this many times `patience`.
 
 
 class Run:
-    """The phases of a run. Each may raise `RunEnded`."""
+    """The phases of a run. A private method may raise `RunEnded`, which `perform` turns into the verdict."""
 
     def __init__(self, job: Job, channel: CommandChannel, cluster: Cluster, injector: Injector) -> None:
         self._job = job
@@ -68,6 +83,7 @@ class Run:
         )
 
     def _test(self) -> RunVerdict:
+        """Go through the five phases."""
         config = self._config
         cluster = self._cluster
         self._start_processes()
@@ -153,7 +169,11 @@ class Run:
     # --- After the faults ---
 
     def _await_new_progress(self) -> RunVerdict | None:
-        """Wait until work succeeds again. If it does not, return the verdict for a log that violates no rule."""
+        """Wait until work succeeds again after the faults.
+
+        Returns:
+            None if it does, or need not. Otherwise the verdict that the run gets even if its log violates no rule.
+        """
         config = self._config
         seen = self._seen
         if config.progress is None:
@@ -182,6 +202,7 @@ class Run:
         return RunVerdict(RunOutcome.UNKNOWN, problem, notes=("Let them work until they are killed.",))
 
     def _has_workload(self) -> bool:
+        """Return whether a client still runs, or a node if the run file has no clients."""
         return any(name in self._cluster.running for name in self._config.clients or self._config.nodes)
 
     def _end_clients(self) -> None:
@@ -239,10 +260,12 @@ class Run:
         return verification
 
     def _attempt(self, verification: Verification, *, is_at_rest: bool) -> Attempt:
+        """Relate a verification to the current log. `judge` compares successive attempts."""
         lines = [] if self._config.trace else self._cluster.log.lines()
         return attempt_of(verification, lines, self._seen, self._killed_clients, is_at_rest=is_at_rest)
 
     def _evidence(self) -> Evidence:
+        """Collect all that `judge` needs to know. *Work* is a `progress` line, or an event of the program's own."""
         config = self._config
         cluster = self._cluster
         faults = self._injector.injected()

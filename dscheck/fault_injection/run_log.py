@@ -1,4 +1,14 @@
-"""The log of a run: the lines of all processes and of the runner, in the order in which they were written."""
+"""The file `run.log` of one run of `dscheck run`: the lines of all processes, in the order in which they were written.
+
+dscheck, the *runner*, adds lines of its own, which report starts and faults. Each line has a time and a process:
+
+    2025-03-14T10:00:01.000200Z [2] takes the lock
+    2025-03-14T10:00:01.000350Z [dscheck] killed node 2
+
+The lines are kept in memory, since the log is not final while it grows. The report of a kill may be inserted before
+lines that were read already. And the runner's report of a start is *withdrawn*, that is removed, if the node prints one
+too. So the file begins as a *draft*, to which lines are only appended, and `save` replaces it with the final version.
+"""
 
 import time
 from bisect import bisect_left, insort
@@ -26,11 +36,11 @@ class Line:
     Attributes:
         time: microseconds since the run began.
         name: the process that it belongs to.
-        is_output: that process has printed it, and not the runner.
+        is_output: true if that process has printed it, and false if the runner has logged it.
         in_stack_trace: it is part of a traceback.
         is_withdrawn: it is omitted from the log.
-        event: for an event, a number that it shares with its repetitions; otherwise 0. A node repeats an event if it
-            prints it again with the same values, and no other event in between.
+        event: 0 unless the user's rules recognize the line as an event. Then it is a serial number, which stays the
+            same if a process repeats its previous event with the same values.
     """
 
     time: int
@@ -44,20 +54,25 @@ class Line:
 
 @record
 class LogPrefix:
-    """The part of a log in progress that is settled: its lines before the timestamp `end`, except those `withdrawn`."""
+    """The part of a draft that will not change any more, which can thus be verified while the run goes on.
+
+    Attributes:
+        end: the timestamp, as the file has it, before which the lines belong to the prefix.
+        withdrawn: the full text of the lines to omit.
+    """
 
     end: str
     withdrawn: frozenset[str]
 
     def lines_of(self, draft: Path) -> list[str]:
-        """Read these lines from the file to which they were appended, and put them into their final order."""
+        """Read the lines of the prefix from the draft, and put them into their final order."""
         with draft.open(encoding="utf-8", errors="replace", newline="\n") as file:
             lines = [line for line in file if line.endswith("\n") and line < self.end and line not in self.withdrawn]
         return sorted(lines, key=lambda line: line[:_TIME_WIDTH])
 
 
 class RunLog:
-    """Collects the lines. Until the first `save`, it also appends each to the file, in case this process is killed."""
+    """Collects the lines. Until the first `save`, it also appends each to the draft, in case this process is killed."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -73,7 +88,7 @@ class RunLog:
         return len(self._lines)
 
     def now(self) -> int:
-        """Return a time for a line, which is later than all that were returned before."""
+        """Return the microseconds since the run began. Each call returns a higher number than the last."""
         self._last_time = max(self._last_time + 1, (time.monotonic_ns() - self._start_ns) // 1000)
         return self._last_time
 
@@ -90,15 +105,15 @@ class RunLog:
         self._withdrawn.add(self._formatted(line))
 
     def prefix(self, end: int) -> LogPrefix:
-        """Describe the lines before a time, for another process that reads the file. It must not have been saved."""
+        """Describe the lines before a time, for another process that reads the draft. Call this only before `save`."""
         return LogPrefix(self._timestamp(end), frozenset(self._withdrawn))
 
     def unix_time(self, time: int) -> int:
-        """Return a time of this log in nanoseconds since 1970."""
+        """Convert microseconds since the run began to nanoseconds since 1970."""
         return (round(self._start_date.timestamp() * MICROSECONDS) + time) * 1000
 
     def quoted(self, lines: Iterable[Line]) -> tuple[OutputLine, ...]:
-        """Return some lines for a report."""
+        """Return some lines as a report quotes them: shortened, and with their numbers in the file."""
         return tuple(
             OutputLine(line.name, _quote(line.text), self.number_of(line), self._timestamp(line.time)) for line in lines
         )
@@ -133,11 +148,11 @@ class RunLog:
         return [line for line in self._lines if not line.is_withdrawn]
 
     def line_numbers(self) -> dict[int, int]:
-        """Return the number in the file of each line of the runner, by its `id`."""
+        """Return the 1-based number in the file of each line of the runner, by the Python `id` of its `Line`."""
         return {id(line): number for number, line in enumerate(self.lines(), 1) if not line.is_output}
 
     def save(self, last_text: str | None = None) -> None:
-        """Replace the file. `last_text` ends only this version of it, since the run may continue."""
+        """Write the lines in their final order. `last_text` is a last line of only this version of the file."""
         self._draft.close()
         new = self._path.with_name(f".{self._path.name}")
         self.write(new, self.lines(), last_text)

@@ -1,4 +1,8 @@
-"""The Linux calls that `dscheck run` needs: sessions, orphans and sockets."""
+"""The Linux system calls and /proc files that `dscheck run` needs, and that the standard library does not wrap.
+
+To pause or kill a node of the user's program, dscheck must find all of its processes, including daemons whose parent
+has exited. It must also see which ports listen, and how full the socket is that collects the program's output.
+"""
 
 import ctypes
 import fcntl
@@ -14,12 +18,12 @@ from pathlib import Path
 from typing import NamedTuple
 
 _PR_SET_CHILD_SUBREAPER = 36
-_START_TIME_FIELD = 19  # counted from the state
-_AWAITING_STATES = {"tcp": "0A", "tcp6": "0A", "udp": "07", "udp6": "07"}
+_START_TIME_FIELD = 19  # the index of `starttime` in /proc/PID/stat, if the state has index 0
+_AWAITING_STATES = {"tcp": "0A", "tcp6": "0A", "udp": "07", "udp6": "07"}  # listening TCP, unconnected UDP
 
 
 def call_libc(function: str, *arguments: int) -> None:
-    """Call a function of the C library that `os` lacks before Python 3.12."""
+    """Call a function of the C library that `os` lacks, with integer arguments. Raise `OSError` if it returns -1."""
     if getattr(ctypes.CDLL(None, use_errno=True), function)(*map(ctypes.c_ulong, arguments)) == -1:
         number = ctypes.get_errno()
         raise OSError(number, os.strerror(number))
@@ -115,14 +119,15 @@ def session_of(pid: int) -> int | None:
 
 
 def awaiting_ports(pid: int) -> set[int]:
-    """Return the TCP and UDP ports that await peers in the network namespace of a process; see proc_net(5)."""
+    """Return the ports of listening TCP and unconnected UDP sockets in the network namespace of a process."""
     return {port for port, _ in _awaiting_sockets(pid)}
 
 
 def holders_of_port(port: int, pid: int, candidates: Iterable[int]) -> list[int] | None:
-    """Return those processes that await peers on a port, in the network namespace of `pid`.
+    """Return those of the `candidates` that listen on a port, in the network namespace of the process `pid`.
 
-    Return None if nobody does, or if it may be one whose descriptors are hidden, as those of another user are.
+    The list is empty if only other processes do. The result is None if nobody does, or if it may be a candidate whose
+    descriptors are hidden, as those of another user are.
     """
     sockets = {f"socket:[{inode}]" for own_port, inode in _awaiting_sockets(pid) if own_port == port}
     holders = []
@@ -143,7 +148,7 @@ def _open_files(pid: int) -> Iterator[str]:
 
 
 def _awaiting_sockets(pid: int) -> Iterator[tuple[int, str]]:
-    """Yield the port and the inode of each."""
+    """Yield the port and the inode of each listening TCP and unconnected UDP socket; see proc_net(5)."""
     for table, awaiting in _AWAITING_STATES.items():
         # IPv6 may be disabled, or the process gone.
         with suppress(OSError), Path(f"/proc/{pid}/net/{table}").open(encoding="ascii") as rows:

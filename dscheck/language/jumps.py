@@ -1,8 +1,9 @@
-"""Rewrites a loop with `break` or `continue` into one without, so that no later stage knows a jump.
+"""Rewrites a spec's loop with `break` or `continue` into one without, so that no later stage has to handle jumps.
 
-In general, a jump sets a *flag*, which is a local that guards the statements after it. A flag that outlives an
-iteration makes the loop depend on its order, which unordered IDs do not allow. But a loop that only *searches* does the
-same whichever element it finds, and becomes a quantifier:
+In general, a jump sets a *flag*, a new local that guards the statements after it, as on the left. A flag that outlives
+an iteration makes the loop depend on its order. That is an error in a loop over process IDs, which symmetry reduction
+treats as unordered. But a loop that only *searches* does the same whichever element it finds, and becomes a quantifier,
+as on the right:
 
     for x in xs:            var stopped = false         for q in Node:          if exists q in Node: c(q):
         if c(x):            for x in xs:                    if c(q):                found = true
@@ -12,9 +13,10 @@ same whichever element it finds, and becomes a quantifier:
                                 else:
                                     n += x
 
-A quantifier has no branches, so nothing would report an `elif` of a search that never runs. Each such branch therefore
-gets a *probe*: `if exists q in Node: ENTERS or BREAKS: pass`, where ENTERS says that the iteration takes the branch. It
-evaluates nothing that the search does not. `model.lowering.search_coverage` makes it true only if the branch runs.
+The user is warned of a branch that never runs, but a quantifier has no branches. So each branch of a search gets a
+*probe*, an `if` without effect that stands for it: `if exists q in Node: ENTERS or BREAKS: pass`. ENTERS says that the
+iteration takes the branch, and BREAKS that it reaches `break`, so the probe evaluates nothing that the search does not.
+`model.lowering.search_coverage` later makes its condition true only if the branch runs.
 
 Only the probes copy nodes of the spec. Each new node has the span of the text that it stands for.
 """

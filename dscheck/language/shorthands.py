@@ -1,10 +1,16 @@
-"""Rewrites the forms that only abbreviate others, so that the type checker and all later stages never see them.
+"""Rewrites the forms of the spec language that only abbreviate others, before type checking.
 
-break, continue             See `jumps`.
-a, b = b, a                 let old = a
-                            a = b, b = old
-expect violates assert      expect violates assertion
-expect violates final       expect deadlock
+The type checker and all later stages thus never see them, and need no code for them:
+
+    written                     rewritten
+    break, continue             Boolean locals, or a quantifier; see `jumps`
+    a, b = b, a                 let old = a
+                                a = b, b = old
+    expect violates assert      expect violates assertion
+    expect violates final       expect deadlock
+
+`break` and `continue` are called *jumps*. The last two rows are the expected results of a check. They are rewritten
+only if the spec declares no property of that name.
 """
 
 from collections.abc import Iterator, Sequence
@@ -23,10 +29,12 @@ _BUILT_IN_CHECKS = {"assert": "assertion", "final": "deadlock", "deadlock": "dea
 
 
 def without_shorthands(spec: syntax.Spec, source: SourceFile, findings: Findings) -> syntax.Spec:
-    """Rewrite a spec, and report each jump outside a loop. The result shares its expressions with `spec`.
+    """Return the rewritten spec, which shares its expressions with `spec`.
+
+    A jump outside a loop is added to `findings` as an error.
 
     Raises:
-        SpecError: A body has too many jumps.
+        SpecError: The body of a handler, action or function has more than `MAX_JUMPS` jumps.
     """
     declared = {node.name.name for node in spec.declarations if isinstance(node, syntax.Property)}
     declared |= {assumption_name(node) for node in spec.declarations if isinstance(node, syntax.Assume)}
@@ -60,7 +68,7 @@ def _has_shorthand(node: syntax.Node) -> bool:
 
 
 class _Statements:
-    """Rewrites bodies, from the innermost loop outwards."""
+    """Rewrites the statements in the bodies of handlers, actions and functions, from the innermost loop outwards."""
 
     def __init__(self, source: SourceFile, findings: Findings) -> None:
         self._source = source
@@ -95,7 +103,8 @@ class _Statements:
     def _statement(self, node: syntax.Statement | syntax.Shorthand, *, in_loop: bool) -> syntax.Block:
         match node:
             case syntax.ParallelAssignment() if in_loop and _are_independent(node.items):
-                # Saving the values would hide that `n, total = n + 1, total + x[q]` only accumulates.
+                # Temporaries would hide from the type checker that `n, total = n + 1, total + x[q]` only adds up,
+                # and so is the same in any order of the loop.
                 return (syntax.Assignments(node.items, span=node.span),)
             case syntax.ParallelAssignment():
                 return tuple(self._in_sequence(node))
@@ -115,11 +124,15 @@ class _Statements:
                 from dscheck.language.jumps import without_jumps
 
                 loop = replace(node, body=self._block(body, in_loop=True))
+                # The inner loop of `for a in S, b in T:` is `joined`, and is rewritten together with the outer one.
                 return (loop,) if joined else without_jumps(loop, self._source, has_coverage=not self._is_in_function)
         return (node,)  # type: ignore[return-value]  # A jump stays until its loop is rewritten.
 
     def _in_sequence(self, node: syntax.ParallelAssignment) -> Iterator[syntax.Statement]:
-        """Save each value that an earlier assignment may change, or that may fail, and then assign from the left."""
+        """Turn a parallel assignment into assignments from left to right.
+
+        A value is first saved in a new local if an earlier assignment may change it, or if evaluating it may fail.
+        """
         items = list(node.items)
         targets = [item.root.name for item in items]
         saved = [at for at, item in enumerate(items) if not _can_wait(item.value, targets[:at])]

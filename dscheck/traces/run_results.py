@@ -1,4 +1,22 @@
-"""The report of `dscheck run`. It holds only plain data, from which every output format is rendered."""
+"""The result types of `dscheck run`, which runs a real program several times under faults and verifies its log.
+
+They hold only plain data, from which every output format is rendered:
+
+    RunReport               all runs of one command
+        RunResult           one run
+            RunVerdict      its outcome, with the explanation
+            InjectedFault   each of its faults
+        Coverage            what the faults of all runs have tested
+
+The docstrings mention these keys of the *run file*, the TOML file that describes the program:
+
+    ready         the line that a node prints when it can work
+    progress      a line which shows that work succeeds
+    patience      the longest wait for such a line
+    after         the lines that may trigger a fault
+    trace         a file that the program writes, and that is verified instead of the log
+    [workload]    dscheck itself is the client of a data store, and learns its replies before the faults
+"""
 
 from collections import Counter
 from collections.abc import Mapping
@@ -37,7 +55,7 @@ _EXIT_CODES = {
 
 
 class ProblemKind(StrEnum):
-    """The problems that a sweep treats specially."""
+    """Classifies the `problem` of a verdict. A sweep repeats a run that may only have been slow."""
 
     STALLED = "stalled"  # `progress` has stopped.
     LATE = "late"  # `ready`, or the first `progress`, did not come within `patience`.
@@ -67,7 +85,8 @@ class OutputLine:
 class Position(StrEnum):
     """Where a failure lies among the faults.
 
-    AT_THE_FIRST_FAULT means that a line never came which was awaited, but not yet overdue, when that fault began.
+    AT_THE_FIRST_FAULT means that an expected line never came, and that the first fault may have prevented it: the wait
+    for it had begun by then, but was not yet unusually long.
     """
 
     BEFORE_ANY_FAULT = "before_any_fault"
@@ -101,13 +120,15 @@ class InjectedFault:
     """A fault of a run.
 
     Attributes:
+        victim: the node that it hit.
         seconds: how long it was planned to last; None if it is permanent.
         trigger: the entry of `after` that has triggered it, if any.
-        line: where the log reports it.
+        line: the number of the line of the log that reports it.
         start: when it began, in seconds since the first line of the log.
         end: when it ended, likewise; None if it lasted until the end of the run.
-        detail: what else was drawn for it, such as its links; or the files that a restarted node has found.
-        effect: how many of `unit` it has affected; None if it always has an effect, or was cut short.
+        detail: its further random choices, such as the links that it cut; or the files that a restarted node has found.
+        effect: how many packets or readings of the clock it has affected; None if it always has an effect, or lasted
+            until the end of the run.
         unit: `packet` or `reading`; empty if it always has an effect.
         trace_line: if a `trace` is verified, the number of the last line of that file before the fault.
     """
@@ -130,13 +151,15 @@ class RunVerdict:
     """An outcome with its explanation.
 
     Attributes:
-        problem: what the runner has observed besides any violation, or why the outcome is unknown, in one line.
+        problem: what dscheck has observed besides any violation, such as the exit of a node, or why the outcome is
+            unknown, in one line.
         output: the lines that show the problem.
         verification: the report of `dscheck verify`, unless that has accepted the run or was not reached.
         verify: the arguments of that command.
         faults_before: how many faults preceded the violation; None if all may matter, as when a line never came.
-        timing: when a failure came.
-        exception: after a failure, the message of the likeliest exception, and then its program's innermost frames.
+        timing: after a failure, when it began to show.
+        exception: after a failure, the exception that is its likeliest cause: the message, and then the innermost
+            frames of the program's own code.
         warnings: what weakens an acceptance.
         assumptions: what an acceptance rests on.
         notes: advice on any other outcome.
@@ -173,7 +196,11 @@ class NodeOperations:
 
 @record
 class OtherReply:
-    """A reply that left `count` operations indeterminate. `text` begins with the operation."""
+    """A reply of the store that was not understood, so that the outcome of `count` operations is unknown.
+
+    Attributes:
+        text: the name of the operation, followed by the reply.
+    """
 
     text: str
     count: int
@@ -184,7 +211,7 @@ class WorkloadSummary:
     """What the clients of a `[workload]` have seen in one run.
 
     Attributes:
-        learned: the replies of the healthy store, by their meaning.
+        learned: the replies that the store gave before the faults, by their meaning, such as `read of a missing key`.
         others: the commonest of the remaining replies.
     """
 
@@ -225,8 +252,8 @@ class Coverage:
     """What the faults of all runs have tested.
 
     Attributes:
-        untried: the built-in and the user's kinds that no run has injected.
-        never_killed: if `kill` was injected, the victims that it has never hit.
+        untried: the kinds of fault, built in or defined by the user, that no run has injected.
+        never_killed: if the fault `kill` was injected, the nodes that it could have hit, but never did.
         warnings: one for each injected kind that has never had an effect.
         is_tested: false if faults were injected, but none has reached the program.
     """

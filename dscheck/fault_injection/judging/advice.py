@@ -1,4 +1,15 @@
-"""Says how the test itself, and not the program, may have caused a failure. Each note needs evidence in the run."""
+"""Notes for a failed run of `dscheck run`, which say how the test itself, and not the program, may be the cause.
+
+A correct program can fail because of how it is tested. A note is given only if the run has evidence for its case:
+
+- A rule awaits a line of a client that dscheck has killed at the end of the run.
+- Two threads have printed into one line, or buffered output has swapped the lines of two processes.
+- Nodes that keep no state on disk were restarted.
+- Two clocks were shifted at once, or a shifted clock may have dated the file that is verified.
+
+No note changes the outcome. An *event* is a line that the user's rules recognize, and a violation *blames* the line
+that its report points to. Line numbers are 1-based.
+"""
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
@@ -21,7 +32,7 @@ _CLOSE_MICROSECONDS = 10_000  # A logger's thread, or a pipe to another program,
 
 
 def notes_on_log(config: RunConfig, lines: list[Line], violations: Iterable[Violation]) -> Iterator[str]:
-    """Yield the ways in which a rejected log may misrepresent the run."""
+    """Yield a note if the kill of the clients, or two messages in one line, may explain the violations."""
     if number := _unanswered_request(config, lines, violations):
         yield (
             f"Line {number} is among the last of a client, which was then killed. If a rule awaits that client's next "
@@ -35,7 +46,7 @@ def notes_on_log(config: RunConfig, lines: list[Line], violations: Iterable[Viol
 
 
 def notes_on_restarts(folders: list[Path]) -> Iterator[str]:
-    """Name `kinds` if the restarted nodes, whose folders these are, have no stable storage. That hides all else."""
+    """Yield a note if the restarted nodes have written nothing to their `folders`, and so have lost all their state."""
     if folders and all(path.name == STDIN_NAME for folder in folders for path in folder.glob("*")):
         yield (
             "The restarted nodes keep nothing in their folders. If they are not meant to survive a restart, "
@@ -52,7 +63,10 @@ def may_be_settled(config: RunConfig, progress: Sequence[Line], faults: Sequence
 
 
 def late_line(config: RunConfig, lines: list[Line], violation: Violation) -> int | None:
-    """Return the number of an event that another process may have held back until just after a violation."""
+    """Return the number of a line that may have been written late, and so have caused a violation; or None.
+
+    That is the first event of another process within 10 ms after the violation, unless that process never buffers.
+    """
     last = violation.moment
     if not 0 < last <= len(lines):
         return None
@@ -73,24 +87,28 @@ def reordered(lines: list[Line], late: int, early: int) -> list[Line]:
 
 
 def note_on_order(late: int, early: int) -> str:
-    """Return the note for a violation that is gone from the `reordered` log."""
+    """Return the note for a violation that disappears if line number `late` precedes line number `early`."""
     return f"This would pass if line {late} came just before line {early}. If output may be held back, {FLUSH}."
 
 
 def _unanswered_request(config: RunConfig, lines: list[Line], violations: Iterable[Violation]) -> int | None:
-    """Return the number of a blamed line that a client has printed within `rest` of its end."""
+    """Return the number of a blamed line that a client printed shortly before it was killed, or None."""
     end = next((line for line in lines if not line.is_output and line.text == WORKLOAD_ENDS), None)
     if end is None:
         return None
     for number in sorted(one.line for one in violations if one.line and one.lacks_line):
-        for line in lines[number - 1 : number]:  # The blamed line may be `stopped`, which only the file has.
+        for line in lines[number - 1 : number]:  # The file has one more line than `lines`, which ends the test.
             if line.name in config.clients and end.time - line.time <= config.rest * MICROSECONDS:
                 return number
     return None
 
 
 def _joined_line(config: RunConfig, lines: list[Line]) -> int | None:
-    """Return the number of a line with the words of an event, after which its process has printed an empty one."""
+    """Return the number of a line that may hold two messages, or None.
+
+    Python's `print` writes the line break separately, so two threads can write two texts and then two line breaks. The
+    evidence is a line with the words of an event, after which the same process has printed an empty one.
+    """
     templates = [template for event in config.events.values() for template in event.templates]
     latest: dict[str, int] = {}
     for number, line in enumerate(lines, 1):
@@ -103,7 +121,7 @@ def _joined_line(config: RunConfig, lines: list[Line]) -> int | None:
 
 
 def notes_on_clocks(config: RunConfig, faults: Sequence[InjectedFault]) -> list[str]:
-    """Return a note if two clocks were wrong at once. The program may assume that they differ by at most `skew`."""
+    """Return a note if two clocks were wrong at once, and so could differ by twice the run file's `skew`."""
     shifts = _clock_faults(config, faults)
     if not any(first.end is None or second.start < first.end for first, second in pairwise(shifts)):
         return []
@@ -112,7 +130,7 @@ def notes_on_clocks(config: RunConfig, faults: Sequence[InjectedFault]) -> list[
 
 
 def warnings_on_trace_times(config: RunConfig, faults: Sequence[InjectedFault]) -> list[str]:
-    """Return a warning if a node may have dated the `trace` by a shifted clock."""
+    """Return a warning if a node with a shifted clock may have written the timestamps of the run file's `trace`."""
     if not config.trace or config.workload or PurePath(config.trace).parent.name in config.clients:
         return []
     if all(fault.effect == 0 for fault in _clock_faults(config, faults)):

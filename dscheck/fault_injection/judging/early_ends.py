@@ -1,7 +1,16 @@
-"""Decides which rejections of the start of a log may end a run, because the whole log would be rejected too.
+"""Decides whether a violation in the log so far may end a run of `dscheck run` early.
 
-A built-in check may guess from all lines how to read each. `add` and `read` fit a counter until a read returns a list.
-Two leaders of one term conflict until later lines have `shard=1` and `shard=2`. Such a rejection awaits the end.
+The log is verified repeatedly while it grows. To stop is right only if the whole log would be rejected too, and that
+can fail in two ways:
+
+- A later line may repair the violation, as an answer does for an open request. `stays_violated` rules that out.
+- A later line may change how the earlier ones are read, since a built-in check guesses that from the whole log. `add`
+  and `read` fit a counter until a read returns a list. Two leaders of one term conflict until later lines have
+  `shard=1` and `shard=2`, which shows that there are several *groups*, each with its own election. `may_end_run` also
+  rules that out.
+
+Any other violation waits for the verification at the end of the run. A *finding* is the result of one built-in check,
+or of one rule that the user has written.
 """
 
 from dscheck.fault_injection.config import RunConfig
@@ -11,7 +20,7 @@ from dscheck.traces.finding import IRREPARABLE, TraceFinding, TraceOutcome, is_o
 from dscheck.traces.logs.syntax.service_names import service_of
 from dscheck.traces.options import VerifyOptions
 
-# Their violations in a part of a log are violations of the whole. A set, say, may still get its final read.
+# The built-in checks whose violation in a prefix of a log is one in the whole log. Others may only await a final read.
 _SAFETY_CHECKS = (mutual_exclusion.CHECK, single_leader.CHECK, linearizability.CHECK, delivery.CHECK)
 
 
@@ -48,6 +57,7 @@ def _has_fixed_groups(finding: TraceFinding, config: RunConfig) -> bool:
         return False
     if "groups" in finding.counts:  # Events without a group are then never compared.
         return True
+    # Otherwise the rule file must settle it: either all lines about leaders name a group, or none does.
     templates = (template for event in config.events.values() for template in event.templates)
     declared = [{field.key for field in template.fields} for template in templates]
     has_group = {not keys.isdisjoint(GROUP_NAMES) for keys in declared if keys & {"role", "term"}}

@@ -1,7 +1,11 @@
-"""Quotes what the processes have printed around the moment of a failure.
+"""Selects the lines of a run's log that the report of `dscheck run` quotes, to show what happened around a failure.
 
-The last lines of a log are mostly heartbeats or retries. So a quotation has only a few lines of each shape before that
-moment, and the first of each shape after it, which shows what has changed. The lines of the faults are merged in.
+The last lines of a log are mostly heartbeats or retries, which differ only in their numbers. Such lines have the same
+*shape*, as `stored 17` and `stored 18` do. So a quotation has only a few lines of each shape before the *moment* of the
+failure, and the first line of each shape after it, which shows what has changed.
+
+A stack trace is cut down to its *gist*, the message and a few frames; see `stack_traces`. The nearest lines in which
+dscheck itself, the *runner*, reports faults are merged in. All times are microseconds since the run began.
 """
 
 from bisect import bisect_right
@@ -17,10 +21,10 @@ from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.run_results import OutputLine
 from dscheck.traces.runner.excerpts.shapes import shape_of
 
-_LINES_OF_CULPRIT = 12
+_LINES_OF_CULPRIT = 12  # the process that has failed
 _LINES_BEFORE_TRACE = 8
-_LINES_OF_BYSTANDER = 2
-_LINES_OF_ALL = 12  # on each side of the moment, which the processes share
+_LINES_OF_BYSTANDER = 2  # each other process
+_LINES_OF_ALL = 12  # If no process is singled out, all share about so many lines on each side of the moment.
 _MIN_LINES, _MAX_LINES = 2, 4  # of each process, on each side
 _MAX_ALIKE = 3  # lines of one shape before the moment
 _REACH = 5000  # lines of each process that are examined on each side
@@ -41,7 +45,7 @@ class _Output:
         self.lines += printed[end:]
 
     def before(self, moment: int, count: int) -> list[Line]:
-        """Return the last lines up to a time, but few of one shape."""
+        """Return up to `count` of the last lines until a time, newest first, with only a few of each shape."""
         end = bisect_right(self.lines, moment, key=attrgetter("time"))
         shapes: Counter[str] = Counter()
         chosen: list[Line] = []
@@ -55,7 +59,10 @@ class _Output:
         return chosen
 
     def after(self, moment: int, count: int, quoted: Collection[Line]) -> list[tuple[Line, int]]:
-        """Return the first line of each shape after a time, and how many more it has. New shapes are preferred."""
+        """Return the first line of up to `count` shapes after a time, each with the number of further such lines.
+
+        Shapes that have not occurred before that time are preferred. The lines in `quoted` are skipped.
+        """
         start = bisect_right(self.lines, moment, key=attrgetter("time"))
         known = {shape_of(line.text) for line in self.lines[max(0, start - _REACH) : start]}
         alike: dict[str, list[Line]] = {}
@@ -72,7 +79,7 @@ class _Output:
 
 
 def last_lines(log: RunLog, name: str, bystanders: Iterable[str] = ()) -> tuple[OutputLine, ...]:
-    """Quote the last lines of a process, and fewer of some others."""
+    """Quote the last lines of the process `name`, and fewer of each of the `bystanders`."""
     now = log.end_time()
     output = _Output(log, name)
     lines = output.before(now, _LINES_OF_CULPRIT)
@@ -131,6 +138,7 @@ def first_exception(log: RunLog, names: Iterable[str], latest: int, quoted: Coll
 
 
 def _share(names: Collection[str]) -> int:
+    """Return how many lines each of these processes gets on each side of the moment."""
     return max(_MIN_LINES, min(_MAX_LINES, _LINES_OF_ALL // len(names)))
 
 
@@ -142,7 +150,11 @@ def _silent(log: RunLog, names: Iterable[str]) -> list[OutputLine]:
 def _quoted(
     log: RunLog, lines: list[Line], moment: int, similar: Mapping[int, int] | None = None, last: Collection[int] = ()
 ) -> tuple[OutputLine, ...]:
-    """Quote lines in the order of the log, with the runner's nearest. `similar` and `last` know a line by its `id`."""
+    """Quote lines in the order of the log, together with the runner's lines that are nearest to the moment.
+
+    `similar` has the number of omitted lines of the same shape, and `last` has the last line of each process. Both
+    identify a line by its Python `id`.
+    """
     faults = _lines_of_faults(log)
     split = bisect_right(faults, moment, key=attrgetter("time"))
     nearest = faults[max(0, split - _LINES_OF_RUNNER) : split + _LINES_OF_RUNNER]

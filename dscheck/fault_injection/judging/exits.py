@@ -1,4 +1,18 @@
-"""Decides what it means if a process exits, prints a forbidden line, or cannot write its output."""
+"""Decides what it means for a run of `dscheck run` if one of the user's processes exits, or reports an error.
+
+The outcome depends on who is at fault. A node that dies after a restart is a finding, and the run has *failed*. A node
+that never starts shows a mistake in the run file, and the run is *invalid*:
+
+    a client exits with 0                                     allowed
+    a client exits with an error                              invalid
+    a node or service exits before it was ever ready          invalid
+    a ready node that `may_exit` lists exits with 0           allowed
+    any other exit of a node or service                       failed
+    a process prints the line that `fail_on` forbids          failed
+    a process cannot open /dev/stdout, so its lines are lost  invalid
+
+A process is *ready* once it has printed the run file's `ready` line. `Observations` records that.
+"""
 
 import signal
 
@@ -11,7 +25,7 @@ from dscheck.traces.run_results import RunOutcome
 
 
 def describe_exit(code: int) -> str:
-    """Return a predicate for an exit code, or for the negated number of a signal."""
+    """Return words such as "exited with code 1". A negative code is the negated number of a signal."""
     return f"exited with code {code}" if code >= 0 else f"was ended by signal {-code} ({signal.strsignal(-code)})"
 
 
@@ -21,7 +35,7 @@ def is_in_setup(config: RunConfig, seen: Observations, name: str) -> bool:
 
 
 def require_allowed_exit(config: RunConfig, seen: Observations, log: RunLog, name: str, code: int) -> None:
-    """Raise `RunEnded`, unless a process may exit with this code."""
+    """Raise `RunEnded` with the outcome and a remedy, unless the process `name` may exit with this code."""
     if code == 0 and (name in config.clients or (name in config.may_exit and name in seen.ready)):
         return
     problem = f"{config.title_of(name)} {describe_exit(code)}"
@@ -45,7 +59,7 @@ def require_allowed_exit(config: RunConfig, seen: Observations, log: RunLog, nam
 
 
 def forbidden_line(config: RunConfig, log: RunLog, line: Line) -> RunEnded:
-    """Return the failure of a process that has printed `fail_on`."""
+    """Return the exception that fails the run because a process has printed the line in `fail_on`."""
     assert config.fail_on is not None
     problem = f"{config.title_of(line.name)} printed `{config.fail_on.text}`, which `fail_on` forbids"
     return RunEnded(RunOutcome.FAILED, problem, output=lines_up_to(log, line))

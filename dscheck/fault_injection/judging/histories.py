@@ -1,4 +1,14 @@
-"""Places the faults of a run among the operations of the history that its clients have written."""
+"""Relates the faults of a run of `dscheck run` to the *history* of operations that its clients have recorded.
+
+The faults are reported in the run's log, but a history is usually a file of its own, with its own timestamps. These
+questions need both:
+
+- `lines_before`: where in the history did each fault begin? The report lists faults and operations in one order.
+- `is_unread`: did any read succeed after the last fault began? If none did, a store that has lost all its data would
+  pass, so the run is unknown.
+
+A timestamp within a day of a fault is taken to be Unix time. Any other cannot be compared with the time of a fault.
+"""
 
 from collections.abc import Sequence
 from pathlib import Path
@@ -15,10 +25,15 @@ _DAY = 86_400 * NANOSECONDS["s"]
 
 
 def lines_before(trace: Trace, path: Path, fault_times: Sequence[tuple[int, int]]) -> tuple[int, ...]:
-    """Return for each fault the last line of a trace before it.
+    """Return for each fault the number of the last line of a history before it.
 
-    A client that buffers its history writes a line long after its event, so timestamps decide if they are of the
-    wall clock. Otherwise the size that the file had when the fault began does.
+    Timestamps decide if they are Unix time, since a client that buffers its history writes a line long after its event.
+    Otherwise the size that the file had when the fault began decides.
+
+    Args:
+        trace: the parsed history.
+        path: its file.
+        fault_times: for each fault, when it began in nanoseconds since 1970, and the size of the file in bytes by then.
     """
     unit = NANOSECONDS[trace.header.unit]
     dated = sorted((event.time * unit, event.place.line) for event in trace.events if event.time is not None)
@@ -51,7 +66,7 @@ def is_unread(trace: Trace, options: VerifyOptions, time: int, line: int) -> boo
 
     Args:
         time: when the fault began, in nanoseconds since 1970.
-        line: the last line before it.
+        line: the number of the last line before the fault, which decides if the timestamps are not Unix time.
     """
     try:
         operations = list(history_of(trace.events, renamings(trace, options)))

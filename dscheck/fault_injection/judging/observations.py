@@ -1,4 +1,16 @@
-"""What the lines of a run have shown so far: who is ready, whether work succeeds, and when the last event was."""
+"""Follows the output of a program during `dscheck run`, and keeps the state that steers the run.
+
+The log is verified only now and then, but the run must know immediately whether a node is up, whether work succeeds,
+and when the program has gone quiet. So each line is matched, as it is read, against two sets of patterns:
+
+- The lines that the run file names: `ready`, which a node prints when it can work; `progress`, which shows that work
+  succeeds; `fail_on`, which is forbidden; and those in `after`, which trigger faults.
+- The *events* of the user's rule file, such as `event enters = "node {node} takes the lock"`. The quoted pattern is a
+  *template*, and `{node}` captures a value.
+
+dscheck itself logs three events: `started`, `down` and `stopped`. A node may print `started` too, and would then seem
+to start twice. So dscheck's line is *provisional*, and is withdrawn from the log if the node's own follows.
+"""
 
 import re
 import time
@@ -31,14 +43,15 @@ class Observations:
         restarted: the nodes that have been started more than once.
         ready: the processes that have printed `ready`, or opened their port, since they were last started.
         progress: the lines that match `progress`.
-        event_count: the lines that are events or match `progress`.
+        event_count: the number of lines that are events or match `progress`.
         last_event_time: when the latest of those was read, by `time.monotonic`.
-        change_count: the events that are no repetitions; see `Line.event`.
+        change_count: the number of events that do not just repeat the previous one of their process.
         last_work: the latest line that matches `progress`, or an event other than `started`, `down` and `stopped`.
         printers: the processes that have printed each event.
         last_events: the latest line of each process that is an event.
         failed: the first line that matches `fail_on`.
         unopened_output: the first line which says that /dev/stdout or /dev/stderr cannot be opened.
+        triggers: who has printed the lines in `after`.
     """
 
     def __init__(self, config: RunConfig, withdraw: Callable[[Line], None]) -> None:
@@ -69,7 +82,7 @@ class Observations:
         return len(self.progress)
 
     def expect_start(self, name: str, started: Line | None) -> None:
-        """Note that a process starts. The runner's line `started` is withdrawn if the node prints that event too."""
+        """Note that a process starts or restarts. For a node, `started` is the provisional line that reports it."""
         self.ready.discard(name)
         self._last_values.pop(name, None)
         if name in self._started:
@@ -79,7 +92,7 @@ class Observations:
             self._provisional_starts[name] = started
 
     def provisional_times(self) -> list[int]:
-        """Return the times of the lines `started` that may still be withdrawn."""
+        """Return the times of the provisional lines that may still be withdrawn."""
         starts = self._provisional_starts.items()
         return [line.time for name, line in starts if name not in self.ready or name in self._announce_start]
 
@@ -110,12 +123,15 @@ class Observations:
                 self.triggers.add(pattern.text, self._subject_of(line))
 
     def _subject_of(self, line: Line) -> str:
-        """Return the victim that has acknowledged an update of the workload, or else the printer of a line."""
+        """Return the node that a trigger is about, which is normally the process that has printed it.
+
+        With `[workload]`, dscheck's own client prints `update acknowledged by NODE`, which is about that node.
+        """
         node = line.text.removeprefix(f"{ACKNOWLEDGED} by ")
         return node if self._config.workload and node in self._config.faults.victims else line.name
 
     def other_name_of(self, node: str) -> str | None:
-        """Return how a node calls itself in its events, if it never uses the name of its process."""
+        """Return what a node calls itself in its events, such as `n1`, if it never uses its name in the run file."""
         config = self._config
         names = self._captured_nodes[node] - config.clients.keys()
         if len(names) > 1 and names <= config.nodes.keys():  # It reports on the others, as a coordinator does.
@@ -123,6 +139,7 @@ class Observations:
         return min(names) if names and node not in names else None
 
     def _add_events(self, line: Line) -> bool:
+        """Record the events that a line matches, and return whether there is any."""
         values = []
         for event, pattern in self._config.events.items():
             for template, captures in _captures(pattern, line.text):
@@ -168,7 +185,11 @@ def _captures(pattern: LinePattern, text: str) -> Iterator[tuple[Template, dict[
 
 
 def _messages(text: str, template: Template) -> tuple[str, ...]:
-    """Return where to search a template. As in `verify`, an event is in the message of a JSON or logfmt record."""
+    """Return the texts in which to search for a template.
+
+    As in `dscheck verify`, an event is looked for in the message of a JSON or logfmt record. A template with `=`, or
+    one that the run file gives, may also match the raw line.
+    """
     is_of_rule_file = template.line > 0
     if is_of_rule_file and "=" not in template.text:
         return _messages_of_record(text)

@@ -1,4 +1,18 @@
-"""Finds the line at which each kind of failure began to show."""
+"""Finds the line of a log at which a failed run of `dscheck run` began to go wrong.
+
+The user wants to know whether a fault caused the failure, and which. But a failure is often noticed only at the end of
+the run, long after it began. So each kind of failure is traced back to its *sign*, which `timing` then places among the
+faults:
+
+    failure                          sign
+    two nodes hold a lock            the line that completes the violation
+    a request is never answered      the line of the request, which the violation *blames*
+    work stops (a *stall*)           the last line that matches the run file's `progress`
+    a node exits                     the end of the run
+
+In the second and third case, an expected line is missing. A later fault may have prevented it, unless it was *overdue*
+by the time of the first fault; see `waits`.
+"""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -15,13 +29,14 @@ from dscheck.traces.run_results import InjectedFault
 
 
 class Signs:
-    """The signs of one failed run.
+    """Builds the signs of one failed run.
 
     Args:
-        lines_before: for each fault, the last line of the log that it cannot have caused.
+        lines_before: for each fault, the number of the last line of the log that it cannot have caused.
 
     Attributes:
-        log_name: what precedes the number of a line of the log. It is empty unless a trace is cited too.
+        log_name: the file name to put before a line number of the log. It is empty unless the run has a *trace*, a
+            separate file that is verified instead of the log.
         faultless_lines: the lines of the log before the first fault.
     """
 
@@ -38,34 +53,36 @@ class Signs:
         self.faultless_lines = self._lines[: lines_before[0]] if faults else self._lines
 
     def at_line(self, name: str, line: Line) -> Sign:
-        """Return the sign that a line of the log is."""
+        """Return a sign at a line of the log. `name` describes it for the report, as "the violation" does."""
         number = self._log.number_of(line)
         begun = sum(last < number for last in self._lines_before)
         return Sign(f"{name} ({self.log_name}:{number})", number, line.time / MICROSECONDS, begun)
 
     def at_end(self, name: str) -> Sign:
-        """Return the sign of what has just happened, such as an exit."""
+        """Return a sign at the present time, for what has just ended the run, such as an exit."""
         return Sign(name, 0, self._end / MICROSECONDS, len(self.faults))
 
     def of_violation(self, violation: Violation) -> Sign:
-        """Return the line that completes a violation, or the one that it blames if a line is missing."""
+        """Return a sign at the line that completes a violation, or at the one that it blames if a line is missing."""
         number = violation.first_sign
         name = f"the line that `{violation.rule}` blames" if violation.lacks_line else "the violation"
         if self._config.trace and number:
             begun = sum(fault.trace_line < number for fault in self.faults)
             seconds = violation.time and (violation.time - self._log.unix_time(0)) / NANOSECONDS["s"]
             sign = Sign(f"{name} ({PurePath(self._config.trace).name}:{number})", 0, seconds, begun)
-        elif 0 < number <= len(self._lines):  # The blamed line may be `stopped`, which only the file has.
+        elif 0 < number <= len(self._lines):  # The file has one more line, which ends the test, and may be blamed.
             sign = self.at_line(name, self._lines[number - 1])
         else:
             return self._violated_at_end(violation)
         return replace(sign, awaits_line=violation.lacks_line)
 
     def of_unanswered(self, violation: Violation, at_first_fault: Sequence[Violation]) -> Sign:
-        """Like `of_violation`, if a line is missing and the blamed one is among the `faultless_lines`.
+        """Like `of_violation`, for a request before the first fault that was never answered. Say if it was overdue.
 
         Args:
-            at_first_fault: the violations of those lines alone. `follows 3`, say, is not blamed until 3 is killed.
+            violation: blames the request.
+            at_first_fault: the violations of the `faultless_lines` alone. If these do not blame that line, it was fine
+                until a fault came, as `follows 3` is until node 3 is killed. The sign is then the end of the run.
         """
         sign = self.of_violation(violation)
         of_rule = (one for one in at_first_fault if one.rule == violation.rule)
@@ -81,7 +98,7 @@ class Signs:
         return replace(sign, is_overdue=is_overdue, evidence=evidence)
 
     def of_stall(self, progress: Sequence[Line]) -> Sign:
-        """Return the last of the lines that match `progress`."""
+        """Return a sign at the last of the lines that match `progress`, and say if the next one was overdue."""
         assert self._config.progress is not None
         sign = replace(self.at_line(f"the last `{self._config.progress.text}`", progress[-1]), awaits_line=True)
         if sign.begun or not self.faults:

@@ -1,7 +1,11 @@
 """Finds the stack traces of Python, Go, Node.js and the JVM in the output of a process, and shortens them.
 
-The innermost frame is often in a library, as in `socket.py`, and a Go panic may list every goroutine. So the *gist* of
-a trace is its message, the thread that it has ended, and the innermost frames of the program's own code.
+The report of a failed `dscheck run` quotes the exception that may have caused the failure, and has room for only a few
+lines. The innermost frame is often in a library, as in `socket.py`, and a Go panic may list every goroutine. So the
+*gist* of a trace is its message, the thread that it has ended, and the innermost frames of the program's own code.
+
+The log reader has already marked the lines that look like parts of a trace, in `Line.in_stack_trace`. Below, a line is
+given by its index in the output, and `floor` is the index at which the previous trace has ended.
 """
 
 import re
@@ -33,10 +37,10 @@ _NAMES_EXCEPTION = re.compile("Error|Exception")
 
 @record
 class StackTrace:
-    """The lines from `start` up to `end`, by their index in the output.
+    """A stack trace, which has the lines with the indices from `start` to just before `end`.
 
     Attributes:
-        gist: in the order of the output. It includes the `message`.
+        gist: the lines to quote, in the order of the output. They include the `message`.
         is_uncaught: its runtime says that it has ended a thread, a task or the process.
     """
 
@@ -71,7 +75,7 @@ def _trace(lines: Sequence[Line], start: int, end: int, message: int, others: Se
 
 
 def _own(lines: Sequence[Line], frames: Sequence[int]) -> list[int]:
-    """Return the first frames that are not in a library, or else the very first."""
+    """Return the first few of these frames that are not in a library, or else the very first."""
     return [at for at in frames if not _LIBRARY.search(lines[at].text)][:_MAX_FRAMES] or list(frames[:1])
 
 
@@ -102,9 +106,8 @@ def _of_python(lines: Sequence[Line], floor: int, heading: int) -> StackTrace | 
             sources.add(at)
         elif _PYTHON_MESSAGE.match(text):
             messages.append(at)
-    if (
-        end < len(lines) and frames and frames[-1] > max(messages, default=0)
-    ):  # Its class is not named like an exception.
+    # If the class is not named like an exception, its message was not marked. It is the line after the last frame.
+    if end < len(lines) and frames and frames[-1] > max(messages, default=0):
         messages.append(end)
         end += 1
     if not frames or not messages:
@@ -137,7 +140,7 @@ def _of_jvm_or_node(lines: Sequence[Line], floor: int, first: int) -> StackTrace
     return _trace(lines, message, max(end, first + 1), message, [first - 1, *quoted])
 
 
-# --- Go, where a frame is a function and its place on the next line ---
+# --- Go, where a frame has two lines: the function, and then its file and line number ---
 
 
 def _of_go(lines: Sequence[Line], floor: int, heading: int) -> StackTrace:
@@ -156,7 +159,7 @@ def _of_go(lines: Sequence[Line], floor: int, heading: int) -> StackTrace:
         else:
             break
     places = [at for at in places if at < others]
-    in_main = [at for at in places if lines[at - 1].text.startswith("main.")]  # It may be in /go/src/app.
+    in_main = [at for at in places if lines[at - 1].text.startswith("main.")]  # /go/src/app looks like a library.
     own = sorted({*in_main, *(at for at in places if not _LIBRARY.search(lines[at].text))})[:_MAX_FRAMES] or places[:1]
     named = _nearest(lines, _GO_MESSAGE, floor, heading, _MAX_MESSAGE_LINES)
     message = heading - 1 if named is None else named

@@ -1,4 +1,14 @@
-"""Says where a failure lies among the faults: before any, during one, or after one."""
+"""Tells the user when a failure of `dscheck run` came: before any fault, during one, or after one.
+
+That says whether the program is wrong even without faults, and otherwise which fault to suspect. `signs` has found the
+first evidence of the failure, a `Sign`. This module compares it with the faults, and words the result, as in:
+
+    the violation (:29) came during the pause of 3 (:26)
+
+`:29` is a line number in the run's log. If the failure is that an expected line never came, the sign is the start of
+the wait, such as an unanswered request. A later fault may then still be the cause, unless the line was already
+*overdue*: awaited for much longer than usual.
+"""
 
 from collections.abc import Sequence
 
@@ -14,11 +24,12 @@ class Sign:
     Attributes:
         name: the subject of a sentence, such as "the violation (:23)".
         line: its number in the log, or 0.
-        seconds: since the first line of the log; None in a trace without the times of the wall clock.
+        seconds: its time since the first line of the log. None if it is in a separate history file whose timestamps are
+            not Unix time.
         begun: how many faults had begun by then.
         awaits_line: the failure is that some line did not follow it, which the next fault may have prevented.
         is_overdue: that line was overdue before the first fault.
-        evidence: a clause that supports `is_overdue`, or its opposite.
+        evidence: words for the report on why the line was overdue or not.
     """
 
     name: str
@@ -36,7 +47,10 @@ class Sign:
 
 
 def timing_of(sign: Sign, exception: Sign | None, faults: Sequence[InjectedFault], log: str = "") -> FailureTiming:
-    """Place a failure, and the exception that may have caused it. `log` names the file of the faults' lines."""
+    """Place a failure, and the exception that may have caused it, among the faults.
+
+    `log` is the file name to put before the line number of a fault, if any.
+    """
     active = _active(sign, faults)
     if sign.is_before_faults or not faults:
         position = Position.BEFORE_ANY_FAULT
@@ -64,6 +78,8 @@ def _active(sign: Sign, faults: Sequence[InjectedFault]) -> list[InjectedFault]:
 
 
 def _clause(sign: Sign, faults: Sequence[InjectedFault], log: str) -> str:
+    """Return words such as "the violation (:29) came 0.20 s after the restart of 2 (:17)"."""
+
     def named(fault: InjectedFault) -> str:
         return f"the {fault.kind} of {fault.victim} ({log}:{fault.line}{', without effect' * (fault.effect == 0)})"
 

@@ -1,7 +1,9 @@
-"""The verdict of a run, as a pure function of what it has shown.
+"""Decides the verdict of one run of `dscheck run`, as a pure function of the `Evidence` that `phases` has gathered.
 
-A rejection of the log is not believed immediately, since a slow program is not a faulty one. `judge` then asks for a
-longer wait and another verification, or *attempt*. A violation *blames* an event, such as a request without an answer:
+Verifying the log is not enough. A pass must also have tested something, and a rejection is not believed immediately,
+since a slow program is not a faulty one. `judge` then asks for a longer wait and another verification, or *attempt*.
+
+An *event* is a line that the user's rules recognize. A violation *blames* one, such as a request without an answer:
 
     first attempt             second attempt                                       verdict
     two leaders of one term   none, since no further line can repair that          failed
@@ -9,10 +11,10 @@ longer wait and another verification, or *attempt*. A violation *blames* an even
     request 7 has no answer   it still has none                                    failed
     request 7 has no answer   now request 9 has none, and events still appear      wait again; in the end unknown
 
-The last row needs a rule about the end of the run, such as one with `cut_short`. Under any other, it fails.
+The last row applies only to a rule that demands something by the end of the run. Under any other, the run fails.
 
-A run is *at rest* once no event has appeared for `rest`. It has *stalled* if no `progress` followed the faults, which
-fails it even if its log violates nothing.
+A run is *at rest* once no event has appeared for the run file's `rest` seconds. It has *stalled* if the run file's
+`progress` line, which shows that work succeeds, did not follow the faults. That fails it even without a violation.
 """
 
 from dataclasses import replace
@@ -138,6 +140,7 @@ def after_lost_datagrams(verdict: RunVerdict, count: int) -> RunVerdict:
 
 
 def _stall(evidence: Evidence) -> RunVerdict | None:
+    """Return the failure of a run that has stalled, or None."""
     verdict = evidence.without_progress
     return verdict if verdict and verdict.outcome is RunOutcome.FAILED else None
 
@@ -146,6 +149,7 @@ def _stall(evidence: Evidence) -> RunVerdict | None:
 
 
 def _of_log(evidence: Evidence) -> RunVerdict | None:
+    """Return the verdict on the log alone, by the table in the module's docstring. None asks for another attempt."""
     latest = evidence.attempts[-1]
     verdict = latest.verification.verdict
     violations = latest.verification.violations
@@ -211,7 +215,7 @@ def _faults_before(verification: Verification, lines_before: tuple[int, ...]) ->
 
 
 def _unless_idle(verdict: RunVerdict, evidence: Evidence) -> RunVerdict:
-    """Do not blame a program for restarts that came after all of its work."""
+    """Make a failure unknown if only `_SURVIVOR` is violated, and the program did no work after the first fault."""
     rules = {one.rule for one in evidence.attempts[-1].verification.violations}
     if rules == {_SURVIVOR} and evidence.faults and not evidence.works_after_fault and evidence.has_live_node:
         return RunVerdict(RunOutcome.UNKNOWN, f"nothing was tested: {_NO_EVENT}", notes=(_KEEP_WORKING,))

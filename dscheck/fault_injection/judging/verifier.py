@@ -1,4 +1,17 @@
-"""Verifies the log of a run, as `dscheck verify` would."""
+"""Verifies the log of a run of `dscheck run`, by calling the code of `dscheck verify` with the run file's options.
+
+This runs in the main process, and answers each `VerifyRequest` of a worker, the process that performs a run. Beyond
+what `dscheck verify` does, it:
+
+- adds what dscheck knows about its own log: that the order of the lines is exact, and whether the program had finished;
+- keeps only the violations that no later line can undo, if the run is still going on; see `early_ends`;
+- converts each violated rule or check (a rejected `TraceFinding`) to a `Violation`, which says whether waiting may
+  help;
+- locates the faults in a history of client operations; see `histories`.
+
+If the run file has the key `trace`, that file, which the program writes, is verified instead of the log. Before any run
+starts, `Verifier.templates` tries the options on an empty log, so that mistakes are reported early.
+"""
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
@@ -54,7 +67,7 @@ class Verifier:
         self._parse = parse
 
     def templates(self, arguments: Sequence[str], *, has_trace: bool) -> tuple[Template, ...]:
-        """Validate the options and the files that they name, and return the templates of the rule file.
+        """Validate the options and the files that they name, and return the line patterns of the rule file.
 
         Raises:
             UserError: an option is invalid.
@@ -79,9 +92,11 @@ class Verifier:
         return templates
 
     def require_constants(self, arguments: Sequence[str], names: Sequence[str], *, has_own_trace: bool) -> None:
-        """Raise `UserError` if nothing that valid options use can have a constant of one of these names.
+        """Raise `UserError` if a `--set NAME=VALUE` would have no effect, since nothing can have that constant.
 
         Args:
+            arguments: valid options of `dscheck verify`.
+            names: the constants that the user sets.
             has_own_trace: the user's program writes the file to verify, whose header may name a spec.
         """
         options = self._parse(arguments)
@@ -98,7 +113,7 @@ class Verifier:
                 raise UserError(f"setting `{name}` would have no effect: {owner}", hint(name, known, remedy))
 
     def answer(self, config: RunConfig, folder: Path, request: VerifyRequest, seconds: float | None) -> Verification:
-        """Verify a file in the folder of a run, within `seconds`."""
+        """Verify the file that a request names in the `folder` of a run. `seconds` is the time limit, if any."""
         path = folder / request.file
         if request.prefix is None:
             return self._verification(config, path, request, seconds)
@@ -118,7 +133,7 @@ class Verifier:
         try:
             report = self._report(arguments, seconds)
             if not config.trace and any(finding.kind == END_NOT_CHECKED for finding in _findings(report)):
-                # The rules demand nothing of the end, and the user has not asked for that.
+                # No rule is about the end of the run, so the --finished that was added above gets a complaint.
                 arguments = (str(path), *_ORDER_OPTIONS, "--complete", *config.verify)
                 report = self._report(arguments, seconds)
         except UserError as error:
@@ -144,7 +159,7 @@ class Verifier:
     def _with_faults(
         self, verification: Verification, path: Path, options: VerifyOptions, times: Sequence[tuple[int, int]]
     ) -> Verification:
-        """Add where the faults lie in a trace, and whether its reads have tested them."""
+        """Add where the faults lie in a history, and whether any read has succeeded after the last."""
         rules = rule_run_for((), options) if options.rules else None
         try:
             if rules and rules.translator:
@@ -174,6 +189,7 @@ class Verifier:
 
 
 def _verdict(report: TraceReport, arguments: tuple[str, ...]) -> RunVerdict:
+    """Convert the report of `dscheck verify` to the verdict of a run."""
     if report.errors:
         outcome = RunOutcome.INTERNAL_ERROR if any(error.is_fault for error in report.errors) else RunOutcome.INVALID
         return RunVerdict(outcome, verification=report, verify=arguments)
@@ -195,7 +211,7 @@ def _with_findings(report: TraceReport, revise: Callable[[TraceFinding], TraceFi
 
 
 def _without_advice_to_finish(finding: TraceFinding) -> TraceFinding:
-    """Remove the advice to pass --finished, which a run file may not follow."""
+    """Remove the advice to pass --finished, since a run file may not contain that option."""
     if STOPPED_WHILE_BUSY not in finding.assumptions:
         return finding
     assumptions = tuple(text for text in finding.assumptions if text != STOPPED_WHILE_BUSY)
@@ -212,7 +228,8 @@ def _violation(finding: TraceFinding) -> Violation:
     is_about_end = bool(finding.data.get(EXAMINES_END)) or finding.kind == STUCK or awaits_delivery(finding)
     is_built_in = not is_of_rule(finding) and finding.check not in EXAMINE_THE_END
     is_irreparable = stays_violated(finding) or (is_built_in and not is_about_end)
-    # A built-in check names the offending event first. Its core may go on, as to the release of a lock.
+    # The core is the lines that prove a violation. That of a built-in check may go on past the offending event, as to
+    # the release of a lock, so only that event, which comes first, is used.
     proof = (finding.core or finding.events) if is_of_rule(finding) else finding.events[:1]
     return Violation(
         rule=finding.check,

@@ -1,7 +1,11 @@
-"""Tells whether a line that never came was overdue before the first fault. This is a heuristic, and decides no outcome.
+"""Estimates whether a line that never came was already overdue when `dscheck run` injected its first fault.
 
-A request without an answer may precede the first fault, and still be its victim. So its wait is compared with the
-earlier ones: if those took up to 0.05 s, and the fault came after 0.8 s, the answer was overdue by then.
+The report says whether a failure came before any fault, since the program then has a bug even without faults. For a
+request that was never answered, its position does not tell: it may precede the first fault, and still have been lost to
+it. So its wait is compared with the earlier ones. If those took up to 0.05 s, and the fault came after 0.8 s, the
+answer was *overdue* by then. This is a heuristic, which shapes the explanation, and decides no outcome.
+
+An *event* is a kind of line that the user's rules name, such as `asks`. Its pattern *captures* values, such as an id.
 """
 
 from collections.abc import Sequence
@@ -12,6 +16,7 @@ from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.judging.observations import captures_of
 from dscheck.fault_injection.run_log import MICROSECONDS, Line
 
+# A wait is overdue if it takes over `_FACTOR` times the longest earlier one, plus the jitter of a busy machine.
 _MIN_SAMPLES = 3
 _FACTOR = 2
 _JITTER_SECONDS = 0.05
@@ -19,13 +24,20 @@ _JITTER_SECONDS = 0.05
 
 @record
 class EarlierWaits:
-    """How many waits of one kind have ended, and the seconds of the longest. It is 0 if no answer came late."""
+    """The waits of one kind that have ended.
+
+    Attributes:
+        longest: in seconds. It is 0 if each answer was logged before its request.
+    """
 
     count: int = 0
     longest: float = 0.0
 
     def is_overdue(self, seconds: float, rest: float) -> bool:
-        """Return whether a wait is too long. With few others, it must also exceed the `rest` of the run file."""
+        """Return whether a wait of `seconds` is unusually long.
+
+        With few earlier waits, it must also exceed `rest`, the seconds of silence after which a run counts as finished.
+        """
         if self.count < _MIN_SAMPLES:
             return seconds > max(rest, _FACTOR * self.longest)
         return not self.longest or seconds > _FACTOR * self.longest + _JITTER_SECONDS
@@ -37,10 +49,11 @@ def waits_between(lines: Sequence[Line]) -> EarlierWaits:
 
 
 def waits_for_answers(config: RunConfig, lines: Sequence[Line], blamed: Line, awaited: Sequence[str]) -> EarlierWaits:
-    """Return how long the other events like `blamed` have waited for an `awaited` one.
+    """Return how long the other requests of the same event as the line `blamed` have waited for an answer.
 
-    A rule is not consulted. An answer belongs to the latest request that has the same values under the same names, or
-    to the next if there is none. If they share no name but `node`, it belongs to a request of the same process.
+    An answer is one of the events named in `awaited`. It is paired with a request without consulting the rule: with the
+    latest one that captures the same values under the same names, or with the next one if there is none yet. If
+    requests and answers share no name but `node`, it belongs to a request of the same process.
     """
     request = next((name for name, event in config.events.items() if captures_of(event, blamed.text) is not None), None)
     if request is None:

@@ -1,4 +1,14 @@
-"""The processes of one run, and the loop that reads their output whenever the run waits."""
+"""Manages the user's processes during one run of `dscheck run`: starts, pauses and kills them, and logs their output.
+
+A process is known by its name in the run file. It is a *node*, which suffers the faults, a client or a service. Each is
+a `Session`: a shell command together with all its descendants.
+
+The worker that performs the run has a single thread, so `Cluster.wait` is its event loop. While the run waits, that
+loop reads the output, adds it to the log, and ends the run if a process has failed.
+
+dscheck, the *runner*, also logs lines of its own, such as `killed node 2`. The user's rules rely on their position
+among the program's lines, so this module places them with care; see `crash`.
+"""
 
 import os
 import select
@@ -52,6 +62,9 @@ class Cluster:
         running: the processes that have been started and not ended, including paused ones.
         readiness: how each of them last became ready.
         while_waiting: is called whenever the run waits and checks its processes. It may raise `RunEnded`.
+        seen: what the output has shown so far, such as which nodes are ready.
+        own_faults: runs the shell commands of the faults that the run file defines.
+        networks: the network namespaces of the nodes; None unless the run has network faults.
     """
 
     def __init__(
@@ -93,13 +106,13 @@ class Cluster:
         return self._job.folder / name
 
     def variables_of(self, name: str) -> dict[str, str]:
-        """Return what is added to the environment of a process, or of a command that hits it."""
+        """Return the environment variables for a process, or for a user's fault command that is aimed at it."""
         return {"HERE": str(self.config.folder), "NAME": name, "SEED": str(self._job.seed), "PYTHONUNBUFFERED": "1"}
 
     # --- Processes ---
 
     def process_ids(self, name: str) -> list[int]:
-        """Return the live processes that a command has started, including its first."""
+        """Return the ids of the live processes of a command, including its shell."""
         return [process.id for process in self.running[name].processes()] if name in self.running else []
 
     def start(self, name: str) -> None:
@@ -121,7 +134,7 @@ class Cluster:
         self.output.sessions |= {session.id: name, session.keeper: name}
 
     def _open_stdin(self, folder: Path) -> int:
-        """Open a node's FIFO, also for writing, so that its input never ends."""
+        """Open the named pipe that is a node's standard input. It is also open for writing, so that it never ends."""
         fifo = folder / STDIN_NAME
         if not fifo.exists():  # The node, or a user's fault, has wiped the folder.
             folder.mkdir(exist_ok=True)
@@ -129,22 +142,25 @@ class Cluster:
         return os.open(fifo, os.O_RDWR)
 
     def crash(self, node: str) -> Line:
-        """Kill a node, and return the line `down`.
+        """Kill a node, and return the line of the runner that reports it.
 
-        That line must follow all of the victim's, but precede any reaction to its death. If it were logged afterwards,
-        the next holder of a lock that the kernel frees would seem to overlap with the victim. So all its processes
-        are stopped first, which nobody notices.
+        That line must follow all lines of the node, but precede any reaction to its death. If it were logged
+        afterwards, the next holder of a lock that the kernel frees would seem to overlap with the dead one. So all
+        processes of the node first get SIGSTOP, which nobody notices.
         """
         stop_time = self._stop(node)
         self.end(node)
         return self._say_after(node, stop_time, own_line(self.config.events, DOWN, node))
 
     def pause(self, node: str, text: str) -> Line:
-        """Stop a node, and return the line of the runner that says so. It is placed as in `crash`."""
+        """Stop a node with SIGSTOP, log `text` at a position as in `crash`, and return that line."""
         return self._say_after(node, self._stop(node), text)
 
     def _stop(self, node: str) -> int:
-        """Stop a node, and return when that began. On a busy machine, others may react before it is complete."""
+        """Stop a node, and return the log's time at which that began.
+
+        The time at which it is complete would be too late: on a busy machine, others may have reacted by then.
+        """
         stop_time = self.log.now()
         self.running[node].stop()
         self._read()
@@ -155,6 +171,7 @@ class Cluster:
         return stop_time
 
     def _say_after(self, node: str, earliest: int, text: str) -> Line:
+        """Log a line of the runner at the time `earliest`, or after the node's last line if that is later."""
         return self.log.add(Line(max(earliest, self._last_line_times.get(node, 0)), RUNNER, text))
 
     def end(self, name: str) -> None:
@@ -165,10 +182,10 @@ class Cluster:
         self._add(self.output.unfinished_lines(name))
 
     def close(self) -> None:
-        """End the user's faults, and all processes. Their output is no longer examined."""
+        """Undo the faults that the user's commands have begun, and kill all processes. Their output is not examined."""
         with self._cleanup:
             self.own_faults.close()
-            for session in self.running.values():  # None gets the time to complain about the death of another.
+            for session in self.running.values():  # Kill all first, so that none reacts to the death of another.
                 session.kill()
             for session in self.running.values():
                 session.end()
@@ -228,7 +245,7 @@ class Cluster:
             select.select([self.output.reader], [], [], timeout)
 
     def _check_ports(self) -> None:
-        """Without `ready`, count a node as ready once the port of its clients listens, or if it has none."""
+        """If the run file has no `ready` line, count a node as ready once its port listens, or if it has no port."""
         config = self.config
         if config.ready or not config.workload or time.monotonic() < self._next_port_check:
             return
@@ -240,6 +257,7 @@ class Cluster:
                 self.readiness[node] = Readiness(linux.current_tick())
 
     def _check_processes(self) -> None:
+        """Raise `RunEnded` if a process has printed the forbidden line `fail_on`, or has exited although it may not."""
         config = self.config
         if self.networks:
             self.networks.watch()

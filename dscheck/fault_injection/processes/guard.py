@@ -1,8 +1,13 @@
-"""A shell that cleans up if the worker is killed, since no handler runs on SIGKILL.
+"""A shell process that cleans up after a run of `dscheck run` if the worker, which performs that run, is killed.
 
-It is the worker's parent, and adopts orphans, so every process of the run ends up as its child. The worker sends it a
-line of commands whenever the user's faults change. When the pipe closes, for whatever reason, the shell runs the last
-line that it has received.
+The worker normally cleans up itself, but no handler runs on SIGKILL. The user's servers would stay behind, and so would
+the effects of a fault that the run file defines by shell commands, such as a firewall rule.
+
+The *guard* is the worker's parent, and adopts orphans, so every process of the run ends up as its child. It reads a
+pipe from the worker, who sends a new line of cleanup commands whenever there is more or less to undo. When the pipe
+closes, for whatever reason, the shell runs the last line that it has received, such as:
+
+    end_children; (cd FOLDER; COMMAND THAT ENDS A FAULT); end_children; rm -rf -- TEMPORARY FOLDER
 """
 
 import os
@@ -38,7 +43,11 @@ eval "$commands"
 
 
 class Guard:
-    """Turns this process, which must have one thread, into the shell. The constructor returns in a child of it."""
+    """The worker's handle of the guard.
+
+    The constructor forks, so this process must have one thread. The parent becomes the shell, and the constructor
+    returns only in the child, which goes on as the worker.
+    """
 
     def __init__(self) -> None:
         self._commands: dict[str, str] = {}
@@ -52,28 +61,28 @@ class Guard:
         linux.adopt_orphans()
 
     def watch_fault(self, victim: str, command: str, folder: Path, variables: Mapping[str, str]) -> None:
-        """Have the command run that ends a user's fault."""
+        """Register the command that ends a user's fault on the node `victim`, with its folder and environment."""
         words = ["env", *(f"{name}={value}" for name, value in variables.items()), "/bin/sh", "-c", command]
         text = f"(cd {shlex.quote(str(folder))}; {shlex.join(words)})"
         self._commands[victim] = text
         self._send_commands()
 
     def watch_folders(self, folders: Iterable[Path]) -> None:
-        """Have temporary folders removed, once no process is left."""
+        """Register temporary folders, which the guard removes once no process is left."""
         self._removals += (shlex.join(["rm", "-rf", "--", str(folder)]) for folder in folders)
         self._send_commands()
 
     def forget_fault(self, victim: str) -> None:
-        """Omit the command of a fault that has ended."""
+        """Unregister the command of a fault that has ended."""
         self._commands.pop(victim, None)
         self._send_commands()
 
     def dismiss(self) -> None:
-        """Say that nothing is left but this process, which the shell then only awaits."""
+        """Tell the guard that the worker has cleaned up, so that it only waits for the worker's exit."""
         self._send(f"while kill -0 {os.getpid()}; do sleep 0.002; done")
 
     def _send_commands(self) -> None:
-        # The processes come first, in case a command hangs, and last, in case it leaves one behind.
+        # The processes are killed before the commands, in case one hangs, and again, in case one starts a process.
         text = "; ".join(["end_children", *self._commands.values(), "end_children", *self._removals])
         self._send(text.replace("\n", "'\"$newline\"'"))  # A line break is always within single quotes.
 
@@ -87,5 +96,5 @@ def _become_shell(commands: int) -> None:
     silence = os.open(os.devnull, os.O_WRONLY)
     os.dup2(silence, 1)
     os.dup2(silence, 2)
-    linux.close_descriptors_except(0, 1, 2)  # The command notices the worker's death when their channel closes.
+    linux.close_descriptors_except(0, 1, 2)  # The main process sees the worker's death only if their channel closes.
     os.execv("/bin/sh", ["sh", "-c", _SCRIPT])  # noqa: S606 - a constant script

@@ -1,8 +1,9 @@
-"""The parent of one command of a run, which keeps all of that command's processes among its own descendants.
+"""The *keeper*: the parent of one command of a run file, which keeps all processes of that command below itself.
 
-PostgreSQL gives each backend a session of its own, and a daemon also loses its parent. Neither can leave the subtree of
-a process that adopts orphans; see PR_SET_CHILD_SUBREAPER(2const). The command itself must not be that process, since a
-server takes the exit of a child that it does not know for a crash.
+To pause or kill a node, `dscheck run` must find all of its processes. Sessions do not suffice: PostgreSQL gives each
+backend a session of its own, and a daemon also loses its parent. But neither can leave the subtree of a process that
+adopts orphans; see PR_SET_CHILD_SUBREAPER(2const). The command itself must not be that process, since a server takes
+the exit of a child that it does not know for a crash.
 """
 
 import os

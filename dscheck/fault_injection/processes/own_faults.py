@@ -1,4 +1,14 @@
-"""Runs the commands that begin and end the faults which a run file defines."""
+"""Runs the shell commands of user-defined faults, for `dscheck run`.
+
+A run file can define a kind of fault by two commands, which begin and end it:
+
+    [faults]
+    commands.read_only = ["chmod -R a-w .", "chmod -R u+w ."]
+
+They run in the folder of the *victim*, the node that the fault is aimed at, and find its name in `$NAME`. Their effects
+may outlast the run, so the second command must run whatever happens: after an error, after Ctrl-C, and even if this
+process is killed. For the last case it is registered with the `Guard`, a shell that outlives this process.
+"""
 
 import subprocess
 import time
@@ -33,7 +43,10 @@ class _Cluster(Protocol):
 
 
 class OwnFaults:
-    """The user's faults. Their effects may be outside the run, so each is ended whatever happens."""
+    """The user-defined faults of one run that are in force.
+
+    `begin` and `end` raise `RunEnded` if their command fails, or takes longer than the run file's `patience`.
+    """
 
     def __init__(self, config: RunConfig, cluster: _Cluster, guard: Guard) -> None:
         self._config = config
@@ -67,7 +80,10 @@ class OwnFaults:
             session.end()
 
     def _run(self, command: str, kind: str, verb: str, victim: str, *, is_abortable: bool = False) -> None:
-        """Run a command. Unless it `is_abortable`, it goes on if the run is abandoned meanwhile."""
+        """Run a command to its end, and meanwhile keep reading the program's output.
+
+        `verb` is "begins" or "ends", for the error. Unless the command `is_abortable`, it goes on after Ctrl-C.
+        """
         cluster = self._cluster
         patience = self._config.patience
         folder = cluster.folder_of(victim)
@@ -86,7 +102,7 @@ class OwnFaults:
                 session.kill()  # It must not go on while the fault is undone.
                 raise
             if code == 0:
-                if not session.processes():  # What it leaves in the background may be the fault.
+                if not session.processes():  # A background process may be the fault itself, so it stays.
                     self._sessions.pop().end()
                 return
             session.kill()

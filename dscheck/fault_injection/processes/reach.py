@@ -1,12 +1,14 @@
-"""Finds the nodes whose program is not among their processes, so that no built-in fault reaches it.
+"""Refuses a run of `dscheck run` if a node's real program is out of reach of the faults, as in a container.
 
-`docker run` only asks a daemon to start a container, and `ssh` asks another machine. Stopping such a *relay* stops the
-lines that it forwards, so the log looks as if the program were paused, although it goes on:
+The built-in faults act on the processes that descend from a node's command. But `docker run` only asks a daemon to
+start a container, and `ssh` asks another machine. Stopping such a *relay* stops the lines that it forwards, so the log
+looks as if the program were paused, although it goes on. The run would pass without having tested anything:
 
-    keeper ─ sh ─ docker run db          dockerd ─ … ─ db
+    the node's processes:  sh ─ docker run db          elsewhere:  dockerd ─ … ─ db
 
-A program may also use a relay as a tool, as for a tunnel or a job. What tells the two apart is the node's *main*
-process: the one that listens on the port of a workload, or else the one that has printed `ready`.
+A program may also use a relay as a tool, as for a tunnel or a job, which is fine. What tells the two apart is the
+node's *main* process. That is the one that listens on the node's port, if the run file has a `[workload]`, or else the
+one that has printed the run file's `ready` line.
 """
 
 import re
@@ -64,7 +66,12 @@ class Member:
 
 
 class Obstacle(NamedTuple):
-    """Why faults miss a node, as the end of a sentence about its program. `process` is 0 if none shows that."""
+    """Why faults miss a node.
+
+    Attributes:
+        reason: ends a sentence about the node's program, such as "`docker` runs it elsewhere".
+        process: the id of the relay, or 0 if no live process shows the problem.
+    """
 
     reason: str
     process: int = 0
@@ -80,6 +87,7 @@ def require_within_reach(cluster: Cluster, nodes: Sequence[str]) -> None:
 
 
 def _lasting_obstacle(cluster: Cluster, node: str) -> Obstacle | None:
+    """Return the obstacle of a node if it stays the same for a moment, and otherwise None."""
     obstacle = _obstacle_of(cluster, node)
     if obstacle is None or cluster.wait(lambda: _obstacle_of(cluster, node) != obstacle, _SETTLING_SECONDS):
         return None
@@ -141,7 +149,7 @@ def _name(words: Sequence[str]) -> str:
 
 
 def _is_hosting(call: Sequence[str]) -> bool:
-    """Return whether a call of a relay starts a program or follows it."""
+    """Return whether a command is a relay that starts a program, or follows its output, such as `docker run`."""
     name, *arguments = call
     if name == _SSH:
         return not any(map(_WITHOUT_COMMAND.fullmatch, arguments))

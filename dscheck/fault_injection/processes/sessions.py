@@ -1,7 +1,13 @@
-"""Starts, pauses and ends commands together with all their descendants.
+"""Starts, pauses and kills a shell command of `dscheck run` together with all its descendants.
 
-Killing the process of `sh -c "cd app && ./server"` would leave the server running, with its port. So each command gets
-a session, whose process group is signalled in one step, and a `keeper`, below which all other processes are found.
+Killing only the process of `sh -c "cd app && ./server"` would leave the server running, with its port. So each command
+gets a POSIX session, whose process group can be signalled in one step. A daemon leaves that session, so the command
+also gets a *keeper*: a parent that adopts orphans, and below which all its processes are therefore found.
+
+    this process ── keeper ──┬── sh -c COMMAND ── its children
+                             └── daemons whose parent has exited
+
+The keeper reports the command's process id, and later its exit code, through a pipe; see `keeper`.
 """
 
 import os
@@ -19,8 +25,8 @@ from dscheck.host import linux
 _POLL_SECONDS = 0.0005
 _MAX_STOPPING_SECONDS = 2
 _MAX_DYING_SECONDS = 30  # A process may be stuck in the kernel.
-_RESUMING_CHECKS = (0.02, 0.2, 1.0)  # seconds after a pause
-_RUNNABLE, _STOPPED, _DEAD = "RS", "T", "ZX"  # states of a process
+_RESUMING_CHECKS = (0.02, 0.2, 1.0)  # the seconds after `resume` at which `finish_resuming` repeats SIGCONT
+_RUNNABLE, _STOPPED, _DEAD = "RS", "T", "ZX"  # the letters for the state of a process in proc_pid_stat(5)
 
 
 class Session:
@@ -32,8 +38,8 @@ class Session:
         output: the descriptor for its standard output and error.
 
     Attributes:
-        id: the number of its first process, and of that one's session.
-        keeper: the process from which all of its processes descend.
+        id: the process id of its shell, which is also the id of the session.
+        keeper: the process id of its keeper.
 
     Raises:
         OSError: it cannot be started.
@@ -134,6 +140,7 @@ class Session:
                 os.waitpid(pid, 0)
 
     def _next_report(self) -> int:
+        """Wait for the keeper's next number. If the keeper has died, the command counts as killed."""
         data = os.read(self._reports, REPORT.size)
         return REPORT.unpack(data)[0] if data else -signal.SIGKILL
 

@@ -1,7 +1,16 @@
-"""Operations as the methods of a user's class.
+"""Performs the operations of a `[workload]` by calling the methods of a Python class that the user has written.
 
-Python cannot interrupt a call, so each instance lives in a thread of its own, which is abandoned after a timeout.
-An instance is also replaced after an exception, since its connection may still deliver the reply to the failed request.
+With that table in the run file, dscheck is the client of a data store. The user says how to reach the store either by
+shell commands (see `commands`), or by a class that wraps its client library:
+
+    class Store:
+        def __init__(self, port): ...
+        def read(self, key): ...
+        def write(self, key, value): ...
+
+Under faults, a call may hang, and Python cannot interrupt it. So each instance lives in a thread of its own, which is
+abandoned after a timeout. An instance is also replaced after an exception, since its connection may still deliver the
+reply to the failed request. In both cases the operation is *indeterminate*: it may or may not take effect.
 """
 
 from collections.abc import Callable, Sequence
@@ -19,7 +28,7 @@ _Result = TypeVar("_Result")
 
 
 class _InstanceThread(Thread):
-    """Constructs an instance, and applies functions to it until one fails or it receives None."""
+    """Constructs an instance, and applies the functions in `calls` to it, until one raises or None arrives."""
 
     def __init__(self, construct: Callable[[], Any]) -> None:
         super().__init__(daemon=True)
@@ -69,6 +78,7 @@ class ClassConnection:
         return self._call(in_transaction, seconds)
 
     def _reply(self, instance: Any, request: Request) -> Reply:
+        """Call a method, and describe its result as a `Reply`, whose text has a placeholder in place of any value."""
         arguments = [argument for argument in (request.key, request.old, request.value) if argument]
         result = getattr(instance, request.operation)(*arguments)
         if request.operation == CAS:
@@ -84,6 +94,7 @@ class ClassConnection:
         return Reply(None, f"returns {VALUE_MASK if values else None}", values)
 
     def _call(self, call: Callable[[Any], _Result], seconds: float) -> _Result:
+        """Apply a function to the instance in its thread. The thread is used again only if that succeeds in time."""
         thread = self._thread or self._new_thread()
         self._thread = None
         thread.calls.put(call)

@@ -1,4 +1,12 @@
-"""Performs operations, and records them. An outcome is `ok` or indeterminate, and nothing is sent twice."""
+"""The clients of a `[workload]`, with which `dscheck run` sends operations to a data store and records their history.
+
+A `Client` records the invocation of an operation, sends it through its connection, and records the result. If the reply
+is one that the store gave while it was healthy (see `replies`), the operation is `ok`. After any other reply, or a
+timeout, it is *indeterminate*, which Jepsen calls `info`: it may take effect at any time, or never.
+
+No operation is recorded as failed, since an error does not prove that it had no effect. None is retried either, since
+it could then take effect twice.
+"""
 
 import re
 import time
@@ -12,12 +20,13 @@ from dscheck.fault_injection.workload.replies import Connection, Indeterminate, 
 from dscheck.fault_injection.workload.settings import CAS, READ, WorkloadKind, WorkloadSettings
 from dscheck.traces.recorder import TraceRecorder
 
-_VARYING_NUMBER = re.compile(r"0x[0-9a-f]+|\d[\d.:T-]{3,}|\d+(?= ?ms\b)")  # as ports, ids and times, but not 503
+# Ports, ids and times are masked, so that errors which differ only in these are counted together. A 503 is not.
+_VARYING_NUMBER = re.compile(r"0x[0-9a-f]+|\d[\d.:T-]{3,}|\d+(?= ?ms\b)")
 _MAX_OTHER_REPLIES = 1000
 
 
 class Tally:
-    """Counts the operations of all clients by node, and the replies that were not understood."""
+    """Counts for the report the operations of all clients by node, and the replies that were not understood."""
 
     def __init__(self) -> None:
         self._lock = Lock()
@@ -28,7 +37,7 @@ class Tally:
         self.other_replies = OtherReplies()
 
     def add(self, node: str, operation: str, error: Indeterminate | None = None) -> None:
-        """Count an operation that has ended."""
+        """Count an operation that has ended: with an `error` if it is indeterminate, and otherwise as answered."""
         with self._lock:
             self._attempted[node] += 1
             if error is None:
@@ -40,7 +49,7 @@ class Tally:
                 self._others[text] += 1
 
     def counts(self) -> tuple[Counter[str], Counter[str], Counter[str]]:
-        """Return copies of the answered operations, the attempted ones, and the other replies."""
+        """Return the answered and the attempted operations by node, and how often each unknown reply came."""
         with self._lock:
             return self._answered.copy(), self._attempted.copy(), self._others.copy()
 
@@ -51,7 +60,7 @@ class Tally:
 
 
 class Client:
-    """A process of the history, which stays with one node and is named after it, as in `c3@2`."""
+    """One sequential client. It always uses the same node, and the history names it after that, as in `c3@2`."""
 
     def __init__(
         self,

@@ -1,4 +1,14 @@
-"""Operations as shell commands. Their arguments are environment variables, so no text is ever spliced into one."""
+"""Performs the operations of a `[workload]` by running the shell commands that the run file gives for them.
+
+With that table, dscheck is the client of a data store, and needs no library for it:
+
+    read = "redis-cli -p $PORT get $KEY"
+    write = "redis-cli -p $PORT set $KEY $VALUE"
+
+Each operation starts its command once. The arguments are environment variables, so no text is ever spliced into a
+command. Its exit code and output form a `Reply`, which `replies` interprets. A command that takes too long is killed,
+and its operation is *indeterminate*: it may or may not take effect.
+"""
 
 import os
 import select
@@ -12,7 +22,7 @@ from dscheck.fault_injection.workload.replies import Indeterminate, Reply, Reque
 from dscheck.fault_injection.workload.settings import ADD, READ, SETUP
 from dscheck.host import linux
 
-_MAX_BYTES = 100_000
+_MAX_BYTES = 100_000  # of the output of a command
 _MAX_LONG_BYTES = 50_000_000  # for the read of a set, and for `setup`
 _CHUNK_BYTES = 65_536
 _MAX_POLL_MILLISECONDS = 2**31 - 1
@@ -80,7 +90,7 @@ def _output_of(process: subprocess.Popen[bytes], seconds: float, max_bytes: int)
 
 
 def _kill(command: int) -> None:
-    """Kill a command's process group, and its descendants that have left that, as `timeout` does.
+    """Kill a command's process group, and also its descendants in other groups, such as the one that `timeout` creates.
 
     A daemon, which has also lost its parent, lives until the run ends.
     """

@@ -1,4 +1,15 @@
-"""The worker's side of a workload: it leads the driver through its phases, and reports what the driver has found."""
+"""Steers the `[workload]` of a run of `dscheck run`, with which dscheck itself is the client of a data store.
+
+The clients live in a separate process, the *driver*. This module runs in the worker, the process that performs the run.
+The two communicate through files in the driver's folder (see `messages`), and go through these phases:
+
+    worker calls    when                    the driver then
+    start           before the nodes run    tries each operation, to learn what an error looks like
+    begin           the nodes are ready     learns the replies of the healthy store (the *trial*), and starts to work
+    finish          after the faults        stops its clients, and reads all keys once more (the *final reads*)
+
+Afterwards, `summary` and `with_remarks` add to the report what the driver has counted.
+"""
 
 import os
 import time
@@ -36,7 +47,8 @@ from dscheck.traces.run_results import (
 )
 
 _MAX_OTHER_REPLIES = 20
-# Faults leave indeterminate adds in every run, and the history that this remark cites is deleted after a pass.
+# The check of a set remarks on values that were read although their `add` had timed out. That remark is dropped: faults
+# cause such values in every run, and the history that it cites is deleted after a pass.
 _RECOVERED_VALUES = f"{workload_findings.CHECK}: {RECOVERED.name} "
 _WEAKER_CHECKS = (
     "If the store allows stale reads, test a set with `add`, which finds lost writes. Registers without `cas` can also "
@@ -86,10 +98,13 @@ class WorkloadControl:
         return sorted(node for node, last in last_answers.items() if last < self._recovery_times.get(node, last))
 
     def finish(self, stall: RunVerdict | None = None) -> RunVerdict | None:
-        """Stop the clients, and await the final reads. Return the verdict if updates or reads no longer work.
+        """Stop the clients, and await the final reads. Return a verdict if updates or reads no longer work, or None.
+
+        That verdict is unknown, and not failed, if the store seems to work, but with other replies than it gave at
+        first.
 
         Args:
-            stall: the verdict if no update was acknowledged after the faults. It gets the replies that came instead.
+            stall: the failure, if no update was acknowledged after the faults. The replies that came instead are added.
         """
         (self._folder / STOP_FILE).touch()
         state = self._await_phase_after(Phase.WORKING)
@@ -127,6 +142,8 @@ class WorkloadControl:
         return state
 
     def _await_phase_after(self, phase: Phase | None) -> DriverState:
+        """Wait until the driver has left a phase, and return its state. Raise `RunEnded` if it has given up."""
+
         def has_advanced() -> bool:
             state = self._state()
             return DRIVER not in self._cluster.running or (state is not None and state.phase is not phase)
@@ -141,7 +158,11 @@ class WorkloadControl:
 
 
 def with_remarks(verdict: RunVerdict, summary: WorkloadSummary | None, unrecovered: Iterable[str] = ()) -> RunVerdict:
-    """Warn of the nodes that an acceptance says nothing about, and name the weaker checks under a stale read."""
+    """Add to a verdict what the workload has shown.
+
+    An acceptance gets a warning for each node that never answered, or that is `unrecovered`: silent since the faults. A
+    violation of linearizability that may be a mere stale read gets a note on weaker checks.
+    """
     if summary and verdict.outcome is RunOutcome.ACCEPTED:
         silent = (one.node for one in summary.nodes if not one.answered)
         warnings = [f"Node {node} never answered, so its replies were not tested." for node in silent]

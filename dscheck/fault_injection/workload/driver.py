@@ -1,4 +1,16 @@
-"""The process that holds all clients of a workload. It starts before the nodes do, and is killed with them."""
+"""The *driver*: the process that runs the clients of a `[workload]`, with which dscheck tests a data store.
+
+It is a process of its own because it runs the user's commands or client library, which may hang or leave processes
+behind. The worker, which performs the run, starts it before the nodes, and steers it through files; see `messages`.
+
+    1. While no node runs, try each operation, to learn what an error looks like.
+    2. Once the nodes are ready, learn the replies of the healthy store. These two steps are the `Trial`.
+    3. Until the faults are over, run each client in a thread, and record all operations in a history.
+    4. Let the store settle, and read everything once more, so that a lost write shows.
+
+The driver prints a line for each acknowledged update. The worker takes that as a sign of progress, and as a good moment
+for a fault. It verifies the history after the driver has ended.
+"""
 
 import os
 import sys
@@ -38,7 +50,7 @@ from dscheck.traces.runner.python_models import classes_in
 TICK_SECONDS = 0.1  # All clients wake together, so that their operations overlap.
 
 _POLL_SECONDS = 0.02
-_SAVE_SECONDS = 0.2  # A run may end at any time, and still reports its counts.
+_SAVE_SECONDS = 0.2  # The state is saved this often, so that the counts can be reported even if the run ends early.
 _MAX_FINAL_READERS = 6
 
 
@@ -53,7 +65,7 @@ def main() -> None:
 
 
 class Driver:
-    """The workload of one run."""
+    """The workload of one run. `folder` holds the files that it shares with the worker."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
@@ -99,7 +111,7 @@ class Driver:
             self._save(Phase.DONE)
 
     def _work(self, index: int) -> None:
-        """Be one client."""
+        """Run the client with this 0-based index: one operation at each tick, until the faults are over."""
         node, is_reader = self._settings.role_of_client(index)
         client = self._client(f"c{index + 1}", node)
         random = Random(f"{self._job.seed} {index}")  # noqa: S311 - it must be repeatable
@@ -109,6 +121,7 @@ class Driver:
                     os.write(sys.stdout.fileno(), f"{ACKNOWLEDGED} by {client.node}\n".encode())
 
     def _read_everything(self) -> None:
+        """Perform the final reads: of the set at every node, or of each updated key at some node."""
         generator = self._generator
         patience = self._job.patience
         if self._settings.kind is WorkloadKind.SET:

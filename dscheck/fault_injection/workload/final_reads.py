@@ -1,4 +1,11 @@
-"""Reads what the store holds after the faults. Without that, a store that loses everything could pass."""
+"""The last phase of a `[workload]` of `dscheck run`: reads what the data store holds after the faults.
+
+A lost write shows in the history only if somebody reads its key afterwards. Without these *final reads*, a store that
+loses everything could pass. A workload either writes registers, which `read_keys` reads, or adds values to one set,
+which `read_set` reads.
+
+A node may still be down or recovering, so a read that is `Indeterminate`, with an error or a timeout, is tried again.
+"""
 
 import time
 from collections import deque
@@ -23,12 +30,12 @@ class Unreadable(Exception):
 
 
 def read_keys(clients: Sequence[Client], keys: Iterable[str], patience: float) -> None:
-    """Read each key once, rotating through the clients, of which each node has one.
+    """Read each key successfully once. `clients` has one client for each node, and they take turns.
 
     A node that fails is skipped until all others have failed too, since it may cost a timeout each time.
 
     Raises:
-        Unreadable: one key has taken `patience` seconds.
+        Unreadable: all nodes have failed to read one key, and `patience` seconds have passed for it.
     """
     rotation = deque(clients)
     for key in keys:
@@ -53,10 +60,18 @@ def read_keys(clients: Sequence[Client], keys: Iterable[str], patience: float) -
 def read_set(
     clients: Sequence[Client], acknowledged: AbstractSet[int], attempted: AbstractSet[int], patience: float
 ) -> None:
-    """Poll the nodes until all that have answered hold every acknowledged value. Record the read of the worst.
+    """Read the set at each node, until all nodes that have answered hold every acknowledged value, or time is up.
+
+    A replica may lag for a while, so only one read is recorded: the latest of the node that lacks the most values.
+
+    Args:
+        clients: one client for each node.
+        acknowledged: the values whose `add` has succeeded.
+        attempted: the values whose `add` was sent.
+        patience: the time limit, in seconds.
 
     Raises:
-        Unreadable: no node has answered within `patience` seconds.
+        Unreadable: no node has answered in that time.
     """
     deadline = time.monotonic() + patience
     latest: dict[Client, list[int]] = {}

@@ -1,7 +1,14 @@
-"""Chooses the operations of the clients.
+"""Chooses the operations that the clients of a `[workload]` send to a data store during `dscheck run`.
 
-With one key, the next write would hide a lost one, and the search for a linearization would grow with the run. So two
-keys are *live*, and each retires after a few updates. A retired key keeps its last value for the final reads.
+The run file selects one of three kinds of workload. Each update has a unique value, so a read shows which one it saw.
+
+    registers       reads, writes and, if the store has it, compare-and-set (`cas`)
+    transactions    each reads two keys, and writes one of them
+    set             adds values to a single set, which is read only at the end
+
+With one register, the next write would hide a lost one, and the search for a linearization would grow with the run. So
+two keys are *live* at a time, and each *retires* after a few updates: a new key replaces it. A retired key keeps its
+last value, which is read again after the faults.
 """
 
 from collections.abc import Iterator
@@ -15,10 +22,12 @@ from dscheck.fault_injection.workload.settings import ADD, CAS, READ, WRITE, Wor
 SET_KEY = work_key(1)
 
 _LIVE_KEYS = 2
-_MAX_UPDATES = 8  # of one key
-_ATTEMPT_COST = 0.25  # of an update. Unacknowledged ones also enlarge the search, but a replica refuses all it gets.
+_MAX_UPDATES = 8  # A key retires after a random number of updates, up to this.
+# An update that is not acknowledged counts as this part of one. It also enlarges the search, but at the full cost, a
+# read-only replica that refuses every update would retire keys before they hold a value.
+_ATTEMPT_COST = 0.25
 _RECENT_KEYS = 10
-_RECENT_SHARE = 0.25  # of the reads, which may go to a retired key
+_RECENT_SHARE = 0.25  # of the reads go to any of the `_RECENT_KEYS` newest keys, which may have retired.
 _READ_SHARE = 0.25  # of a writer's operations
 _CAS_SHARE = 0.5  # of the updates of a key that has a value
 
@@ -47,7 +56,7 @@ class Generator:
         """Perform the next operation of a client, and return whether it was an update that took effect.
 
         Args:
-            is_reader: the client only reads registers. One that is blocked in a write would miss a stale read.
+            is_reader: the client only reads registers. A client that is blocked in a write would miss a stale read.
 
         Raises:
             Indeterminate: its outcome is not known.
@@ -91,11 +100,13 @@ class Generator:
             return random.sample(list(self._updates_left), _LIVE_KEYS)
 
     def _begin_update(self, key: str) -> int:
+        """Note that an update of a key is about to be sent, and return its unique value."""
         self.updated_keys[key] = None
         self._charge(key, _ATTEMPT_COST)
         return next(self._values)
 
     def _charge(self, key: str, cost: float) -> None:
+        """Subtract from the updates that a live key has left, and retire it at 0."""
         with self._lock:
             if key in self._updates_left:
                 self._updates_left[key] -= cost

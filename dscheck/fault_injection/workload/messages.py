@@ -1,4 +1,9 @@
-"""The files in the driver's folder through which it and the worker communicate."""
+"""The files through which two processes of `dscheck run` communicate, if the run file has a `[workload]`.
+
+The *worker* performs the run and injects the faults. The *driver* holds the clients that send operations to the user's
+data store. The worker starts it like any client of a run file, by a shell command, so they share no pipe for messages.
+Each instead polls files in the driver's folder. The worker writes the first three files below, and the driver the last.
+"""
 
 import pickle
 from collections.abc import Mapping
@@ -19,7 +24,15 @@ STATE_FILE = ".state"  # the latest `DriverState`
 
 @record
 class DriverJob:
-    """What the driver needs of a run. `rest` and `patience` are in seconds."""
+    """What the driver needs to know of a run.
+
+    Attributes:
+        settings: the table `[workload]`.
+        history: the file in which to record the operations.
+        seed: for the random choice of operations.
+        rest: the seconds to wait after the faults, before all keys are read once more.
+        patience: the seconds for which to retry an operation that must succeed, before or after the faults.
+    """
 
     settings: WorkloadSettings
     history: Path
@@ -34,13 +47,13 @@ class Phase(Enum):
     AWAITING_NODES = auto()
     WORKING = auto()
     DONE = auto()
-    REFUSED = auto()  # The run file is at fault.
-    UNREADABLE = auto()  # in the final reads
+    REFUSED = auto()  # The workload cannot test the store, so the run file is at fault.
+    UNREADABLE = auto()  # After the faults, no node has answered the read of some key.
 
 
 @record
 class Problem:
-    """Why the driver has stopped. Each of `quotes` is a line with a reply."""
+    """Why the driver has given up, and what the user can do. Each of `quotes` shows a reply of the store."""
 
     text: str
     remedy: str
@@ -52,9 +65,9 @@ class DriverState:
     """What the driver has seen so far.
 
     Attributes:
-        answered: the operations that were `ok`, by node; likewise `attempted`.
-        learned: the replies that the trial has learned, by their meaning.
-        others: how often each other reply came.
+        answered: the number of operations with a known outcome, by node. `attempted` counts all operations.
+        learned: the replies that the store gave before the faults, by their meaning, such as `read of a missing key`.
+        others: how often each reply came that was not among those.
         last_answers: when each node last answered, by `time.monotonic`, which all processes share.
         failed_updates: the latest indeterminate update of each node.
         unknown_successes: for each operation, the latest reply that was not learned, but seems to be a success.
@@ -72,7 +85,7 @@ class DriverState:
 
 
 def save(path: Path, message: DriverJob | DriverState) -> None:
-    """Replace a file in one step."""
+    """Pickle a message to a file, atomically, so that a reader never sees a part of it."""
     new = path.with_suffix(".new")
     new.write_bytes(pickle.dumps(message))
     new.replace(path)

@@ -1,8 +1,12 @@
-"""Tells a store that has stopped working from one whose replies have changed.
+"""Tells a data store that has stopped working from one whose replies have only changed, in a `[workload]`.
 
-A new leader may answer `OK (term 2)` where the trial has learned `OK (term 1)`. Every update is then indeterminate,
-as it is after `READONLY`, which `redis-cli` also prints with exit code 0. Only the values show the difference: a read
-finds that of the first update, but not that of the second.
+As the client of a store, `dscheck run` learns its replies before any fault, in the *trial*. An operation with any other
+reply is *indeterminate*: it may or may not have taken effect. If no update succeeds after the faults, the run fails.
+
+That could be a false alarm. A new leader may answer `OK (term 2)` where the trial has learned `OK (term 1)`. Every
+update is then indeterminate, just as after `READONLY`, which `redis-cli` also prints with exit code 0. Only the values
+show the difference: each update has a unique one, and a later read finds it only if the update has worked. This module
+collects that evidence, with which `control` reports such a run as unknown.
 """
 
 import time
@@ -38,13 +42,16 @@ class OtherReplies:
         return time.monotonic()
 
     def add_values(self, reply: Reply) -> None:
-        """Note the reply to a read, whether it is known or not."""
+        """Note the reply to a read, whether it is known or not. Each value in it confirms the update that wrote it."""
         with self._lock:
             for value in self._unconfirmed.keys() & reply.values:
                 self._add_success(*self._unconfirmed.pop(value))
 
     def add(self, node: str, request: Request, start_time: float, text: str, reply: Reply | None) -> None:
-        """Note an indeterminate operation. `reply` is None after a timeout or an exception."""
+        """Note an indeterminate operation, whose reply or error is `text`. `reply` is None if none came.
+
+        A read with an unknown reply seems a success if it exits with 0, and shows only values that were written.
+        """
         quote = Quote(start_time, f"node {node}, {request.operation}: {text}")
         with self._lock:
             if request.operation != READ:

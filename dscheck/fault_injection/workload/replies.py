@@ -1,11 +1,15 @@
-"""The replies of a store, and what they mean.
+"""Interprets the replies of a data store to the operations that a `[workload]` of `dscheck run` sends it.
 
-Exit codes mislead: `redis-cli` prints READONLY and exits with 0, and `curl -f` exits with 22 for both 404 and 503.
-So a reply counts only if the trial has seen it in a healthy store, up to the key and the values:
+The user gives only commands such as `redis-cli get $KEY`, and does not say what their output means. Exit codes mislead:
+`redis-cli` prints READONLY and exits with 0, and `curl -f` exits with 22 for both 404 and 503. So before any fault, the
+*trial* (see `trial`) performs each operation on the healthy store, and learns its reply. A later reply counts only if
+it equals a learned one, once the key and the values are *masked* by placeholders:
 
     exit 0: {"key": "$KEY", "value": $VALUE}     a read of that value
     exit 22: curl: (22) ... error: 404           a read of a missing key
-    anything else                                indeterminate
+    anything else                                *indeterminate*: it may or may not have taken effect
+
+dscheck generates all values, and gives them seven digits, so that they can be found in any format.
 """
 
 import re
@@ -20,6 +24,7 @@ from dscheck.fault_injection.workload.settings import CAS, READ, WRITE
 FIRST_VALUE = 7_000_001  # Few other numbers in a reply have seven digits.
 LAST_VALUE = 9_999_999
 VALUE_MASK = "$VALUE"
+# The meanings of replies, besides the plain success of each operation. `cas` is compare-and-set.
 MISSING = "read of a missing key"
 MISMATCH = "cas that does not match"
 OVERWRITE = "write to an existing key"
@@ -51,6 +56,7 @@ class Reply:
     Attributes:
         code: the exit code of a command; None for a method.
         text: with the key and the values masked.
+        values: the values that were masked, in order.
     """
 
     code: int | None
@@ -70,7 +76,7 @@ class Reply:
 
 
 class Connection(Protocol):
-    """The way of one client to one node. It carries one request at a time."""
+    """The connection of one client to one node. It carries one request at a time."""
 
     def send(self, request: Request, seconds: float) -> Reply:
         """Perform a request once, or raise `Indeterminate` after at most `seconds`."""
@@ -82,7 +88,7 @@ def trial_key(number: int) -> str:
 
 
 def work_key(number: int) -> str:
-    """Return a key for the history. None is a prefix of another."""
+    """Return a key for the operations that are recorded. None is a prefix of another."""
     return f"key{number:05}"
 
 
@@ -104,9 +110,11 @@ def shortened(text: str) -> str:
 
 
 def elements_of(reply: Reply, known: Reply) -> list[int]:
-    """Return the elements that a read of a set lists, or none if it is unlike the known read of one element.
+    """Return the elements that a read of a set lists, or an empty list if the reply is not understood.
 
-    It must have no new word, and show each element as often as that read does: twice, say, as a row's name and value.
+    `known` is the learned reply for a set of one element. A larger set has a longer reply, so the two cannot be equal.
+    Instead, `reply` must have no new word, and show each element as often as `known` does: twice, say, as a row's name
+    and as its value.
     """
     if reply.code != known.code or not set(_WORD.findall(reply.text)) <= set(_WORD.findall(known.text)):
         return []
@@ -118,9 +126,12 @@ def elements_of(reply: Reply, known: Reply) -> list[int]:
 
 @record
 class LearnedReplies:
-    """The replies of a healthy store, by their meaning.
+    """The replies of a healthy store.
 
-    There is one for each operation and for `MISSING`, with `cas` for `MISMATCH`, and for `OVERWRITE` if that differs.
+    Attributes:
+        replies: by their meaning, which is the name of an operation or `MISSING`. If the workload has `cas`, there is
+            also `MISMATCH`. `OVERWRITE` is there only if its reply differs from that of the first write.
+        is_set: the workload adds values to a set, and does not write registers.
     """
 
     replies: Mapping[str, Reply]

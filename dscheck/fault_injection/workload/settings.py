@@ -1,4 +1,20 @@
-"""Reads the table `[workload]`, and derives the kind of history from the operations that it has."""
+"""Reads and validates the table `[workload]` of a run file, with which dscheck itself is the client of a data store.
+
+The table gives a shell command for each operation, or names a Python class with a method for each:
+
+    [workload]
+    read = "redis-cli -p $PORT get $KEY"
+    write = "redis-cli -p $PORT set $KEY $VALUE"
+
+The operations determine what is tested:
+
+    read, write, and optionally cas    registers, which must be linearizable
+    read and add                       a set, which must lose no acknowledged value
+    read, write and transaction        transactions, which must be serializable
+
+To the rest of `dscheck run`, a workload is an ordinary client process, the *driver*, which writes a history file that
+is then verified. `implied_keys` returns the keys of the run file that say so.
+"""
 
 import inspect
 import os
@@ -35,7 +51,7 @@ _EXAMPLES = {
     SETUP: "$HERE/create_table.sh $PORT",
 }
 _CHECK_OPTIONS = ("--model", "--workload", "--isolation", "--checks")
-_REPLACED_KEYS = ("clients", "progress", "trace")
+_REPLACED_KEYS = ("clients", "progress", "trace")  # `implied_keys` sets these, so the run file may not.
 # The driver finds its modules where this process has found them.
 _PROGRAM = "import sys; sys.path[:] = sys.argv[1:]; from dscheck.fault_injection.workload.driver import main; main()"
 _MIN_DEFAULT_CLIENTS = 6
@@ -56,10 +72,11 @@ class WorkloadSettings:
 
     Attributes:
         operations: the names of its commands, or of the methods of its class.
-        commands: empty if there is a class.
+        commands: the shell command of each operation; empty if there is a class.
         client_class: the absolute path of a Python file, and the name of a class in it.
         ports: the first port of each node that has one.
-        timeout: the seconds after which an operation is indeterminate.
+        clients: the number of concurrent clients.
+        timeout: the seconds after which an operation is given up, with an unknown outcome.
     """
 
     kind: WorkloadKind
@@ -76,9 +93,9 @@ class WorkloadSettings:
         return ADD if self.kind is WorkloadKind.SET else WRITE
 
     def role_of_client(self, index: int) -> tuple[str, bool]:
-        """Return the node of a client, counted from 0, and whether it only reads registers.
+        """Return the node of the client with this 0-based index, and whether that client only reads registers.
 
-        Each node gets a writer and a reader in turn. If there are too few for that, all nodes first get a writer.
+        Each node gets a writer and a reader in turn. If there are too few clients, all nodes first get a writer.
         """
         nodes = list(self.ports)
         if self.clients < 2 * len(nodes):
@@ -86,7 +103,7 @@ class WorkloadSettings:
         return nodes[index // 2 % len(nodes)], index % 2 == 1
 
     def with_default_check(self, options: Sequence[str]) -> tuple[str, ...]:
-        """Complete the options of `dscheck verify`, unless they select a check."""
+        """Add the default check of this kind of workload to options of `dscheck verify`, unless they select a check."""
         if any(word.partition("=")[0] in _CHECK_OPTIONS for word in options):
             return tuple(options)
         return (*self.kind.value, *options)

@@ -1,7 +1,10 @@
-"""Learns the replies of a healthy store, and refuses a workload that cannot tell success from failure.
+"""Learns the replies of a healthy data store, before `dscheck run` injects faults into it.
 
-Each operation is first tried while no node runs, which shows what an error looks like. Then each *round* takes the
-next node and a new key, reads the key, and twice updates and reads it. The trial ends when two rounds agree.
+A `[workload]` in the run file gives commands such as `redis-cli get $KEY`, but not what their output means. This
+*trial* finds that out, and refuses a workload that cannot tell success from failure. `replies` then uses the result.
+
+Each operation is first tried while no node runs, which shows what an error looks like. Then each *round* takes the next
+node and a new key, reads the key, and twice updates and reads it. The trial ends when two rounds agree.
 """
 
 import re
@@ -25,7 +28,8 @@ from dscheck.fault_injection.workload.replies import (
 from dscheck.fault_injection.workload.settings import ADD, CAS, READ, SETUP, WRITE, WorkloadKind, WorkloadSettings
 
 _RETRY_SECONDS = 0.05
-_FIRST_LAG_SECONDS = 0.05  # between an update and its read. It doubles with each lap, for stores that apply late.
+# The pause between an update and its read. It doubles after each pass over the nodes, for stores that apply late.
+_FIRST_LAG_SECONDS = 0.05
 _MAX_LAG_SECONDS = 1.0
 _TIME_IN_SECONDS = re.compile(r"\d:\d\d:\d\d|\d{10}")  # as in the header `Date`, or since 1970
 _WITH_A_CLASS = "If no command can do that, write a class; see `dscheck docs stores`."

@@ -1,10 +1,18 @@
-"""Translates a template to a regular expression that a backtracking engine matches in time linear in the line.
+"""Translates a message template to a regular expression that a backtracking engine matches in linear time.
 
-`...` divides a template into segments. As with the `*` of a glob, the first match of a segment is as good as any later
-one, because the next `...` absorbs the difference. Within a word, the same holds for the literal text between two
-holes. Atomic groups commit to those first matches. The only choices left concern values that contain spaces, and at
-most one of each kind begins in a word. A *phrase* such as `{slot...}` is a `...` that keeps the text, so the
-expression also commits to what precedes it.
+A *template* is how a user's rule file recognizes a line of a log. It consists of literal text and these parts:
+
+    {id}         a *hole*, which captures one value: a word, or a quoted or bracketed text. `{_}` discards it.
+    {slot...}    a *phrase*, a hole that captures any number of words.
+    ...          skips any text. It divides the template into *segments*.
+
+So `job {id} ... took {time}` has two segments, and captures 17 and 3ms from `INFO job 17 on db-1 took 3ms.`
+
+The obvious translation, with `.*?` for each gap, backtracks for a very long time on a long line that nearly matches.
+But as with the `*` of a glob, the first match of a segment is as good as any later one, because the next `...` absorbs
+the difference. Within a word, the same holds for the literal text between two holes. Atomic groups, `(?>…)`, commit to
+those first matches. The only choices left concern values that contain spaces, and at most one of each kind begins in a
+word. A phrase is a `...` that keeps the text, so the expression also commits to what precedes it.
 """
 
 import re
@@ -18,6 +26,7 @@ VALUE_HOLE = re.compile(r"(\{[A-Za-z_]\w*(?:\.\.\.)?\})", re.ASCII)
 PHRASE = re.compile(r"\{[A-Za-z_]\w*\.\.\.\}", re.ASCII)
 _PHRASE_OR_SKIP = re.compile(rf"({PHRASE.pattern}|\.\.\.)", re.ASCII)
 
+# The forms of a value that a hole captures.
 _QUOTED_WORD = r""""[^"\s]*+"|'[^'\s]*+'"""
 # A string with an escaped quote, as Go's `%q` and Python's `repr` print it. A letter, the closing quote or another
 # escaped quote must follow that one. Otherwise it ends a Windows path, as in `dir="C:\tmp\" error=""`.
@@ -27,7 +36,9 @@ _ESCAPED_STRING = "|".join(_DOUBLE_QUOTED.replace('"', quote) for quote in "\"'"
 _NUMBERS = r"-?\d[\d.]*+(?:,? ++-?\d[\d.]*+)++"
 # A dict, a set or a struct with spaces, or a map of Go. Within a template, its first word alone is tried first.
 _OBJECT = r"\{[^{}\s]*+\s[^{}]*+\}|map\[[^\[\]\s]*+\s[^\[\]]*+\]"
-# Some layouts leave no space between the level and the message. Python's default is `INFO:root:17 done`.
+
+# Where a hole at the start of a segment begins. Some loggers leave no space between the log level and the message, and
+# the level must not become part of the value: Python's default is `INFO:root:17 done`.
 _PYTHON_LEVEL = r"(?>\S*?\b(?:DEBUG|INFO|WARNING|ERROR|CRITICAL)[:|])"
 _LEVEL = rf"(?:(?i:{LEVEL_WORDS})|{CAPITALS})"
 _AFTER_TIME = r"(?<=[\d:.,]{3}[\dZ\]] )"
@@ -35,12 +46,14 @@ _FIRST_LEVEL = rf"(?:{_AFTER_TIME}{_LEVEL}|\A(?:{CAPITALS}))[:|]"  # `10:00:01 w
 _BRACKETED_LEVEL = rf"(?>(?:\[[^\s\[\]]*+\]|[^\sa-z\[<]++)*?[\[<] *+{_LEVEL} *+[\]>])[:|]?"  # `[main][INFO]17 done`
 _GLUED_LEVEL = rf"(?:{_PYTHON_LEVEL}|{_FIRST_LEVEL})(?:[A-Za-z_][\w.]*+[:|])?|{_BRACKETED_LEVEL}"
 _START_OF_VALUE = rf"(?<!\S)(?:(?=[^\s:|\[<]*+\S)(?:{_GLUED_LEVEL})(?=\S))?"  # The lookahead skips plain words quickly.
+
+# Where a hole at the end of a segment ends, since no literal text marks that.
 _CLOSER = r"""[.,;:!?)\]}>"']"""
 _END_OF_WORD = rf"{_CLOSER}*+(?!\S)"
 _NEXT_PAIR = r"""[,;](?:[A-Za-z_]\w*+=|["']\w++["']:)"""
 # A last value ends before closing punctuation, or before the next pair of `id=7,took=3`.
 _END_OF_VALUE = rf"(?={_END_OF_WORD}|{_NEXT_PAIR})"
-# It keeps the brackets that it opens, as in `charge[8f2c]`, so that it equals its capture within a template.
+# A last value keeps the brackets that it opens, as in `charge[8f2c]`, just as a value between literal texts does.
 _UNIT = r"\w++|\([^\s()]*+\)|\[[^\s\[\]]*+\]|\{[^\s{}]*+\}|<[^\s<>]*+>"
 _LAST_WORD = rf"(?>{_UNIT}|\S)(?>{_UNIT}|{_CLOSER}+?(?={_NEXT_PAIR})|{_CLOSER}++|\S)*?"
 _PAIRS = rf"[A-Za-z_][\w.:/-]*+=[^\s=,;](?>{_CLOSER}++|\S)*?(?={_END_OF_WORD})"  # as in `cn=bob,ou=eu`
@@ -68,7 +81,7 @@ def name_of(hole: str) -> str:
 
 
 class Translator:
-    """Writes the expressions of templates, to be compiled with `re.DOTALL`.
+    """Writes the regular expressions of templates, to be compiled with `re.DOTALL`. Each hole is a named group.
 
     Args:
         whole_words: a segment neither begins nor ends inside a word.
@@ -80,7 +93,7 @@ class Translator:
         self._quoted_words = f"{plain}|{_ESCAPED_STRING}"
 
     def for_search(self, text: str) -> str:
-        """Return the expression that `search` finds a template with."""
+        """Return the expression for a template, to be used with `re.search`."""
         segments = segments_of(text)
         # Without the anchor, the rest would be tried after every match of the first segment.
         if len(segments) > 1 or PHRASE.search(text):
@@ -90,7 +103,7 @@ class Translator:
         return start + "".join(self._head(parts)) + self._last_value(parts)
 
     def for_match(self, text: str) -> str:
-        """Return the expression that `match` finds the next occurrence of a template with."""
+        """Return the expression for a template, to be used with `re.match`. It skips any text before the template."""
         segments = segments_of(text)
         expression = ""
         for number, segment in enumerate(segments, 1):
@@ -106,7 +119,7 @@ class Translator:
         return expression
 
     def with_any_values(self, text: str) -> str:
-        """Return an expression for the literal text of a template, in order and from the start of a message."""
+        """Return a looser expression without groups, which only requires the literal texts of a template, in order."""
         expression = "^"
         for parts in map(VALUE_HOLE.split, segments_of(text)):
             for at in range(0, len(parts), 2):
@@ -117,10 +130,11 @@ class Translator:
                     expression += f"(?>{gap}{self._literal(parts, at)})"
         return expression
 
-    # In the `parts` of a segment, literal texts alternate with holes. The first and the last text may be empty.
+    # In the `parts` of a segment, literal texts alternate with holes, and `at` is an index into them. The first and the
+    # last text may be empty: `job {id}` has the parts "job ", "{id}" and "".
 
     def _head(self, parts: list[str]) -> list[str]:
-        """Return the expression for a segment, up to a hole at its end. Each phrase begins a further piece of it."""
+        """Return the expression for a segment without any hole at its end, in pieces. Each phrase begins one."""
         pieces: list[str] = []
         expression = self._literal(parts, 0)
         if not parts[0]:
@@ -143,7 +157,7 @@ class Translator:
         return [*pieces, expression]
 
     def _within_word(self, parts: list[str], at: int) -> str:
-        """Return the way from the start of a word to a literal text in it."""
+        """Return the expression that skips from the start of a word to a literal text in that word."""
         return rf"(?>\S*?(?={self._literal(parts, at)})){self._extension(parts, at)}"
 
     def _phrase_before(self, parts: list[str], at: int) -> str:
@@ -155,7 +169,7 @@ class Translator:
         return r"\S.*?"
 
     def _extension(self, parts: list[str], at: int) -> str:
-        """Return the way on to a later match of a literal text in one word, if a value with spaces follows that."""
+        """Return an optional skip to a later match of a literal text in the same word, before a value with spaces."""
         if not _is_inside_word(parts, at):
             return ""
         return rf"(?:\S+?(?={self._literal(parts, at)}(?:{self._several_words(parts, at + 1)})))??"
@@ -186,7 +200,7 @@ class Translator:
         return rf"[^{escaped}\s]*+\s[^{escaped}]*+"
 
     def _literal(self, parts: list[str], at: int) -> str:
-        """Return the expression for literal text. A string cannot hold a double quote, so `'` stands for both kinds."""
+        """Return the expression for literal text. A template cannot hold a double quote, so `'` matches both quotes."""
         text = parts[at]
         words = [re.escape(word).replace("'", "[\"']") for word in re.split(r"\s+", text)]
         if self._whole_words and at == 0 and re.match(r"\w", text, re.ASCII):

@@ -1,4 +1,9 @@
-"""Syntax nodes for statements and process members."""
+"""The nodes of a spec's abstract syntax tree for statements, and for the members of a process.
+
+The parser builds these immutable records, and the type checker and the lowering read them. A *member* is a declaration
+inside `process Name:`, such as a variable, a timer or a message handler, and statements form the bodies of members.
+Each docstring shows the syntax that its node stands for; docs/reference/language.md gives the meaning.
+"""
 
 from dataclasses import field
 from typing import Literal
@@ -72,7 +77,7 @@ class Send(Node):
 
 @record
 class StartTimer(Node):
-    """`start t`, `start t until x` or `start t[p] for 100 * tries`; the duration is an integer or an `Interval`"""
+    """`start t`, `start t until x` or `start t[p] for 100 * tries`. The duration is an integer or an `Interval`."""
 
     timer: Identifier
     duration: Expression | None = None
@@ -90,7 +95,7 @@ class StopTimer(Node):
 
 @record
 class EmitEvent(Node):
-    """`event enter`: labels this step, so that properties can say `enter(p) -> enter(q)`"""
+    """`event enter`: labels this step, so that a property can say `enter(p) -> enter(q)`, for "happens before"."""
 
     label: Identifier
 
@@ -129,7 +134,7 @@ class Require(Node):
 
 @record
 class Defer(Node):
-    """`defer`: the message stays in the network."""
+    """`defer`: a handler declines its message, which stays in the network."""
 
 
 @record
@@ -172,16 +177,19 @@ class LocalVariable(Node):
 
     @property
     def grows(self) -> bool:
-        """Whether it has no declared range, and so holds whatever it is assigned."""
+        """Whether it has no declared range such as `0..3`, and so can hold any integer that it is assigned."""
         return self.type in (None, NamedType("int"), OptionalType(NamedType("int")))
 
 
 @record
 class If(Node):
-    """`if … elif … else`: one (condition, block) per tested branch.
+    """`if … elif … else`, with a condition and a block for each branch but the `else`.
 
-    One that `tests_flag` was not written by the user, but skips the statements after a jump; see `language.jumps`.
-    Neither was one that `covers_search`. It does nothing, but stands for a branch of a loop that became a quantifier.
+    `language.jumps` also generates two kinds, when it removes `break` and `continue` from a loop.
+
+    Attributes:
+        tests_flag: It skips the statements after a jump, which has been replaced by setting a Boolean local.
+        covers_search: It does nothing, but records whether a branch runs in a loop that has become a quantifier.
     """
 
     branches: tuple[tuple[Expression, "Block"], ...]
@@ -192,9 +200,12 @@ class If(Node):
 
 @record
 class For(Node):
-    """`for q in S:`. In `for p in R, q in S:`, the outer loop's whole body is the inner one, which is `joined`.
+    """`for q in S:`
 
-    Its `flags` are the locals that stand for its `break` and `continue`; see `language.jumps`.
+    Attributes:
+        binder: The part `q in S`.
+        joined: It is the inner loop of `for p in R, q in S:`, and thus the whole body of the outer one.
+        flags: The names of the Boolean locals that have replaced its `break` and `continue`; see `language.jumps`.
     """
 
     binder: Binder
@@ -272,10 +283,13 @@ class Clock(Node):
 
 @record
 class Timer(Node):
-    """`timer answer after silence`; `after` is None for anytime, `silence`, or a timer's name.
+    """`timer election = 150..300`, or `timer answer after silence`
 
-    In `timer election = 150..300`, the duration is a constant integer or an `Interval`.
-    `timer retry[Peer]` has one entry for each value of `index`.
+    Attributes:
+        after: With `silence`, it fires only when no message can be delivered. With the name of a timer, it also waits
+            until no process runs that timer. None if there is no such condition.
+        duration: A constant integer or an `Interval`.
+        index: In `timer retry[Peer]`, the type with one timer for each of its values.
     """
 
     name: Identifier
@@ -286,7 +300,10 @@ class Timer(Node):
 
 @record
 class Variable(Node):
-    """`durable var x: T = e`, or `var x: T in {…}` for several initial values"""
+    """`durable var x: T = e`, or `var x: T in {…}` for `several` initial values.
+
+    A `durable` variable survives a crash, and a `ghost` only records history for the properties.
+    """
 
     kind: Literal["", "durable", "ghost", "one"]
     name: Identifier
@@ -310,7 +327,8 @@ class Action(Node):
 class Handler(Node):
     """`on Request(ts) from q in Node when e: …`
 
-    A quorum handler has a `threshold`, and `varying` lists its fields that are marked `each`.
+    A *quorum handler* runs once it has the message from `threshold` senders. Their messages must agree, except in the
+    `varying` fields, which the spec marks with `each`.
     """
 
     fairness: Fairness
@@ -363,7 +381,7 @@ class Function(Node):
 
 @record
 class CompoundConstant(Function):
-    """What the analysis makes of a constant that is a collection, a record or a process ID."""
+    """A constant that is a collection, a record or a process ID. The analysis turns it into a function."""
 
 
 Member = Clock | Timer | Variable | Action | Handler | Hook | Timeout | Helper | Function

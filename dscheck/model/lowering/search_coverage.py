@@ -1,7 +1,15 @@
-"""Lowers the probe that stands for a branch of a loop that only searches; see `language.jumps`.
+"""Lets the user be warned of a branch that never runs, in a spec's loop that has been rewritten to a quantifier.
 
-It is not enough that some element would take the branch, since an earlier one may always end the loop. Unordered
-process IDs are the exception, because each of them comes first in some order.
+A loop that only *searches* for an element, and then breaks, is replaced by `if exists …` in `language.jumps`. That
+loses its branches. So each branch gets a *probe*, an `if` without effect whose coverage stands for that of the branch:
+
+    for x in xs:                    the probe of the second branch:
+        if a(x): break              if exists x in xs: ENTERS or BREAKS: pass
+        elif b(x): break            ENTERS is `not a(x) and b(x)`, and BREAKS says that the iteration breaks.
+
+This module lowers the condition of a probe to a formula that is true only if the loop really enters the branch. It is
+not enough that some element would take the branch, since an earlier one may always end the loop. Unordered process IDs
+are the exception, because each of them comes first in some order.
 """
 
 from collections.abc import Sequence
@@ -23,7 +31,10 @@ from dscheck.model.lowering.scope import LoweringScope
 
 
 def lower_probe(lowering: Lowering, probe: syntax.Expression, scope: LoweringScope) -> Expression:
-    """Return the formula that the loop enters the branch. It leaves each run-time error to the search itself."""
+    """Return the formula that the loop enters the branch, given the probe's condition `exists …: ENTERS or BREAKS`.
+
+    The formula never has a run-time error. Where it would have one, the search itself has it, and reports it.
+    """
     assert isinstance(probe, syntax.Quantifier)
     either = probe.body
     assert isinstance(either, syntax.Binary)

@@ -1,4 +1,15 @@
-"""The report of `dscheck run`: a line for each run as it ends, then the worst run in full, then the totals."""
+"""Renders the report of `dscheck run`, which runs a real program under faults, as text.
+
+A run may take half a minute, so the report is printed in pieces. `run_as_text` gives a line for each run as it ends:
+
+    accepted  run 1, seed 1, 24 s: 5 pause, 7 restart; 9 triggered by a line
+
+`ending_as_text` follows after the last. It explains the *worst run* in full: the one that failed, or else the first
+unknown one. If all were accepted, it says what they have assumed and tested instead. It ends with the totals.
+
+A run is judged by its log, or by a *trace*: a separate file, such as the history of a `[workload]`, with which dscheck
+itself is the client of a data store. The *core* of a violation is the lines that prove it.
+"""
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
@@ -113,7 +124,10 @@ def fault_as_text(fault: InjectedFault) -> str:
 
 
 def _replies(report: RunReport, style: Style) -> Iterator[str]:
-    """Show how a workload has read the store's replies. A garbled value looks like an error, even in a pass."""
+    """Show the replies of the store that a workload has learned, and the commonest ones that it has not understood.
+
+    They are shown even after a pass, because a garbled value is not understood either, and so counts as a mere error.
+    """
     summaries = [run.workload for run in report.runs if run.workload]
     learned = dict.fromkeys(f"{meaning}: {reply}" for one in summaries for meaning, reply in one.learned.items())
     if learned:
@@ -197,6 +211,7 @@ def _fault_rows(run: RunResult) -> list[str]:
 
 
 def _core_of(run: RunResult) -> list[Witness]:
+    """Return the first few events of the core of the run's first violation."""
     traces = () if run.verdict.verification is None else run.verdict.verification.traces
     rejections = (one for trace in traces for one in trace.findings if one.outcome is TraceOutcome.REJECTED)
     return next((list(one.core or one.events)[:_MAX_OPERATIONS] for one in rejections), [])
@@ -224,4 +239,5 @@ def _field(label: str, text: str, style: Style) -> str:
 
 
 def _remarks(label: str, texts: Iterable[str], style: Style) -> Iterator[str]:
+    """Yield each text under a label, wrapped to the width of the report."""
     return (_rows(label, sentence_lines(text, WIDTH - _LEFT), style) for text in texts)

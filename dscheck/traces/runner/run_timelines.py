@@ -1,8 +1,17 @@
-"""Selects from the files of a run what its timeline shows.
+"""Selects from the log of a run of `dscheck run` what the timeline of its HTML report shows.
 
-A log may have millions of lines. Taking every hundredth would lose the one election among the heartbeats, so the lines
-are ranked: the core and its surroundings, the faults, then one line of each event and process per part of the run,
-with rare events first. Of the operations, each part keeps its slowest of each outcome.
+The timeline has a *lane* for each process, and its duration is divided into equal *parts* of about one pixel. A log may
+have millions of lines. Taking every hundredth would lose the one election among the heartbeats, so the lines are
+ranked, and the first `MAX_LINES` are kept:
+
+1. The *core*, which is the lines that the report quotes to explain the outcome, and the lines that report faults.
+2. The lines around those.
+3. The *marks*: one line for each lane, part and template, with the rarest templates first. A *template* is a pattern by
+which the user's rules recognize an event.
+4. The lines around the marks, and then the start of the log.
+
+A run may also have a *history*, a file of the clients' operations. Of those, the core comes first, then the slowest
+operation of each outcome in each part, and then an even sample of the rest.
 """
 
 import re
@@ -35,9 +44,9 @@ MAX_LINES = 30_000
 MAX_OPERATIONS = 10_000
 _MAX_LINE_WIDTH = 300
 _MAX_OPERATION_WIDTH = 80
-_MAX_SECRET_LENGTH = 500  # One that the cut divides must still be recognized.
+_MAX_SECRET_LENGTH = 500  # Secrets are sought this far beyond the width, so that one is not missed for being cut.
 _PARTS = 1000  # of a run, about one for each pixel
-_MAX_CELLS = 50_000  # parts of all lanes together
+_MAX_CELLS = 50_000  # A cell is one part of one lane.
 _AROUND_CORE = 30  # lines on either side
 _AROUND_FAULT = 5
 _AROUND_MARK = 2
@@ -46,7 +55,15 @@ _DAY = 86_400  # seconds
 
 
 class _Columns(NamedTuple):
-    """The time, the lane and the template of each line of a log that began at the Unix time `start`."""
+    """A log as arrays with one element for each line.
+
+    Attributes:
+        start: the Unix time of the first line, in seconds.
+        lanes: the names of the processes. The first is dscheck itself.
+        times: the seconds since `start`.
+        lane: indices into `lanes`.
+        template: the index of the first template that matches the line, or `_NO_EVENT`.
+    """
 
     start: float
     lanes: list[str]
@@ -107,7 +124,7 @@ def _part_of(times: Column, seconds: float, parts: int) -> Numbers:
 
 
 def _shortened(text: str, width: int) -> str:
-    """Mask secrets as an excerpt does, since pages are passed on, and cut the text to a width."""
+    """Mask secrets such as passwords, since people share the report, and cut the text to a width."""
     text = masked(text[: width + _MAX_SECRET_LENGTH])
     return text if len(text) <= width else text[: width - 1] + "…"
 
@@ -152,7 +169,10 @@ def _natural(name: str) -> list[str]:
 
 
 def _ranked_lines(log: _Columns, cells: Numbers, core: Sequence[int], faults: Sequence[int]) -> Numbers:
-    """Return the indices of the most important lines, in that order. `core` and `faults` are line numbers."""
+    """Return the 0-based indices of the most important lines, in that order.
+
+    `cells` has the cell of each line. `core` and `faults` are 1-based line numbers.
+    """
     size = len(cells)
     kinds = log.template - _NO_EVENT
     _, marks = np.unique(cells * (kinds.max(initial=0) + 1) + kinds, return_index=True)
@@ -195,6 +215,7 @@ def _texts_at(path: str, indices: set[int]) -> dict[int, str]:
 def _with_operations(
     timeline: RunTimeline, run: RunResult, trace: Trace, history: OperationTable, start: float
 ) -> RunTimeline:
+    """Add the most important operations of a history. `start` is the Unix time at which the log begins."""
     events = history.events
     is_timed = events.marks("time")
     counts = tuple(np.bincount(history.outcomes, minlength=3).tolist())
@@ -237,6 +258,10 @@ def _with_operations(
 
 
 def _latest_start(run: RunResult, seconds: float, times: Column, lines: Numbers) -> float:
-    """Return the latest start of a history at which each line still precedes the fault that found it in the file."""
+    """Estimate when a history began, in seconds of the run, if its timestamps are not those of the wall clock.
+
+    The lines that the file had when a fault began must precede that fault, and all must precede the end of the run. The
+    result is the latest start that satisfies both.
+    """
     bounds = [fault.start - times[lines <= fault.trace_line].max(initial=-np.inf) for fault in run.faults]
     return max(0.0, float(min([seconds - times.max(), *bounds])))
