@@ -174,8 +174,8 @@ def _network_kind(
 
 _NO_PEER_TRAFFIC = "it met no packet between two nodes; `isolate` also cuts a node off from services and clients"
 _NO_TRAFFIC = "it met no packet, and it does not affect files or Unix sockets"
-_NO_DATAGRAM = "it met no packet of UDP; for TCP, use `reset` or `delay`"
-_NO_STREAM = "it met no packet of TCP with data; for UDP, use `loss` or `duplicate`"
+_NO_DATAGRAM = "it met no UDP packet; for TCP, use `reset` or `delay`"
+_NO_STREAM = "it met no TCP packet with data; for UDP, use `loss` or `duplicate`"
 
 
 # --- Clocks ---

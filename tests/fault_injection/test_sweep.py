@@ -13,8 +13,9 @@ import jsonschema
 import pytest
 
 from dscheck.cli import commands
+from dscheck.fault_injection.judging.verdicts import MAY_BE_UNTESTED
 from dscheck.fault_injection.sweep import rows
-from dscheck.fault_injection.sweep.outcomes import after_repeating, may_be_overloaded, outcome_of
+from dscheck.fault_injection.sweep.outcomes import after_repeating, may_be_overloaded, notes_of, outcome_of
 from dscheck.fault_injection.sweep.rows import plan_rows
 from dscheck.report.sweeps.survival import survival_as_csv, survival_as_html, survival_as_text
 from dscheck.traces.finding import TraceOutcome
@@ -78,6 +79,18 @@ def report_of(*runs, planned=2):
 )
 def test_outcome_of_a_row(faults, runs, outcome):
     assert outcome_of(report_of(*runs), faults)[0] is outcome
+
+
+UNTESTED = RunVerdict(RunOutcome.ACCEPTED, warnings=(MAY_BE_UNTESTED,))
+SLOW = RunVerdict(RunOutcome.ACCEPTED, warnings=("slow",))
+
+
+@pytest.mark.parametrize(
+    ("verdicts", "notes"),
+    [([UNTESTED, UNTESTED], (MAY_BE_UNTESTED,)), ([UNTESTED, ACCEPTED], ()), ([SLOW, UNTESTED], ("slow",))],
+)
+def test_row_may_have_tested_nothing_only_if_every_run_may_have(verdicts, notes):
+    assert notes_of(report_of(*([verdict, 1] for verdict in verdicts)), RowOutcome.ACCEPTED) == notes
 
 
 def test_only_a_stall_or_a_slow_start_is_repeated():

@@ -32,6 +32,10 @@ from dscheck.traces.run_results import InjectedFault, OutputLine, ProblemKind, R
 _SURVIVOR = "survivor"  # the rule of the shipped files that demands work by a node which is not killed afterwards
 _NO_EVENT = "the program printed no event after the first fault"
 _KEEP_WORKING = "Let it work until it is stopped, or add a client."
+MAY_BE_UNTESTED = (
+    f"The faults may have tested nothing: {_NO_EVENT}. That is right if it prints only changes, and there was none. "
+    "Otherwise let it work until it is stopped, or add a client."
+)
 
 
 @record
@@ -251,7 +255,7 @@ def _with_warnings(verdict: RunVerdict, evidence: Evidence) -> RunVerdict:
         advice = "raise `rest`" if is_at_rest else "raise `rest`, or the rule file's GRACE"
         warnings.append(f"Accepted only after a longer wait; {advice}.")
     if evidence.faults and not evidence.works_after_fault:
-        warnings.append(f"The faults may have tested nothing: {_NO_EVENT}. {_KEEP_WORKING}")
+        warnings.append(MAY_BE_UNTESTED)
     if evidence.may_wait and not is_at_rest:
         assumptions.append("Events still appeared at the end, so the latest work did not have to be finished.")
     return replace(verdict, warnings=tuple(warnings), assumptions=tuple(assumptions))

@@ -69,7 +69,7 @@ class SocketTable:
         self._kernel.close()
 
     def receiver_of(self, flow: Flow) -> Socket | None:
-        """Return the socket to which the kernel would deliver a packet of TCP or UDP, if there is one."""
+        """Return the socket to which the kernel would deliver a TCP or UDP packet, if there is one."""
         protocol, source, target, source_port, target_port = flow
         family = socket.AF_INET if len(source) == 4 else socket.AF_INET6
         if protocol == TCP:  # The kernel expects the local end first for TCP, but last for UDP.

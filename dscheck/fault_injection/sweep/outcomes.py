@@ -14,6 +14,7 @@ results. The timeout in question is the run file's `patience`, the longest wait 
 from dataclasses import replace
 
 from dscheck.fault_injection.config import FaultSettings
+from dscheck.fault_injection.judging.verdicts import MAY_BE_UNTESTED
 from dscheck.fault_injection.kinds import known_kinds
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.run_results import ProblemKind, RunOutcome, RunReport, RunVerdict
@@ -42,6 +43,17 @@ def is_idle(report: RunReport, minimum: int = _IDLE_FAULTS) -> bool:
     """Return whether the runs so far had at least `minimum` faults, of which none met a packet or a clock reading."""
     effects = [fault.effect for run in report.runs for fault in run.faults]
     return len(effects) >= minimum and all(effect == 0 for effect in effects)
+
+
+def notes_of(report: RunReport, outcome: RowOutcome) -> tuple[str, ...]:
+    """Return what weakens an accepted row, or the advice on a row that is unknown or was not run."""
+    if outcome is not RowOutcome.ACCEPTED:
+        worst = report.worst_run
+        return worst.verdict.notes if worst and outcome is not RowOutcome.FAILED else ()
+    warnings = dict.fromkeys(text for run in report.runs for text in run.verdict.warnings)
+    if not all(MAY_BE_UNTESTED in run.verdict.warnings for run in report.runs):
+        warnings.pop(MAY_BE_UNTESTED, None)  # Killing a follower may change nothing, but another run killed the leader.
+    return (*warnings, *report.coverage.warnings)
 
 
 def violated_rules(verdict: RunVerdict) -> list[str]:

@@ -26,6 +26,7 @@ from dscheck.fault_injection.sweep.outcomes import (
     has_only_stalled,
     is_idle,
     may_be_overloaded,
+    notes_of,
     outcome_of,
 )
 from dscheck.fault_injection.sweep.rows import COUNT, KINDS, NO_FAULTS, PlannedRow, plan_rows
@@ -250,12 +251,5 @@ def _result(row: _Row, outcome: RowOutcome, reason: str) -> SurvivalRow:
 def _result_of_runs(row: _Row, report: RunReport) -> SurvivalRow:
     assert row.config is not None
     outcome, reason = outcome_of(report, row.config.faults)
-    notes = [text for run in report.runs for text in run.verdict.warnings]
-    if outcome is RowOutcome.ACCEPTED:
-        notes += report.coverage.warnings
-    elif outcome is not RowOutcome.FAILED and report.worst_run:
-        notes = list(report.worst_run.verdict.notes)
-    else:
-        notes = []
-    result = replace(_result(row, outcome, reason), notes=tuple(dict.fromkeys(notes)), report=report)
+    result = replace(_result(row, outcome, reason), notes=notes_of(report, outcome), report=report)
     return after_repeating(row.earlier, result) if row.earlier else result
