@@ -109,7 +109,9 @@ class Signs:
         return replace(sign, is_overdue=is_overdue, evidence=evidence)
 
     def _violated_at_end(self, violation: Violation) -> Sign:
-        return self.at_end(f"the end of the run, which violates `{violation.rule}`,")
+        sign = self.at_end(f"the end of the log, which violates `{violation.rule}`,")
+        last_change = max((fault.end or fault.start for fault in self.faults), default=0)
+        return replace(sign, seconds=max(last_change, self._log.end_time() / MICROSECONDS))
 
     def _seconds_to_first_fault(self, line: Line) -> float:
         return self.faults[0].start - line.time / MICROSECONDS

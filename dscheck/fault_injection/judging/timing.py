@@ -100,7 +100,13 @@ def _clause(sign: Sign, faults: Sequence[InjectedFault], log: str) -> str:
         following = faults[sign.begun]
         name = named(following) if sign.awaits_line and not sign.is_overdue else "the first fault"
         parts.append(f"{distance(following.start)}before {name}")
-    return f"{sign.name} came {', and '.join(parts)}"
+    clause = f"{sign.name} came {', and '.join(parts)}"
+    kills = [fault for fault in faults[sign.begun + 1 :] if fault.seconds is None]
+    if (
+        kills and sign.awaits_line and not sign.is_before_faults
+    ):  # The awaited line may have been the victim's to print.
+        clause += f"; later came {' and '.join(map(named, kills))}"
+    return clause
 
 
 def as_seconds(seconds: float) -> str:

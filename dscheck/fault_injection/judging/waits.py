@@ -70,7 +70,7 @@ def waits_for_answers(config: RunConfig, lines: Sequence[Line], blamed: Line, aw
         return tuple(values[name] for name in shared) or (events[at].name if is_answered_by_itself else "",)
 
     latest: dict[tuple[str, ...], int] = {}
-    early_answers = set()
+    early_answers: set[tuple[str, ...]] = set()
     waits: dict[int, int] = {}
     for at, line in enumerate(events):
         if at in requests:

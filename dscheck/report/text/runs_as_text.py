@@ -179,7 +179,7 @@ def details_of(run: RunResult, report: RunReport, style: Style = plain) -> Itera
 
 def _quotes(run: RunResult, lines: Sequence[OutputLine]) -> Iterator[str]:
     """Yield rows as in the excerpts of `verify`. `>` marks the line at which the failure began to show."""
-    log = PurePath(run.log).name if run.trace else ""
+    log = _name_of_log(run)
     width = max((len(str(line.line)) for line in lines), default=0)
     for line in lines:
         text = f"[{line.process}] {printable(line.text.expandtabs(4))}"
@@ -192,6 +192,11 @@ def _quotes(run: RunResult, lines: Sequence[OutputLine]) -> Iterator[str]:
         yield f"{mark} {log}:{line.line:<{width}}  {line.time[_TIME_OF_DAY]}  {text}{remark}"
 
 
+def _name_of_log(run: RunResult) -> str:
+    """Return what precedes the number of a line of the log. It is empty unless a trace is cited too."""
+    return PurePath(run.log).name if run.trace else ""
+
+
 def _fault_rows(run: RunResult) -> list[str]:
     """List the faults up to the violation, and count the others."""
     relevant = run.faults[: run.verdict.faults_before]
@@ -202,7 +207,7 @@ def _fault_rows(run: RunResult) -> list[str]:
     if run.trace and (operations := _core_of(run)):
         rows = _among_operations(run, shown, operations)
     else:
-        rows = [f":{fault.line:<5} {fault_as_text(fault)}" for fault in shown]
+        rows = [f"{_name_of_log(run)}:{fault.line:<5} {fault_as_text(fault)}" for fault in shown]
     if len(relevant) > len(shown):
         rows.insert(0, f"… {len(relevant) - len(shown)} earlier")
     if later:
