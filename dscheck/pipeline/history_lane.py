@@ -8,9 +8,10 @@ That proof, in `engines.histories`, asks a SAT solver about the steps of each pr
 
 If the search finishes first, its result is reported. With `--reduce histories`, the proof runs before any search.
 
-Nothing tells in advance which of the two will win. If all messages are `kept`, the proof soon gets a short attempt, and
-then a share of the time that grows with that of the search. It gets only a low priority where it could not end the
-check, as with a liveness property. With ordinary messages it seldom wins, so it also starts late.
+Nothing tells in advance which of the two will win. The proof suits a spec whose messages are all *persistent*: they
+stay available once they are sent. It then soon gets a short attempt, and after that a share of the CPU time. It gets
+only a low priority where it could not end the check, as with a liveness property. With messages that delivery consumes,
+it seldom wins, so it also starts late.
 """
 
 import time
@@ -49,7 +50,10 @@ _RUN_FIRST = "`--reduce histories` runs it first, with all the time and memory"
 
 
 class HistoryLane:
-    """The proof of one check. `run_with` may be called once. A check that ends before it is due imports none of it."""
+    """The proof of one check. `run_with` may be called once.
+
+    The proof's modules are imported only when it is due, so that a short check does not pay for loading them.
+    """
 
     def __init__(self, check: RunningCheck, request: Request) -> None:
         self._check = check

@@ -1,6 +1,13 @@
-"""Boolean circuits of `and` gates, in which equal gates are shared and constants are folded.
+"""Boolean circuits, in which the proof with a SAT solver builds its formula before `sat` turns that into clauses.
 
-A `Bit` is the number of an input or a gate, or the negated number for its negation, as in the DIMACS format.
+A circuit is an and-inverter graph. Each *node* has a number, and is an input or an `and` gate with any number of
+operands. A `Bit` is the number of a node, or the negated number for its negation, as in the DIMACS format:
+
+    a, b = circuit.new_input(), circuit.new_input()     # 2 and 3
+    circuit.either(a, b)                                # -4, where node 4 is the gate (-3, -2)
+
+Equal gates are shared and constants are folded, which keeps the formula small. The *cone* of a bit is the nodes on
+which it depends. When a part of a circuit is copied or changed, the *image* of a bit is its counterpart in the result.
 """
 
 from collections.abc import Container, Iterable, Mapping, Sequence
@@ -87,7 +94,7 @@ class Circuit:
         return self.either(self.both(test, then), self.both(-test, otherwise))
 
     def selectors(self, count: int) -> list[Bit]:
-        """Return so many bits over new inputs. Exactly one of them is true, and it can be any."""
+        """Return `count` bits that encode a free choice: exactly one of them is true, and new inputs decide which."""
         result = []
         none_so_far = TRUE
         for _ in range(count - 1):
@@ -97,7 +104,10 @@ class Circuit:
         return [*result, none_so_far][:count]
 
     def at_least(self, bits: Iterable[Bit]) -> list[Bit]:
-        """Return a unary counter: at index n, the bit that at least n of the bits are true. It negates none of them."""
+        """Return a unary counter, whose bit at index n says that at least n of the bits are true.
+
+        The counter is monotone: it uses none of the bits negated.
+        """
         counter = [TRUE]
         for bit in sorted(bits, key=abs):  # Counters of the same bits share their gates.
             if bit != FALSE:
@@ -122,7 +132,10 @@ class Circuit:
         return sorted(seen)
 
     def copy_into(self, target: "Circuit", cone: Sequence[int], given: Mapping[int, Bit]) -> dict[Bit, Bit]:
-        """Copy a cone, and return the image of each of its bits. The inputs that are not `given` become new ones."""
+        """Copy a cone into another circuit, and return the image of each of its bits.
+
+        `given` has the images of some inputs. Each other input becomes a new input of `target`.
+        """
         image = {TRUE: TRUE, FALSE: FALSE}
         for node in cone:
             if node == TRUE:
@@ -136,7 +149,7 @@ class Circuit:
         return image
 
     def true_bits(self, cone: Iterable[int], true_inputs: Container[int]) -> set[Bit]:
-        """Evaluate a cone. The result has either each node or its negation."""
+        """Evaluate a cone, and return the bits that are true: for each node, either its number or the negated one."""
         true = {TRUE}
         for node in cone:
             gate = self.gates[node]
@@ -157,7 +170,10 @@ class Circuit:
         return seen
 
     def is_monotone(self, roots: Iterable[Bit], inputs: Iterable[int]) -> bool:
-        """Return whether each path from a root to one of these inputs has an even number of negations."""
+        """Return whether each path from a root to one of these inputs has an even number of negations.
+
+        Making such an input true then never makes a root false.
+        """
         return self.bits_below(roots).isdisjoint(-node for node in inputs)
 
 

@@ -1,4 +1,7 @@
-"""After a proof, finds the witnesses of `reachable`, and the evidence that the pass is not vacuous.
+"""After the invariants are proved with a SAT solver, finds out which parts of the spec can run at all.
+
+A pass is *vacuous* if, say, a handler never runs, and the user is then warned. A `reachable` property also needs a
+*witness*, a run that reaches it. A `Coverage` is a set of such things that runs have exercised.
 
 A search notices in passing which handlers run. A proof visits no states, so it must ask the SAT solver. A solution has
 one *history* for each process, the sequence of its own steps; the package's docstring has an example. Each question is

@@ -1,16 +1,20 @@
-"""Lemmas that every run satisfies, and that exclude solutions whose facts justify each other.
+"""Extra constraints for the proof with a SAT solver, which exclude solutions in which messages justify each other.
 
-In the formula, a step sees all facts of the run, including those that it helps to make. Two kinds of cycle follow:
+That proof (see the package's docstring) encodes a run as one *history* for each process, the sequence of its own steps.
+The histories are linked only by *facts*, such as "Node[1] has sent Ping to Node[0]". A step *makes* some facts true,
+and its guard may need others. The formula does not order the steps of different processes, so a step sees all facts of
+the run, including those that it helps to make. Two kinds of circular solution follow:
 
     echoes         Node[0]   on Ping: send Ping         Each has sent it because the other has.
                    Node[1]   on Ping: send Ping
 
-    certificates   Node[0]   on certificate: vote       Both votes form the certificate that both have needed.
-                   Node[1]   on certificate: vote
+    certificates   Node[0]   on certificate: vote       A certificate is a quorum of votes. Both votes form the one
+                   Node[1]   on certificate: vote       that both have needed.
 
-No run does that, because something comes first. Both lemmas say so, as the loop formulas of answer set programming do
-(Lin and Zhao, "ASSAT", 2004). They call a step *early* if neither it nor an earlier step of its history needs the echo
-or the certificate.
+No real run does that, because something comes first. `of_group` says so for echoes, and `of_quorum` for certificates,
+as the loop formulas of answer set programming do (Lin and Zhao, "ASSAT", 2004). They call a step *early* if neither it
+nor an earlier step of its history needs the echo or the certificate. Every real run satisfies these *lemmas*, so adding
+them is sound. Each is a `Bit`, a node of the formula's Boolean circuit.
 """
 
 from collections import defaultdict
@@ -26,8 +30,9 @@ class Lemmas:
     """Builds the lemmas of one formula.
 
     Attributes:
-        guards: The cone of the conditions that the steps are possible.
-        groups: The facts with each label, such as all copies of one message.
+        guards: The nodes of the circuit on which the guards of all steps depend.
+        groups: The facts, grouped by their label. One group is, for example, the copies of one message between all
+            processes.
     """
 
     def __init__(self, formula: Formula) -> None:
@@ -46,10 +51,11 @@ class Lemmas:
         return self._circuit.implies(self._circuit.any(group), self._circuit.any(early[fact] for fact in group))
 
     def of_quorum(self, quorum: Bit) -> Bit:
-        """If a condition such as "five have signed" is true, then it is true of the facts of the start and early steps.
+        """Return the lemma: if a condition such as "five have signed" holds, then early steps suffice to make it hold.
 
         The steps until it first holds did not need it, so they are early. Further early steps may follow, and their
-        facts must not make it false again. Nor may a step need that it is false. Otherwise the lemma is `TRUE`.
+        facts must not make it false again. Nor may a step need that it is false. If either may happen, the lemma is
+        just `TRUE`.
         """
         if not self._circuit.is_monotone([quorum], self._facts) or -quorum in self._bits_in_guards:
             return TRUE
@@ -58,7 +64,10 @@ class Lemmas:
 
     @cached_property
     def quorums(self) -> set[int]:
-        """The largest gates of the guards that read only facts and the initial state, and so suit many steps."""
+        """The candidates for `of_quorum`: the largest gates in the guards that read only facts and the initial state.
+
+        Such a gate does not depend on the progress of one process, so many steps can share it.
+        """
         gates = self._circuit.gates
         shared = self._facts.union(self._circuit.cone(self._formula.start.state.values()))
         largest: set[int] = set()

@@ -1,8 +1,15 @@
-"""Runs a proof in a process of its own.
+"""Runs the proof from histories in a child process, and enforces its limits of time and memory.
 
-In a thread, the solver would hold the interpreter's lock, and count against the time and memory of the search. The
-child sends each result as soon as it has one, and regularly its use of time and memory. The parent enforces the limits.
-If the parent dies, the next message cannot be written, and that ends the child.
+That proof asks a SAT solver whether the invariants of a check hold, while the parent goes on searching the states; see
+`pipeline.history_lane`. In a thread, the solver would hold the GIL, and count against the time and memory of the
+search. `ProofProcess` is the parent's side, and `work` the child's. The child sends:
+
+    Proved, Refuted     each result as soon as it has one. A `Proved` may be followed by a more complete one.
+    _Usage              its CPU time and memory, many times a second
+    a string            why it has given up
+
+The parent kills a child that exceeds its `Budget`. If the parent dies, the next message cannot be written, and that
+ends the child.
 """
 
 import gc
@@ -49,6 +56,8 @@ class Budget(NamedTuple):
 
 
 class _Usage(NamedTuple):
+    """The child's CPU seconds and memory so far. It `is_behind` if it has got much less than its share of a core."""
+
     seconds: float
     resident_bytes: int
     is_behind: bool
@@ -56,6 +65,10 @@ class _Usage(NamedTuple):
 
 class ProofProcess:
     """A proof in another process. Call `stop` after `start`, whatever happens.
+
+    Args:
+        problem: The system whose invariants are to be proved.
+        awaited: The names of the properties whose violation ends the check.
 
     Attributes:
         result: The latest result.
@@ -90,6 +103,7 @@ class ProofProcess:
             self.has_ended.wait()
 
     def _supervise(self) -> None:
+        """Start the child, and follow it until it ends. This runs in a thread of the parent."""
         try:
             job = pickle.dumps(self._job)
             with self._starting:
