@@ -195,3 +195,25 @@ def test_impossible_deadlock_is_reported(final: str) -> None:
     warnings = [warning.text for warning in report.checks[0].warnings]
     assert warnings == ([] if final else ["no `final:`, so any end is accepted"])
     assert report.exit_code(strict=True) == 0
+
+
+@pytest.mark.parametrize(
+    ("rest", "lines"),
+    [
+        ("elif x == 1:|    x = 2", [10]),
+        ("elif IS_ON:|    x = 2", []),
+        ("elif IS_ON:|    x = 2|else:|    x = 0", [12]),
+        ("elif x == 1:|    bad = true", []),
+        ("elif x == 1:|    bad = true|elif x == 2:|    x = 0", [10]),
+    ],
+    ids=["dead", "switched off", "else", "monitor", "after a monitor"],
+)
+def test_elif_after_a_test_that_is_always_true_is_reported(tmp_path, rest, lines):
+    body = f"if x == 0:|    x = 1|{rest}".replace("|", "\n        ")
+    (tmp_path / "spec.dsc").write_text(
+        "protocol P\nconst IS_ON = false\nprocess A:\n    var x: 0..2 = 0\n    var bad = false\n"
+        f"    action go when x == 0:\n        {body}\ninvariant good: not A.bad\nfinal: true\ncheck c: expect holds\n",
+        "utf-8",
+    )
+    (check,) = dscheck.check(tmp_path / "spec.dsc", engine="reference").checks
+    assert [warning.line for warning in check.warnings] == lines

@@ -150,14 +150,19 @@ class _Body:
         self.grow(statement.span)  # Count before recursing, because the statements after a `return` are nested.
         before = max_sends = notes.sends
         otherwise = self.block((*(statement.otherwise or ()), *rest), scope)
-        for position, (condition, body) in reversed(list(enumerate(statement.branches))):
+        # The next block that the constants do not switch off. It never runs if the test before it is always true.
+        following = statement.otherwise[0].span if statement.otherwise else None
+        for condition, body in reversed(statement.branches):
+            place = body[0].span if body else condition.span
             test = lower_expression(lowering, condition, scope)
             self.grow(condition.span)
             number = None
             if constant_truth(test) is not None:
                 lowering.settled.add(id(condition))
             elif not statement.tests_flag:
-                number = self.number(condition, body, statement, last=position == len(statement.branches) - 1)
+                number = self.number(condition, place, following)
+            if constant_truth(test) is not False:
+                following = place
             # Only one branch runs, so the number of sends is the maximum.
             max_sends = max(max_sends, notes.sends)
             notes.sends = before
@@ -172,7 +177,7 @@ class _Body:
         if constant_truth(test) is not None:
             self.lowering.settled.add(id(condition))
             return ()
-        return (self.probed(If(test, (), (), self.number(condition, body, statement, last=True))),)
+        return (self.probed(If(test, (), (), self.number(condition, body[0].span, None))),)
 
     def probed(self, branch: If) -> If:
         """Replace the branch outcome whose reachability is being tested by a failing assertion."""
@@ -190,14 +195,13 @@ class _Body:
             advice = "split it into several actions, or call a helper less often"
             raise self.lowering.refuse("DS0505", message, span, advice)
 
-    def number(self, condition: syntax.Expression, body: syntax.Block, statement: syntax.If, *, last: bool) -> int:
-        """Return the coverage number of a branch."""
+    def number(self, condition: syntax.Expression, if_true: Span, if_false: Span | None) -> int:
+        """Return the coverage number of a test, given the block that follows each of its outcomes."""
         numbers = self.lowering.branch_numbers
         branches = self.lowering.branches
         if id(condition) not in numbers:
             numbers[id(condition)] = len(branches)
-            written_else = statement.otherwise[0].span if last and statement.otherwise else None
-            branches.append((body[0].span if body else condition.span, written_else))
+            branches.append((if_true, if_false))
         return numbers[id(condition)]
 
     def statement(self, statement: syntax.Statement, scope: LoweringScope) -> Effects:

@@ -31,7 +31,7 @@ from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.verdicts.vacuity.endless_runs import final_cautions
 from dscheck.verdicts.vacuity.follow_up_searches import MAPPING_CHANGES
 from dscheck.verdicts.vacuity.implicit_premises import HAS_ELEMENT, empty_range_text
-from dscheck.verdicts.vacuity.triggers import Side, switched_on, triggers_in
+from dscheck.verdicts.vacuity.triggers import Side, elif_after, never_runs, switched_on, triggers_in
 
 if TYPE_CHECKING:
     from dscheck.verdicts.vacuity.near_misses import NearMisses
@@ -58,7 +58,11 @@ def cautions(
     warnings = [
         *_without_instances(system),
         *_unused_rules(system, exploration, forbidden, near_misses),
-        *(_unused_branch(side, line, near_misses) for side, line in never_taken.items() if side not in forbidden),
+        *(
+            _unused_branch(system, side, line, near_misses)
+            for side, line in never_taken.items()
+            if side not in forbidden
+        ),
     ]
     properties = {item.name: item for item in system.properties}
     at_ends = {(item.name, text) for item in system.properties if item.kind == "final" for text, _ in item.antecedents}
@@ -224,12 +228,17 @@ def _must_not_run(system: System, side: Side) -> bool:
     from dscheck.verdicts.vacuity.monitor_branches import is_monitor
 
     number, is_else = side
-    return is_monitor(system, number, is_else=is_else)
+    following = elif_after(system, number) if is_else else None
+    if following is None:
+        return is_monitor(system, number, is_else=is_else)
+    places = system.branches[following]
+    has_more = places is not None and places[1] is not None
+    return _must_not_run(system, (following, False)) and (not has_more or _must_not_run(system, (following, True)))
 
 
-def _unused_branch(side: Side, line: int, near_misses: _Details) -> Caution:
-    number, is_else = side
-    text = "this else branch never runs" if is_else else "this branch never runs"
+def _unused_branch(system: System, side: Side, line: int, near_misses: _Details) -> Caution:
+    number, _ = side
+    text = never_runs(system, side)
     detail = near_misses().of_branch(number) if near_misses else ""
     return Caution("vacuity", text, line, "\n".join(filter(None, (detail, _MUST_NOT_RUN))))
 

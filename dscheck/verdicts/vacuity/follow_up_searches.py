@@ -24,6 +24,7 @@ from dscheck.semantics.evaluate import evaluate, initial_count, scope_of
 from dscheck.semantics.replay import replay
 from dscheck.verdicts.running_check import RunningCheck
 from dscheck.verdicts.vacuity.implicit_premises import HAS_ELEMENT, range_premises
+from dscheck.verdicts.vacuity.triggers import never_runs
 
 _MAX_GAP = 2**20  # between a count and its limit
 MAPPING_CHANGES = "a step changes the mapped state"
@@ -201,7 +202,7 @@ def with_hidden_branches(check: RunningCheck, exploration: Exploration) -> Explo
         # "Never runs" is claimed only after a complete search.
         covered[outcome] = result.outcomes["assertion"] is not Outcome.HOLDS
         if result.outcomes["assertion"] is Outcome.UNKNOWN:
-            claim = "this else branch never runs" if side else "this branch never runs"
+            claim = never_runs(system, (branch, bool(side)))
             exploration = with_possible_vacuity(exploration, claim, system.source.line_of(spans[side]))
     return replace(exploration, branches=bytes(covered))
 

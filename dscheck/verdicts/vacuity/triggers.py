@@ -23,6 +23,20 @@ Trigger = tuple[str, str]  # The channel, mailbox or timer, and the kind of mess
 Side = tuple[int, bool]  # The number of a branch, and whether its `else` is meant.
 
 
+def elif_after(system: System, branch: int) -> int | None:
+    """Return the number of the `elif` that is tested if a numbered test is false, or None."""
+    places = system.branches[branch]
+    following = places and places[1]
+    return next((number for number, other in enumerate(system.branches) if other and other[0] == following), None)
+
+
+def never_runs(system: System, side: Side) -> str:
+    """Return the warning about a side that is never taken."""
+    number, is_else = side
+    is_written_else = is_else and elif_after(system, number) is None
+    return "this else branch never runs" if is_written_else else "this branch never runs"
+
+
 def unchecked_endless_timers(system: System) -> list[str]:
     """Return the timers that restart themselves, such as `Primary.beat`, unless a property checks endless runs."""
     if any(prop.claim in {Claim.LIVENESS, Claim.QUANTITY} or prop.kind == "within" for prop in system.properties):
