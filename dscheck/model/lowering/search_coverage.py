@@ -48,7 +48,7 @@ def lower_probe(lowering: Lowering, probe: syntax.Expression, scope: LoweringSco
             return true_or_failing(enters, lowering.unordered), breaks
         name, over, inner = bind(lowering, binders[0], outer)
         enters, breaks = enters_and_breaks(binders[1:], inner)
-        continues = TRUE
+        continues: Expression = TRUE
         if not iteration_order_depends_on(over.domain, lowering.unordered):
             continues = negation(true_or_failing(breaks, lowering.unordered))
         if enters != FALSE:
