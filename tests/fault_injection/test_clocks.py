@@ -182,10 +182,25 @@ def test_node_that_drops_the_variable_is_noticed(prefix, start):
         ("(cd /bin; LD_PRELOAD= ./date)", ("date", NOT_PASSED_ON)),
         ('env -i LD_PRELOAD="$LD_PRELOAD" date', None),
         ("env -i no-such-program 2>&1", None),
+        ("env -i PATH=/nowhere /bin/date", ("date", NOT_PASSED_ON)),
     ],
 )
 def test_short_lived_child(command, expected, start):
     assert unshifted(start(SHELL), command) == expected
+
+
+def test_short_lived_child_with_an_obstacle_is_noticed(start, monkeypatch):
+    monkeypatch.setattr(clocks, "obstacle_to_preloading", lambda file, _: STATIC if file.name == "date" else None)
+    assert unshifted(start(SHELL), "date") == ("date", STATIC)
+
+
+def test_program_is_found_as_execvp_finds_it(tmp_path):
+    (tmp_path / "folder/server").mkdir(parents=True)
+    for folder, mode in (("data", 0o644), ("bin", 0o755)):
+        (tmp_path / folder).mkdir()
+        (tmp_path / folder / "server").touch(mode)
+    assert clocks._find_program("server", tmp_path, "folder:data:bin") == tmp_path / "bin/server"
+    assert clocks._find_program("bin/server", tmp_path, "data") == tmp_path / "bin/server"
 
 
 def test_child_outside_the_fault_does_not_matter(start):
@@ -259,9 +274,10 @@ def test_unfit_temporary_folder_is_avoided(name, start, tmp_path, monkeypatch):
     assert not list(folder.iterdir())
 
 
-def test_no_fit_temporary_folder_is_an_error(tmp_path, monkeypatch):
+@pytest.mark.parametrize("name", ["a b", "absent"])
+def test_no_fit_temporary_folder_is_an_error(name, tmp_path, monkeypatch):
     (tmp_path / "a b").mkdir()
-    monkeypatch.setattr("tempfile.tempdir", str(tmp_path / "a b"))
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path / name))
     monkeypatch.setattr(clocks, "_OTHER_TEMPORARY_FOLDERS", ())
     with pytest.raises(UserError):
         NodeClock()
@@ -307,5 +323,7 @@ def test_obstacles_to_preloading(tmp_path, monkeypatch):
     assert obstacle(library.read_bytes()) == STATIC  # Like a static program, it names no dynamic linker.
     assert obstacle(b"#! " + bytes(library) + b" -x\n") == STATIC
     assert obstacle(shell, 0o4755) is None
+    monkeypatch.setattr(os, "getgid", lambda: -1)
+    assert obstacle(shell, 0o2755) == PRIVILEGED
     monkeypatch.setattr(os, "getuid", lambda: -1)
     assert obstacle(shell, 0o4755) == PRIVILEGED

@@ -45,6 +45,9 @@ PARTITIONS = {"nodes": TWO_NODES, "faults": {"kinds": ["partition"]}}
         ({"nodes": {"dscheck": NODE}}, "`dscheck` in [nodes]"),
         ({"faults": {"kinds": ["pause"], "commands": {"pause": ["true", "true"]}}}, "`pause` in [faults.commands]"),
         ({"faults": {"kinds": ["cut"], "commands": {"cut": [" ", "true"]}}}, "two commands"),
+        ({"faults": {"kinds": ["cut"], "commands": {"cut": ["true\0", "true"]}}}, "two commands"),
+        ({"faults": {"kinds": ["a b"], "commands": {"a b": ["true", "true"]}}}, "cannot name"),
+        ({"ports": {"1": [True]}}, "`1` in [ports]"),
         ({"may_exit": ["9"]}, "`may_exit`"),
         ({"progress": "workss"}, "`progress`"),
         ({"nodes": {}}, "`nodes`"),
@@ -126,7 +129,7 @@ def test_setting_replaces_a_value(tmp_path, setting, value_of, value):
     assert value_of(read_config(write_run_file(tmp_path), (), Verifier(parse_verify_options), [setting])) == value
 
 
-@pytest.mark.parametrize("setting", ["rest", "count=3", "GRAZE=1s", "rest.x=1", "faults.kind=pause", "rest=soon"])
+@pytest.mark.parametrize("setting", ["ready", "=1", "count=3", "GRAZE=1s", "rest.x=1", "faults.kind=pause", "rest=soon"])
 def test_bad_setting_is_refused(tmp_path, setting):
     with pytest.raises(UserError) as error:
         read_config(write_run_file(tmp_path), (), Verifier(parse_verify_options), [setting])

@@ -18,15 +18,15 @@ READ = [("invoke", "read", None), ("ok", "read", 1)]
 LOST_READ = [("invoke", "read", None), ("info", "read", None)]
 
 
-def verify(folder, before, after, *, is_dated):
+def verify(folder, before, after, *, is_dated, origin=START):
     """Verify a history with one fault. A dated one is written only at the end, as by a client that buffers."""
     rows = [{"format": "dscheck-trace/1", "order": "total"}]
     for position, (kind, function, value) in enumerate([*before, *after]):
-        time = {"ts": START + position} if is_dated else {}
+        time = {"ts": origin + position} if is_dated else {}
         rows.append({"node": "c", "kind": kind, "f": function, "value": value, **time})
     lines = [json.dumps(row) + "\n" for row in rows]
     (folder / "history.jsonl").write_text("".join(lines), "utf-8", newline="\n")
-    size = 0 if is_dated else len("".join(lines[: 1 + len(before)]))
+    size = 0 if is_dated and origin == START else len("".join(lines[: 1 + len(before)]))
     config = config_of(folder, verify="--model register", trace="history.jsonl")
     request = VerifyRequest("history.jsonl", fault_times=((START + len(before), size),) * 2)
     return Verifier(parse_verify_options).answer(config, folder, request, None)
@@ -49,6 +49,12 @@ def verify(folder, before, after, *, is_dated):
 def test_a_successful_read_must_be_invoked_after_the_last_fault(tmp_path, before, after, is_unread, is_dated):
     verification = verify(tmp_path, before, after, is_dated=is_dated)
     assert (verification.is_unread, verification.fault_lines) == (is_unread, (1 + len(before),))
+
+
+@pytest.mark.parametrize("origin", [0, 2 * START], ids=["behind", "ahead"])
+def test_times_of_another_clock_do_not_place_a_fault(tmp_path, origin):
+    verification = verify(tmp_path, WRITE + READ, WRITE, is_dated=True, origin=origin)
+    assert (verification.is_unread, verification.fault_lines) == (True, (5,))
 
 
 TEMPLATES = """

@@ -161,6 +161,20 @@ EVIDENCE = {
     "tested": (evidence_of(ACCEPTED), ACCEPTED),
     "stalled": (evidence_of(UNKNOWN, without_progress=RunVerdict(FAILED)), FAILED),
     "stalled, and unreadable": (evidence_of(INVALID, without_progress=RunVerdict(FAILED)), INVALID),
+    "stalled, and a crash of dscheck": (
+        evidence_of(RunOutcome.INTERNAL_ERROR, without_progress=RunVerdict(FAILED)),
+        RunOutcome.INTERNAL_ERROR,
+    ),
+    "stalled, without a wait": (
+        evidence_of(FAILED, Violation("r"), without_progress=RunVerdict(FAILED), may_wait=True),
+        FAILED,
+    ),
+    "a violation after the clients ended": (
+        evidence_of(FAILED, Violation("r"), without_progress=RunVerdict(UNKNOWN)),
+        FAILED,
+    ),
+    "a failure that names no violation": (evidence_of(FAILED), FAILED),
+    "invalid, without work": (evidence_of(INVALID, has_worked=False), INVALID),
     "clients ended": (evidence_of(ACCEPTED, without_progress=RunVerdict(UNKNOWN)), UNKNOWN),
     "too few faults": (evidence_of(ACCEPTED, planned_faults=2), UNKNOWN),
     "no work": (evidence_of(ACCEPTED, has_worked=False), UNKNOWN),
@@ -177,6 +191,31 @@ EVIDENCE = {
 @pytest.mark.parametrize(("evidence", "outcome"), EVIDENCE.values(), ids=EVIDENCE)
 def test_the_log_and_the_other_evidence_are_combined(evidence, outcome):
     assert judge(evidence).outcome is outcome
+
+
+@pytest.mark.parametrize(
+    ("is_at_rest", "is_about_end", "outcome"), [(False, True, UNKNOWN), (True, True, FAILED), (False, False, FAILED)]
+)
+def test_only_a_busy_run_is_excused_for_what_its_end_lacks(is_at_rest, is_about_end, outcome):
+    verification = Verification(RunVerdict(FAILED), (Violation("r", is_about_end=is_about_end),))
+    attempt = Attempt(verification, is_at_rest, events=(0,))
+    assert judge(Evidence((attempt, attempt), is_overdue=True)).outcome is outcome
+
+
+def test_node_that_has_printed_no_started_may_still_do_so(config):
+    seen = observed(config)
+    seen.expect_start("1", Line(5, "1", "node 1 starts up"))
+    assert seen.provisional_times() == [5]
+    for text in ("node 1 starts up", "ready"):
+        seen.add(Line(6, "1", text, is_output=True))
+    seen.expect_start("1", Line(7, "1", "node 1 starts up"))
+    assert not seen.ready
+    seen.add(Line(8, "1", "ready", is_output=True))
+    assert (seen.provisional_times(), seen.last_work) == ([7], None)
+
+
+def test_field_of_a_record_is_no_work(config):
+    assert not observed(config, ("1", '{"level": "info", "msg": "idle", "next": "works"}')).last_work
 
 
 @pytest.mark.parametrize("works_after_fault", [True, False])

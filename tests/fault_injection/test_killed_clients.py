@@ -2,6 +2,8 @@
 
 import pytest
 
+from dscheck.fault_injection.judging.killed_clients import KilledClients
+from dscheck.fault_injection.messages import Violation
 from dscheck.fault_injection.own_lines import WORKLOAD_ENDS
 from dscheck.traces.run_results import RunOutcome
 from tests.support.fixtures.run_files import RULES
@@ -38,6 +40,7 @@ CASES = {
     "never answered": (["29 c asks for 1"], RULES, FAILED),
     "also unsafe": ([*SERVED, "29 c goes wrong", "29 c asks for 1"], RULES, FAILED),
     "older than the exemption": ([*SERVED, "29 c asks for 1"], WITH_EXEMPTION, FAILED),
+    "not exempt by its rule": ([*SERVED, "29 c asks for 1"], RULES + f'event ends = "{WORKLOAD_ENDS}"\n', FAILED),
     "exempt": ([*SERVED, "30 c asks for 1"], WITH_EXEMPTION, ACCEPTED),
 }
 
@@ -51,3 +54,13 @@ def test_interrupted_request_does_not_end_the_wait_for_a_slow_node(tmp_path):
     lines = [*SERVED, "3 c asks for 1", "4 c gets 1", "29 c asks for 2"]
     later = [["35 1 copies 0"], ["45 1 copies 1"]]
     assert outcome_of(tmp_path, lines, WITH_COPIES, later) is UNKNOWN
+
+
+def test_violation_without_a_line_is_not_explained(tmp_path):
+    run = ScriptedRun(tmp_path, clients={"c": "c"}, progress="works", rest="2s")
+    run.add(*SERVED)
+    clients = KilledClients(run.config, run.seen, {"c"}, run.log.lines()[-1])
+    assert [clients.may_explain(Violation("r", line, awaited=("gets",)), run.log.lines()) for line in (3, 0)] == [
+        True,
+        False,
+    ]

@@ -23,6 +23,7 @@ TIMES = {"rest": "50ms", "patience": "300ms"}
 FAULTS = {"kinds": ["pause"], "gap": "50ms", "length": "50ms"}
 RESTARTS = {"kinds": ["restart"]}
 LOST_OUTPUT = "cannot create /dev/stderr: No such device or address"
+BEHIND = [f"asks for {number + 9}; gets {number}; sleep 0.03;" for number in range(99)]
 SURVIVOR = RULES + "rule survivor: forall d in down: exists w in works: d -> w\n"
 
 
@@ -63,6 +64,7 @@ RUNS = {
     "violation before the timeout": ({"node": f"goes wrong; {NODE}", "rest": "1h", "timeout": 3}, FAILED),
     "timeout": ({"rest": "1h", "timeout": 0.5}, UNKNOWN),
     "misattributed violation": ({"node": f"node 7 starts up; goes wrong; {NODE}", "rest": "1s"}, INVALID),
+    "always behind": ({"node": "ready; " + "".join(BEHIND), "faults": {"count": 0}, "patience": "20ms"}, UNKNOWN),
     "fault does not begin": (own_fault("exit 1", "exit 0"), INVALID),
     "fault does not end": (own_fault("exit 0", "sleep 9"), INVALID),
     "restarted after all work": ({"node": "works; ready | ready", "faults": RESTARTS, "rules": SURVIVOR}, UNKNOWN),
@@ -113,6 +115,20 @@ def test_each_fault_hits_a_node_that_works(simulation, max_down):
     for victims in ["12"] if max_down == 1 else ["1", "2"]:
         for earlier, later in pairwise(fault for fault in faults if fault.victim in victims):
             assert later.start >= earlier.end + (0.1 if earlier.kind == "restart" else 0)
+
+
+def test_paused_node_is_not_hit_again(simulation):
+    nodes = {"1": NODE, "2": NODE}
+    _, faults = simulation(nodes=nodes, faults={"count": 6, "max_down": 2, "gap": "1ms", "after": []}).perform()
+    for victim in nodes:
+        own = [fault for fault in faults if fault.victim == victim]
+        assert all(earlier.end <= later.start for earlier, later in pairwise(own))
+
+
+def test_kill_waits_for_the_victim_whose_turn_it_is(simulation):
+    faults = {"kinds": ["pause", "kill"], "count": 4, "max_down": 2, "gap": "1ms", "after": []}
+    _, faults = simulation(nodes={"1": NODE, "2": NODE}, faults=faults).perform()
+    assert (faults[-1].kind, faults[-1].victim) == ("kill", "1")
 
 
 def networks_with(**methods):

@@ -1,5 +1,6 @@
 """How a series and a sweep act on the results of their runs. The workers only send the messages of a script."""
 
+import json
 import signal
 from collections import Counter
 from functools import partial
@@ -15,6 +16,7 @@ from dscheck.fault_injection import series
 from dscheck.fault_injection.channel import CommandChannel
 from dscheck.fault_injection.messages import Finished, Job, RunEnded, Verification, VerifyRequest, Violation
 from dscheck.fault_injection.sweep.running import Sweep, SweepOptions
+from dscheck.report.serialization.reports import report_from_json
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import NODE, config_of, needs_linux, write_run_file
@@ -145,6 +147,23 @@ def test_rows_of_a_sweep(run_file, verifier, scripts, messages, options, outcome
     assert " ".join(row.outcome for row in report.rows) == outcomes
 
 
+def test_missing_varied_value_is_no_empty_list(run_file, verifier, scripts):
+    with pytest.raises(UserError, match="missing"):
+        sweep(run_file, verifier, "pause", varied={"faults.after": "works,"})
+
+
+def test_row_without_effect_ends_early(run_file, verifier, scripts):
+    scripts["loss"] = [after_faults(loss=0, delay=0, reset=0, split=0)]
+    _, row = sweep(run_file, verifier, "loss", runs=2, jobs=1).rows
+    assert (row.outcome, row.run_count) == ("no_effect", 1)
+
+
+@pytest.mark.parametrize("key", ["planned", "rows"])
+def test_report_of_runs_is_not_read_as_an_empty_check(key):
+    with pytest.raises(UserError, match="run file"):
+        report_from_json(json.dumps({"format": 1, "version": "1.0", "files": [], key: []}), "saved.json")
+
+
 def test_each_victim_is_killed_once(run_file, verifier, scripts):
     scripts["kill"] = [ACCEPTED, EXITED]
     assert sweep(run_file, verifier, "kill").rows[1].outcome == "failed"
@@ -161,7 +180,7 @@ def test_kind_that_the_file_does_not_allow_is_not_run(tmp_path, verifier, script
     assert Counter(row.result.outcome for row in report._rows if row.result) == {"not_run": 2}
 
 
-@pytest.mark.parametrize("values", ["nap", "pause,", "2..1", "1..1001"])
+@pytest.mark.parametrize("values", ["nap", "2..1", "1..1001"])
 def test_bad_varied_value_is_refused(run_file, verifier, scripts, values):
     key = "faults.count" if ".." in values else "faults.kinds"
     with pytest.raises(UserError):

@@ -111,6 +111,7 @@ VIOLATED = RunVerdict(RunOutcome.FAILED, verification=SimpleNamespace(traces=[RE
         (VIOLATED, "accepted", "unknown"),
         (VIOLATED, "unknown", "failed"),
         (VIOLATED, "failed", "failed"),
+        (STALLED, "failed", "failed"),
     ],
 )
 def test_violation_beside_other_runs_is_never_accepted(earlier, alone, outcome):

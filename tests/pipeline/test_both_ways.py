@@ -62,6 +62,7 @@ CASES = {
         False,
     ),
     "a scenario that is met both ways": (ON_ALL, SCENARIO, SAFE, SAFE, True),
+    "a scenario with one answer": (ONE_SIDED, SCENARIO, SAFE, {}, None),
     "a scenario that is met one way": (ON_ALL, SCENARIO, SAFE, UNSAFE, None),
 }
 

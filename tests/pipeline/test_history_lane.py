@@ -6,6 +6,7 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -155,6 +156,19 @@ def test_proof_does_not_start(tmp_path, monkeypatch, options):
     monkeypatch.setattr(history_lane, "HISTORY_DELAY", 0.0)
     monkeypatch.setattr(history_lane.HistoryLane, "_start", lambda _: pytest.fail("it has started"))
     assert checked(tmp_path, "small", **options).statistics.complete
+
+
+def test_limit_on_depth_refuses_the_proof(tmp_path):
+    result = checked(tmp_path, "small", reduce="histories", engine="definition", limits=Limits(max_depth=1))
+    assert (result.met, any("limit on depth" in note for note in result.notes)) == (None, True)
+
+
+@pytest.mark.parametrize(("refusal", "interrupt"), [("", OutOfTime), ("it is refused", KeyboardInterrupt)])
+def test_interrupt_without_a_result_is_passed_on(refusal, interrupt):
+    lane = object.__new__(history_lane.HistoryLane)
+    lane._is_requested, lane._process, lane._refusal, lane.watch = False, None, refusal, lambda: None
+    with pytest.raises(interrupt):
+        lane.run_with(Mock(side_effect=interrupt))
 
 
 ORDINARY = VOTES.replace(" kept", " kept, Done").replace(

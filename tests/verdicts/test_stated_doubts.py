@@ -99,6 +99,8 @@ final: A.flag
     stopped = replace(found, outcomes={"deadlock": Outcome.UNKNOWN})
     monkeypatch.setattr(RunningCheck, "follow_up", lambda *_: stopped)
     assert [warning.kind for warning in with_timed_ends(check, found).possible_vacuity] == ["unconfirmed"]
+    midway = replace(check, system=replace(check.system, starts_midway=True))
+    assert len(with_timed_ends(midway, found).notes) == len(found.notes) + 1
 
 
 def test_a_stopped_search_leaves_a_restarted_timer_assumed(monkeypatch):

@@ -61,7 +61,7 @@ from dscheck.language.types import Difference, Int, List, Map, Set, Time, Type, 
 
 _EFFECTS = syntax.Assign | syntax.Send | syntax.StartTimer | syntax.StopTimer | syntax.EmitEvent
 _MAX_INLINED_CALLS = 1_000  # The lowering rejects a body with fewer calls than this as too long.
-RETURN_CONFLICT = "the first iteration that returns decides the value"
+_RETURN_CONFLICT = "the first iteration that returns decides the value"
 _BREAK_CONFLICT = "the first iteration that reaches `break` ends the loop"
 
 Conflict = tuple[Span, str]
@@ -371,7 +371,7 @@ def _collect_statement(node: syntax.Statement, frame: Frame, effects: Effects) -
             returned = frame.invariant_value(result)
             effects.returned.add(returned)
             if returned is None or len(effects.returned) > 1:
-                effects.fault = effects.fault or (node.span, RETURN_CONFLICT)
+                effects.fault = effects.fault or (node.span, _RETURN_CONFLICT)
         case syntax.InvokeOperation() | syntax.Respond():
             effects.fault = effects.fault or (node.span, "the operations would be ordered relative to each other")
         case syntax.CallHelper():

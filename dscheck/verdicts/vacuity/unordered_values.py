@@ -113,12 +113,10 @@ class _Finder:
     def _why_order_matters(self, loop: syntax.For, tables: Tables, *, is_distinct: bool) -> str | None:
         """Return why the order of a loop may matter, or None. `is_distinct` says that no element repeats."""
         from dscheck.language.typechecking.accumulations import total_with_mixed_signs
-        from dscheck.language.typechecking.commuting import RETURN_CONFLICT, Grade, effects_of
+        from dscheck.language.typechecking.commuting import Grade, effects_of
 
         settings = self._settings
         effects = effects_of(loop, tables, partial(live_branches, settings=settings), is_distinct=is_distinct)
-        if len(effects.returned) > 1:
-            return RETURN_CONFLICT
         for channel, sends in effects.sends.items():
             if not effects.first_conflict({channel: sends}, set(), Grade.UNLESS_IT_FAILS):
                 continue

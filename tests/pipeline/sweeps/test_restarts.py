@@ -70,6 +70,9 @@ ERASED = {
     "deciding only a ghost": {"second": "if x == 2:\n            record = 2", "claim": GHOST},
     "a counter in a message": {"second": "send Total(x) to Peer", "claim": PEER},
     "restored from an older snapshot": {**COPIED, "second": "disk = x"},
+    "an unsaved constant": {**COPIED, "first": "x = 1", "second": "disk = x"},
+    "changed in a branch": {**COPIED, "first": "if saved == 1:\n            x += 1", "second": "disk = x"},
+    "changed in a choice": {**COPIED, "first": "choose v in 1..2:\n            x = v", "second": "disk = x"},
     "saved before the change": {**COPIED, "first": "disk = x, x += 1"},
     "saved only sometimes": {**COPIED, "first": "x += 1\n        if saved == 1:\n            disk = x"},
     "only the condition of the recovery is saved": {

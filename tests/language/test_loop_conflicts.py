@@ -1,0 +1,66 @@
+"""Each statement and expression in a loop over unordered IDs counts with all that it reads and writes."""
+
+import pytest
+
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
+from dscheck.language.analysis import read_spec
+from tests.support.fixtures.spec_problems import indented
+
+SPEC = """protocol P
+message Go(v: 0..3)
+enum Job = first | second
+process Node[3]:
+    var x: map[Node, 0..3] = {{}}
+    var s: set[Node] = {{}}
+    var n: 0..3 = 0
+    timer t[Node]
+{members}
+    action loop:
+        for q in others:
+{body}
+"""
+AUDIT = "def audit():\n    assert all(n < 3 for q in s)"
+ERRORS = {
+    "a local": ("let v = n\nn += 1\nx[q] = v", ""),
+    "an assertion": ("n += 1\nassert n < 3", ""),
+    "an inner range": ("s += {q}\nfor r in s:\n    x[q] += 1", ""),
+    "a message": ("n += 1\nsend Go(n) to q", ""),
+    "the index of a timer": ("n += 1\nstart slot[n]", "timer slot[0..3]"),
+    "the timer of another": ("start t[self]\nstop t[self]", ""),
+    "a test of another's timer": ("if not running(t[self]):\n    start t[q]", ""),
+    "a deadline": ("start wait until due[q]", "clock physical offset 1\nvar due: map[Node, time] = {}\ntimer wait"),
+    "an operation": ("invoke write(1)", ""),
+    "a single iteration": ("if q == self:\n    n = x[q]", ""),
+    "the entry of another, by get": ("x[q] = get(x, self, 0)", ""),
+    "a qualified variable": ("x[q] = len(self.x)", ""),
+    "an argument of a helper": ("n += 1\ntest(n)", "def test(v):\n    assert v < 3"),
+    "a helper that writes another's entry": ("put(self, len({q}))", "def put(p, v):\n    x[p] = v"),
+    "a helper that only reads": ("n += 1\ntest()", "def test():\n    assert n < 3"),
+    "a helper with its own q": ("n += 1\ntell()", "def tell():\n    for q in s:\n        send Go(n) to q"),
+    "a function of another's entry": ("x[q] = entry(self)", "def entry(p) = x[p]"),
+    "an enumeration": ("for j in Job:\n    x[q] = 1 if j == first else 2", ""),
+}
+WARNINGS = {
+    "a pure helper with its own q": ("n += 1\naudit()", AUDIT),
+    "a qualified timer": ("if not running(self.t[self]):\n    start t[q]", ""),
+    "a qualified timer in a function": ("if not waits(self):\n    start t[q]", "def waits(q) = running(self.t[q])"),
+}
+
+
+def severity_of_conflict(body, members):
+    text = SPEC.format(members=indented(members, 4), body=indented(body, 12))
+    try:
+        diagnostics = read_spec(SourceFile("<test>", text)).warnings
+    except SpecError as error:
+        diagnostics = error.diagnostics
+    return [one.severity for one in diagnostics if one.code == "DS0411"]
+
+
+@pytest.mark.parametrize("name", [*ERRORS, *WARNINGS])
+def test_conflict_between_iterations_is_reported(name):
+    assert severity_of_conflict(*(ERRORS | WARNINGS)[name]) == ["error" if name in ERRORS else "warning"]
+
+
+def test_own_entries_do_not_conflict():
+    assert not severity_of_conflict("if not running(t[q]):\n    start t[q]\n    x[q] = entry(q)", "def entry(p) = x[p]")
