@@ -14,7 +14,8 @@ from dscheck.language.inputs import sources
 from dscheck.pipeline.sweeps import row_tasks, running
 from dscheck.pipeline.sweeps.bisection import find_boundaries, plan_bisection
 from dscheck.pipeline.sweeps.rows import Origin
-from dscheck.results.sweep import SweepCell, SweepRow
+from dscheck.report.sweeps.boundaries import boundary_sentences
+from dscheck.results.sweep import SweepBoundary, SweepCell, SweepRow, SweepTable
 from dscheck.results.verdict import Outcome
 from tests.support.fixtures.schemas import validate
 from tests.support.fixtures.tiered_cases import only_first
@@ -209,6 +210,15 @@ def test_equal_ends_do_not_hide_a_row_between_them():
     text = " ".join(str(package.sweep("fill.dsc::c", bisect={"SIZE": (1, 3)}, workers=1)).split())
     assert "not_two: holds at 1 and 3, but violated at 2" in text
     assert "not_two: holds at both" not in text
+
+
+def test_boundary_does_not_hide_another_row():
+    outcomes = [Outcome.HOLDS, Outcome.VIOLATED, Outcome.HOLDS, Outcome.VIOLATED]
+    rows = [SweepRow({"N": str(at)}, properties=(SweepCell("p", "invariant", one),)) for at, one in enumerate(outcomes)]
+    boundary = SweepBoundary("p", "N", {}, "0", "1", "holds", "violated")
+    table = SweepTable("p.dsc", None, keys=("N",), rows=tuple(rows), bisected="N", boundaries=(boundary,))
+    (sentence,) = boundary_sentences(table, [])
+    assert "holds at 2" in sentence
 
 
 def test_equal_ends_claim_nothing_about_the_values_between():

@@ -1,6 +1,8 @@
 """A bad run file is refused before anything starts, with its key and a remedy."""
 
 from contextlib import nullcontext
+from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
@@ -10,6 +12,8 @@ from dscheck.cli.run import parse_verify_options
 from dscheck.fault_injection.config_file import read_config
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.own_lines import own_line
+from dscheck.traces.options import VerifyOptions
+from dscheck.traces.runner.rule_runs import may_use_spec
 from tests.support.fixtures.run_files import NODE, RULES, config_of, needs_linux, write_run_file
 
 TWO_NODES = {"1": NODE, "2": NODE}
@@ -152,6 +156,14 @@ def test_bad_setting_is_refused(tmp_path, setting):
 def test_setting_of_a_constant_that_nothing_has_is_refused(tmp_path, keys, is_refused):
     with pytest.raises(UserError, match="`BUG` would have no effect") if is_refused else nullcontext():
         read_config(write_run_file(tmp_path, **keys), (), Verifier(parse_verify_options), ["BUG=1"])
+
+
+@pytest.mark.parametrize(("has_fields", "may_use"), [(True, True), (False, False)])
+def test_mapping_can_name_a_spec_only_for_rules_with_fields(has_fields, may_use):
+    options = VerifyOptions()
+    mapped = replace(options, reading=replace(options.reading, mapping="mapping.toml"))
+    rules = SimpleNamespace(has_fields=has_fields)
+    assert (may_use_spec(mapped, rules), may_use_spec(options, rules)) == (may_use, False)
 
 
 @needs_linux

@@ -161,7 +161,7 @@ def workload_run(tmp_path, monkeypatch):
             unrecovered = []
             return Mock(
                 start=lambda: cluster.start(DRIVER),
-                finish=lambda: None,
+                finish=lambda stall: stall,
                 summary=lambda: WorkloadSummary((NodeOperations("1", 1, 1),), {}, ()),
                 note_recovery=lambda: unrecovered.append("1"),
                 unrecovered_nodes=lambda: unrecovered,

@@ -4,6 +4,7 @@ import json
 import signal
 from collections import Counter
 from functools import partial
+from pathlib import Path
 from types import SimpleNamespace
 from unittest.mock import Mock
 
@@ -188,10 +189,11 @@ def test_bad_varied_value_is_refused(run_file, verifier, scripts, values):
 
 
 @pytest.mark.parametrize(
-    "options", ["--bisect faults.count=1..9", "--max-states 9", "other.run.toml", "-- --strict"], ids=str
+    ("options", "named"), [("--bisect faults.count=1..9", "random"), ("--max-states 9", "spec"), ("other.run.toml", "alone"), ("-- --strict", "`verify`"), ("--format json -o {}/rules.dsc", "input")]
 )
-def test_sweep_refuses_what_it_would_ignore(run_file, scripts, options):
-    assert commands.run(["sweep", run_file, *options.split()]) == 2
+def test_sweep_refuses_what_it_would_ignore(run_file, scripts, capsys, options, named):
+    assert commands.run(["sweep", run_file, *(word.format(Path(run_file).parent) for word in options.split())]) == 2
+    assert named in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("option", ["--runs", "--jobs"])

@@ -6,6 +6,7 @@ import os
 import signal
 import subprocess
 import sys
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -128,12 +129,17 @@ def test_assumption_of_some_rows_names_them():
 
 @pytest.mark.parametrize(
     ("outcomes", "code"),
-    [("accepted failed no_effect not_run", 0), ("accepted unknown", 3), ("accepted invalid", 3), ("invalid", 2)],
+    [("accepted failed no_effect not_run", 0), ("accepted unknown", 3), ("accepted invalid", 3), ("invalid", 2), ("not_run", 2), ("accepted internal_error", 4)],
 )
 def test_exit_code(outcomes, code):
     assert (
         SurvivalReport("", "", tuple(SurvivalRow("", RowOutcome(one)) for one in outcomes.split())).exit_code() == code
     )
+
+
+def test_interrupt_has_its_own_exit_code():
+    assert SurvivalReport("", "", (SurvivalRow("", RowOutcome.ACCEPTED),), interrupted=True).exit_code() == 130
+    assert replace(report_of([ACCEPTED], planned=1), interrupted=True).exit_code() == 130
 
 
 def test_text_of_the_program_stays_text():

@@ -41,6 +41,7 @@ def ended(outcome: RunOutcome) -> RunResult:
         (report_of(ended(RunOutcome.INVALID)), "invalid", ["error"]),
         (report_of(ACCEPTED, planned=2), "unknown", ["error"]),
         (report_of(ACCEPTED, coverage=Coverage(is_tested=False)), "unknown", ["error"]),
+        (report_of(ACCEPTED, interrupted=True), "accepted", ["error"]),
         (report_of(interrupted=True), "unknown", ["error"]),
     ],
 )

@@ -61,6 +61,14 @@ def test_driver_that_ends_early_is_an_error(tmp_path, step, phase, problem):
     assert end.value.verdict.outcome is RunOutcome.INVALID
 
 
+def test_driver_that_has_saved_nothing_is_an_error(tmp_path):
+    control = control_after(tmp_path, Phase.DONE)
+    (tmp_path / STATE_FILE).unlink()
+    assert control.summary() is None
+    with pytest.raises(RunEnded):
+        control.begin()
+
+
 def test_workload_does_not_write_to_a_program_that_it_has_not_started(tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as other:
         control = control_after(tmp_path, Phase.DONE, ports={"1": [other.getsockname()[1]]})

@@ -111,6 +111,18 @@ def test_final_reads_skip_a_node_that_is_down():
 
 
 @pytest.mark.parametrize("settings", [REGISTERS, SET], ids=["registers", "set"])
+def test_final_reads_wait_for_a_slow_node(settings):
+    class Slow(MemoryStore):
+        def apply(self, request):
+            return "down" if len(self.requests) < 3 else super().apply(request)
+
+    clients, _, tally = clients_of([Slow()], settings)
+    arguments = (set(), set()) if settings is SET else (["key1"],)
+    (read_set if settings is SET else read_keys)(clients, *arguments, PATIENCE)
+    assert tally.counts()[0] == {"1": 1}
+
+
+@pytest.mark.parametrize("settings", [REGISTERS, SET], ids=["registers", "set"])
 def test_key_that_nobody_can_read_is_an_error(settings):
     dead = MemoryStore()
     dead.is_down = True
