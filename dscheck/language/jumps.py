@@ -28,6 +28,7 @@ from itertools import islice
 from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
 from dscheck.language.syntax.traversal import copied, walk
+from dscheck.language.typechecking.sorting import has_key
 
 _Written = Sequence[syntax.Statement | syntax.Jump]
 _TRUE, _FALSE = syntax.Name("true"), syntax.Name("false")
@@ -275,7 +276,7 @@ def _mentions(block: _Written, names: frozenset[str]) -> bool:
 
 def _may_choose(value: syntax.Expression) -> bool:
     """Return whether this may be a `min` or `max` with open ties, which only a statement can explore."""
-    return isinstance(value, syntax.Call) and any(isinstance(part, syntax.SortKey) for part in walk(value.arguments))
+    return isinstance(value, syntax.Call) and value.function.name in {"min", "max"} and has_key(value)
 
 
 def _conditional(

@@ -133,7 +133,9 @@ def test_setting_replaces_a_value(tmp_path, setting, value_of, value):
     assert value_of(read_config(write_run_file(tmp_path), (), Verifier(parse_verify_options), [setting])) == value
 
 
-@pytest.mark.parametrize("setting", ["ready", "=1", "count=3", "GRAZE=1s", "rest.x=1", "faults.kind=pause", "rest=soon"])
+@pytest.mark.parametrize(
+    "setting", ["ready", "=1", "count=3", "GRAZE=1s", "rest.x=1", "faults.kind=pause", "rest=soon"]
+)
 def test_bad_setting_is_refused(tmp_path, setting):
     with pytest.raises(UserError) as error:
         read_config(write_run_file(tmp_path), (), Verifier(parse_verify_options), [setting])

@@ -23,7 +23,7 @@ TIMES = {"rest": "50ms", "patience": "300ms"}
 FAULTS = {"kinds": ["pause"], "gap": "50ms", "length": "50ms"}
 RESTARTS = {"kinds": ["restart"]}
 LOST_OUTPUT = "cannot create /dev/stderr: No such device or address"
-BEHIND = [f"asks for {number + 9}; gets {number}; sleep 0.03;" for number in range(99)]
+BEHIND = [f"asks for {number + 2}; gets {number}; sleep 0.03;" for number in range(99)]
 SURVIVOR = RULES + "rule survivor: forall d in down: exists w in works: d -> w\n"
 
 
@@ -65,6 +65,7 @@ RUNS = {
     "timeout": ({"rest": "1h", "timeout": 0.5}, UNKNOWN),
     "misattributed violation": ({"node": f"node 7 starts up; goes wrong; {NODE}", "rest": "1s"}, INVALID),
     "always behind": ({"node": "ready; " + "".join(BEHIND), "faults": {"count": 0}, "patience": "20ms"}, UNKNOWN),
+    "program in a container": ({"node": f"docker run -d db; {NODE}"}, INVALID),
     "fault does not begin": (own_fault("exit 1", "exit 0"), INVALID),
     "fault does not end": (own_fault("exit 0", "sleep 9"), INVALID),
     "restarted after all work": ({"node": "works; ready | ready", "faults": RESTARTS, "rules": SURVIVOR}, UNKNOWN),
@@ -151,10 +152,11 @@ def workload_run(tmp_path, monkeypatch):
     (tmp_path / HISTORY_NAME).touch()
     monkeypatch.setattr(Verifier, "answer", lambda *_: Verification(RunVerdict(ACCEPTED)))
 
-    def perform(count=1, listening=(5001,), node="idle", driver=f"every 0.1 {ACKNOWLEDGED} by 1", **keys):
+    def perform(count=1, listening=(5001,), holders=None, node="idle", driver=f"every 0.1 {ACKNOWLEDGED} by 1", **keys):
         keys |= {"nodes": {"1": node}, "ports": {"1": [5001]}, "faults": FAULTS | {"count": count}}
         config = replace(workload_config(tmp_path, **TIMES, **keys), clients={DRIVER: driver})
         monkeypatch.setattr("dscheck.host.linux.awaiting_ports", lambda _: set(listening))
+        monkeypatch.setattr("dscheck.host.linux.holders_of_port", lambda *_: holders)
         run = Simulation(config, tmp_path, monkeypatch)
 
         def control(cluster):
@@ -182,8 +184,10 @@ def test_workload_without_faults_works_for_a_while(workload_run):
     assert (verdict.outcome, seconds > 5) == (ACCEPTED, True)
 
 
-@pytest.mark.parametrize("keys", [{"listening": ()}, {"ready": "ready"}], ids=["port", "line"])
-def test_workload_needs_ready_nodes(workload_run, keys):
+@pytest.mark.parametrize(
+    "keys", [{"listening": ()}, {"ready": "ready"}, {"holders": []}], ids=["port", "line", "reach"]
+)
+def test_workload_needs_ready_nodes_that_hold_their_ports(workload_run, keys):
     assert workload_run(**keys)[0].outcome is INVALID
 
 

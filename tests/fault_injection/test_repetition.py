@@ -162,7 +162,7 @@ def test_row_without_effect_ends_early(run_file, verifier, scripts):
 @pytest.mark.parametrize("key", ["planned", "rows"])
 def test_report_of_runs_is_not_read_as_an_empty_check(key):
     with pytest.raises(UserError, match="run file"):
-        report_from_json(json.dumps({"format": 1, "version": "1.0", "files": [], key: []}), "saved.json")
+        report_from_json(json.dumps({"format": 1, "dscheck": "1.0", "files": [], key: []}), "saved.json")
 
 
 def test_each_victim_is_killed_once(run_file, verifier, scripts):
@@ -189,7 +189,14 @@ def test_bad_varied_value_is_refused(run_file, verifier, scripts, values):
 
 
 @pytest.mark.parametrize(
-    ("options", "named"), [("--bisect faults.count=1..9", "random"), ("--max-states 9", "spec"), ("other.run.toml", "alone"), ("-- --strict", "`verify`"), ("--format json -o {}/rules.dsc", "input")]
+    ("options", "named"),
+    [
+        ("--bisect faults.count=1..9", "random"),
+        ("--max-states 9", "spec"),
+        ("other.run.toml", "alone"),
+        ("-- --strict", "`verify`"),
+        ("--format json -o {}/rules.dsc", "input"),
+    ],
 )
 def test_sweep_refuses_what_it_would_ignore(run_file, scripts, capsys, options, named):
     assert commands.run(["sweep", run_file, *(word.format(Path(run_file).parent) for word in options.split())]) == 2

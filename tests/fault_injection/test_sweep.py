@@ -129,7 +129,14 @@ def test_assumption_of_some_rows_names_them():
 
 @pytest.mark.parametrize(
     ("outcomes", "code"),
-    [("accepted failed no_effect not_run", 0), ("accepted unknown", 3), ("accepted invalid", 3), ("invalid", 2), ("not_run", 2), ("accepted internal_error", 4)],
+    [
+        ("accepted failed no_effect not_run", 0),
+        ("accepted unknown", 3),
+        ("accepted invalid", 3),
+        ("invalid", 2),
+        ("not_run", 2),
+        ("accepted internal_error", 4),
+    ],
 )
 def test_exit_code(outcomes, code):
     assert (

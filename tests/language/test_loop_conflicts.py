@@ -15,12 +15,14 @@ process Node[3]:
     var s: set[Node] = {{}}
     var n: 0..3 = 0
     timer t[Node]
+    on timeout t[p]: pass
 {members}
     action loop:
         for q in others:
 {body}
+{rest}
 """
-AUDIT = "def audit():\n    assert all(n < 3 for q in s)"
+AUDIT = "def audit():\n    assert all(x[q] < n for q in s)"
 ERRORS = {
     "a local": ("let v = n\nn += 1\nx[q] = v", ""),
     "an assertion": ("n += 1\nassert n < 3", ""),
@@ -49,7 +51,8 @@ WARNINGS = {
 
 
 def severity_of_conflict(body, members):
-    text = SPEC.format(members=indented(members, 4), body=indented(body, 12))
+    rest = "linearizable history: register" if "invoke" in body else ""
+    text = SPEC.format(members=indented(members, 4), body=indented(body, 12), rest=rest)
     try:
         diagnostics = read_spec(SourceFile("<test>", text)).warnings
     except SpecError as error:

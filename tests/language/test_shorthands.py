@@ -64,8 +64,11 @@ def report_of(text, tmp_path):
         ("for i in 0..2:\n    if i > 0:\n        a = i\n        break\nassert a == 1", set()),
         ("for i in 0..2:\n    if i >= 0:\n        if b == 1: continue\n    a = 1\n    break\nassert a == 0", set()),
         ("for i in 0..2:\n    if b > 0:\n        if b == 1: continue\n    a = 1\n    break\nassert a == 0", set()),
-        ("for i in 0..2:\n    if i > 0:\n        if i == 3:\n            a = 1\n            break\nassert a == 0", set()),
-        ("for i in 0..2:\n    if i == 3:\n        a = 1\n        break\n    if i == 1:\n        a = 1\n        break\nassert a == 1", set()),
+        (
+            "for i in 0..2:\n    if i > 0:\n        if i == 3:\n            a = 1\n            break\nassert a == 0",
+            set(),
+        ),
+        ("for i in 0..2:\n    if i == 3: break\n    elif 1 / i == 1: break", {"division"}),
         ("b, a = 4, 1 / a", {"division"}),
         ("if g == 2:\n    var v = 1", "DS0218"),
         ("for i in [1, 0]:\n    if 1 / i == 1: break", set()),
@@ -80,9 +83,8 @@ def test_statement_means_what_it_does_in_python(body, expected):
 
 
 def test_search_explores_each_tie_of_a_maximum():
-    body = "for i in 0..0:\n    let m = max(Node, key = lambda p: 0)\n    if m.x:\n        a = 1\n        break"
-    rest = "process Node[2]:\n    var x: bool in {false, true}\nfinal: true"
-    assert outcome(spec(f"{body}\nassert a == 0", rest=rest)) == {"assertion"}
+    body = "for i in 0..0:\n    let m = max({false, true}, key = lambda v: 0)\n    if m:\n        a = 1\n        break"
+    assert outcome(spec(f"{body}\nassert a == 0")) == {"assertion"}
 
 
 def test_function_in_a_parallel_assignment_reads_the_old_values():

@@ -63,7 +63,7 @@ def marks(report) -> dict[str, bool]:
         ("len(ack) + 1 > 1", ASKS, False),
         ("sum(sum(b.id for b in ask if b -> a) for a in ask) < 1", ASKS, False),
         ("forall a in ask: sum(1 for b in ask if b -> a and next(b, ack) != {}) > 0", ASKS, False),
-        ("forall a in ask: sum(len(ack) for b in ask if b -> a) > 0 or a.node == \"a\"", ASKS, False),
+        ('forall a in ask: sum(len(ack) for b in ask if b -> a) > 0 or a.node == "a"', ASKS, False),
         ("len({a.id for a in ask}) > 9 and len({a.id for a in ask}) < 1", "@1 a asks 1.1 ; @2 a asks 1.10", False),
         ("sum(a.id for a in ask) > 5", ASKS, False),
         ("max(a.id for a in ask) < 1", ASKS, True),

@@ -33,7 +33,10 @@ def test_phrase_with_fields_is_in_doubt(tmp_path, template, line, expected):
 
 def test_declared_event_is_in_doubt_too(tmp_path):
     rules = 'event takes = "{node} takes {name...}" as "lock={name} hold=true"'
-    assert verified(tmp_path, rules, "@1 a takes my lock wait=1 ; @2 b takes my lock wait=2", complete=True).outcome == "unknown"
+    assert (
+        verified(tmp_path, rules, "@1 a takes my lock wait=1 ; @2 b takes my lock wait=2", complete=True).outcome
+        == "unknown"
+    )
     assert verified(tmp_path, rules, "@1 a takes my lock ; @2 b takes my lock", complete=True).outcome == "rejected"
 
 
