@@ -11,6 +11,7 @@ which it depends. When a part of a circuit is copied or changed, the *image* of 
 """
 
 from collections.abc import Container, Iterable, Mapping, Sequence
+from operator import neg
 
 from dscheck.base.diagnostics import Refused
 
@@ -52,24 +53,30 @@ class Circuit:
             if -bit in operands:
                 return FALSE
         gate = tuple(sorted(operands))
-        if gate not in self._known:
-            if len(self.gates) > _MAX_GATES:
-                raise Refused("the formula is too large")
-            self._known[gate] = len(self.gates)
-            self.gates.append(gate)
-        return self._known[gate]
+        return self._known.get(gate) or self._new_gate(gate)
+
+    def _new_gate(self, gate: tuple[Bit, ...]) -> Bit:
+        node = len(self.gates)
+        if node > _MAX_GATES:
+            raise Refused("the formula is too large")
+        self._known[gate] = node
+        self.gates.append(gate)
+        return node
 
     def any(self, bits: Iterable[Bit]) -> Bit:
         """Return the disjunction."""
-        return -self.all([-bit for bit in bits])
+        return -self.all(map(neg, bits))
 
     def both(self, first: Bit, second: Bit) -> Bit:
-        """Return the conjunction of two bits."""
-        if first == TRUE:
+        """Return the conjunction of two bits, as `all` does. Most gates have two operands, and need no set."""
+        if first in (TRUE, second):
             return second
         if second == TRUE:
             return first
-        return self.all((first, second))
+        if first in (FALSE, -second) or second == FALSE:
+            return FALSE
+        gate = (first, second) if first < second else (second, first)
+        return self._known.get(gate) or self._new_gate(gate)
 
     def either(self, first: Bit, second: Bit) -> Bit:
         """Return the disjunction of two bits."""
@@ -140,7 +147,10 @@ class Circuit:
         for node in cone:
             if node == TRUE:
                 continue
-            if gate := self.gates[node]:
+            gate = self.gates[node]
+            if len(gate) == 2:
+                copy = target.both(image[gate[0]], image[gate[1]])
+            elif gate:
                 copy = target.all([image[operand] for operand in gate])
             else:
                 copy = given.get(node) or target.new_input()
@@ -157,16 +167,16 @@ class Circuit:
             true.add(node if is_true else -node)
         return true
 
-    def bits_below(self, roots: Iterable[Bit]) -> set[Bit]:
-        """Return the nodes on which the roots depend, each negated if its path has an odd number of negations."""
+    def bits_below(self, roots: Iterable[Bit], skipped: Container[Bit] = ()) -> set[Bit]:
+        """Like `cone`, but each node is negated if its path has an odd number of negations, and they have no order."""
         seen = set()
         stack = list(roots)
         while stack:
             bit = stack.pop()
-            if bit not in seen:
+            if bit not in seen and bit not in skipped:
                 seen.add(bit)
                 operands = self.gates[abs(bit)]
-                stack.extend(operands if bit > 0 else [-operand for operand in operands])
+                stack.extend(operands if bit > 0 else map(neg, operands))
         return seen
 
     def is_monotone(self, roots: Iterable[Bit], inputs: Iterable[int]) -> bool:

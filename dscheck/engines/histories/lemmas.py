@@ -18,12 +18,15 @@ them is sound. Each is a `Bit`, a node of the formula's Boolean circuit.
 """
 
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Iterable
 from collections.abc import Set as AbstractSet
 from functools import cached_property
 
 from dscheck.engines.histories.circuit import FALSE, TRUE, Bit, Substitution
 from dscheck.engines.histories.formula import Formula
+
+_Position = tuple[int, int]  # The number of a history, and the index of a step in it.
+_Maker = tuple[_Position | None, Bit]  # A step, or None for the start, and the condition that it makes some fact.
 
 
 class Lemmas:
@@ -47,7 +50,7 @@ class Lemmas:
 
     def of_group(self, group: AbstractSet[Bit]) -> Bit:
         """If a fact of the group is true, then the start or an early step makes one."""
-        early = self._early_facts(dict.fromkeys(group, FALSE))
+        early = self._early_facts(group, withheld=group)
         return self._circuit.implies(self._circuit.any(group), self._circuit.any(early[fact] for fact in group))
 
     def of_quorum(self, quorum: Bit) -> Bit:
@@ -59,7 +62,7 @@ class Lemmas:
         """
         if not self._circuit.is_monotone([quorum], self._facts) or -quorum in self._bits_in_guards:
             return TRUE
-        early = self._early_facts({quorum: FALSE})
+        early = self._early_facts(self._facts.intersection(self._circuit.cone([quorum])), withheld=[quorum])
         return self._circuit.implies(quorum, Substitution(self._circuit, early).image(quorum))
 
     @cached_property
@@ -83,18 +86,30 @@ class Lemmas:
     def _bits_in_guards(self) -> set[Bit]:
         return self._circuit.bits_below(self._possible)
 
-    def _early_facts(self, withheld: Mapping[Bit, Bit]) -> dict[Bit, Bit]:
-        """Return for each fact the condition that the start makes it, or a step that is early without these bits."""
-        circuit, formula = self._circuit, self._formula
-        without = Substitution(circuit, withheld)
-        without.visit(self.guards)
-        makers: dict[Bit, list[Bit]] = {fact: [] for fact in self._facts}
+    @cached_property
+    def _makers(self) -> dict[Bit, dict[_Maker, None]]:
+        """For each fact, what may make it. The copies of a broadcast are listed once."""
+        formula = self._formula
+        makers: dict[Bit, dict[_Maker, None]] = {fact: {} for fact in self._facts}
         for fact, bit in formula.start.facts.items():
-            makers[formula.facts[fact]].append(bit)
-        for history in formula.histories:
-            is_early = TRUE
-            for taken in history.taken:
-                is_early = circuit.both(is_early, without.image(taken.is_possible))
+            makers[formula.facts[fact]][None, bit] = None
+        for number, history in enumerate(formula.histories):
+            for index, taken in enumerate(history.taken):
                 for fact, bit in taken.facts.items():
-                    makers[formula.facts[fact]].append(circuit.both(is_early, bit))
-        return {fact: circuit.any(bits) for fact, bits in makers.items()}
+                    makers[formula.facts[fact]][(number, index), bit] = None
+        return makers
+
+    def _early_facts(self, facts: Iterable[Bit], withheld: Iterable[Bit]) -> dict[Bit, Bit]:
+        """Return for each fact the condition that the start makes it, or a step that is early without some bits."""
+        circuit = self._circuit
+        without = Substitution(circuit, dict.fromkeys(withheld, FALSE))
+        without.visit(self.guards)
+        is_early: dict[_Position | None, Bit] = {None: TRUE}
+        for number, history in enumerate(self._formula.histories):
+            so_far = TRUE
+            for index, taken in enumerate(history.taken):
+                is_early[number, index] = so_far = circuit.both(so_far, without.image(taken.is_possible))
+        return {
+            fact: circuit.any([circuit.both(is_early[maker], bit) for maker, bit in self._makers[fact]])
+            for fact in sorted(facts)
+        }

@@ -9,13 +9,14 @@ from functools import partial
 
 from dscheck.engines.histories.circuit import FALSE, TRUE, Bit
 from dscheck.engines.histories.values import (
+    Cases,
     Count,
     Entries,
     Members,
     Symbolic,
     Values,
+    are_constants,
     boolean,
-    is_symbolic,
     set_of,
     truth,
 )
@@ -33,19 +34,25 @@ OPERATORS = frozenset({
 # `count OP n` as `count >= n + offset`, or as its negation.
 _THRESHOLDS = {">=": (0, True), ">": (1, True), "<": (0, False), "<=": (1, False)}
 _MIRRORED = {">=": "<=", ">": "<", "<": ">", "<=": ">="}
+_WITHOUT_VALUE = (Undefined, TypeError, IndexError)  # An operand can be outside its domain where it is not reached.
 
 Partial = tuple[Symbolic, Bit]  # A value, and the condition that there is none.
 
 
 def apply(values: Values, node: Apply, operands: Sequence[Symbolic]) -> Partial:
     """Apply an operator."""
-    if any(map(is_symbolic, operands)):
-        domain = node.arguments[0].domain
-        if node.operator == "lookup" and isinstance(domain, Map):
-            return _lookup(values, values.entries(operands[0], domain), operands[1])
-        if (result := _on_bits(values, node, operands)) is not None:
-            return result, FALSE
-    return by_cases(values, partial(MEANINGS[node.operator], node), operands)
+    meaning = MEANINGS[node.operator]
+    if are_constants(operands):
+        try:
+            return meaning(node, *operands), FALSE
+        except _WITHOUT_VALUE:
+            return Cases(), TRUE
+    domain = node.arguments[0].domain
+    if node.operator == "lookup" and isinstance(domain, Map):
+        return _lookup(values, values.entries(operands[0], domain), operands[1])
+    if (result := _on_bits(values, node, operands)) is not None:
+        return result, FALSE
+    return by_cases(values, partial(meaning, node), operands)
 
 
 def by_cases(values: Values, function: Callable[..., Value], operands: Sequence[Symbolic]) -> Partial:
@@ -55,7 +62,7 @@ def by_cases(values: Values, function: Callable[..., Value], operands: Sequence[
     for constants, bit in values.combinations(operands):
         try:
             results.append((function(*constants), bit))
-        except (Undefined, TypeError, IndexError):  # An operand can be outside its domain where it is not reached.
+        except _WITHOUT_VALUE:
             failures.append(bit)
     if len(results) == 1 and not failures:
         return results[0][0], FALSE

@@ -5,6 +5,7 @@ it shows is real, because only the reference semantics has produced it.
 """
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from dscheck.engines.histories.circuit import TRUE, Circuit
 from dscheck.engines.histories.encoding import Atom, Bits, Slot, encode
@@ -13,8 +14,10 @@ from dscheck.engines.histories.solutions import Solution
 from dscheck.engines.histories.start import CRASHED
 from dscheck.engines.histories.steps import Process, Step, Taken
 from dscheck.engines.histories.values import Values
+from dscheck.model.effects import Choose, Effect
+from dscheck.model.expressions import Literal
 from dscheck.model.layout import State, layout_of
-from dscheck.model.system import System
+from dscheck.model.system import BYZANTINE_CHOICE, System
 from dscheck.semantics.replay import Run, Schedule, ScheduledStep
 from dscheck.semantics.step import EvaluatedNote, Transition, initial_notes, rule_transitions
 
@@ -65,9 +68,10 @@ class _Replay:
     def _initial_state(self) -> State | None:
         start = self._formula.start
         wanted = self._labels(start.state)
+        narrowed = _with_byzantine_choice(self._real, wanted)
         fitting = [
             (state, notes)
-            for state, notes in initial_notes(self._real)
+            for state, notes in initial_notes(narrowed)
             if self._has_labels(state, wanted) and self._makes(start.facts, state, notes)
         ]
         return min(fitting, key=lambda pair: _losses(pair[1]))[0] if fitting else None
@@ -131,6 +135,21 @@ class _Replay:
 
     def _send_of(self, fact: Atom) -> object:
         return fact.label, self._variables[fact.slot.variable].indices, fact.slot.indices
+
+
+def _with_byzantine_choice(real: System, labels: dict[Slot, set[object]]) -> System:
+    """Omit the initial states with other Byzantine processes than these labels say, since there may be thousands."""
+
+    def narrowed(effect: Effect) -> Effect:
+        match effect:
+            case Choose(name, Literal(sets) as over) if name.startswith(BYZANTINE_CHOICE):
+                honesty = f"honest {name.removeprefix(BYZANTINE_CHOICE)}"
+                chosen = {slot.indices[0] for slot, true in labels.items() if slot.variable == honesty and not true}
+                return replace(effect, over=replace(over, value=sets & {frozenset(chosen)}))
+        return effect
+
+    initial = tuple(map(narrowed, real.initial))
+    return real if initial == real.initial else replace(real, initial=initial)
 
 
 def _send_in(evaluated: EvaluatedNote) -> object:

@@ -1,4 +1,7 @@
-"""Decides whether some inputs make bits of a circuit true, with the Tseitin encoding and a SAT solver.
+"""Decides whether some inputs make bits of a circuit true, with a SAT solver.
+
+The clauses say only that a needed bit implies its definition, which is about half of the Tseitin encoding (Plaisted and
+Greenbaum, "A structure-preserving clause form translation", 1986). So only the inputs of a solution are meaningful.
 
 CaDiCaL keeps its clauses, and what it has learned, from one query to the next. It comes with `python-sat`, which has
 no wheels for some platforms. There z3 does the same work more slowly.
@@ -8,6 +11,7 @@ import re
 import time
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
+from operator import neg
 from typing import Protocol
 
 from dscheck.base.diagnostics import Refused
@@ -15,6 +19,9 @@ from dscheck.engines.histories.circuit import FALSE, TRUE, Bit, Circuit
 
 _CONFLICTS_PER_SLICE = 2_000
 _PAUSE_SECONDS = 0.0005
+# The hard queries have no solution, so CaDiCaL omits the mode that looks for one. It restarts less often, since
+# propagating through a circuit again is costly, and it first tries false, as most bits of a state are.
+_CADICAL_OPTIONS = {"stabilize": 0, "restartint": 20, "phase": 0}
 _TRUE_VARIABLE = re.compile(r"k!(\d+) \(\) Bool\s+true")
 
 
@@ -33,7 +40,7 @@ class Solver:
 
     def __init__(self, circuit: Circuit) -> None:
         self._circuit = circuit
-        self._defined: set[int] = set()
+        self._defined: set[Bit] = set()
         self._backend = new_backend()
         self._backend.add([TRUE])
 
@@ -55,16 +62,20 @@ class Solver:
         true_nodes = self._backend.solve(goal)
         if true_nodes is None:
             return None
+        # An input that no clause needs to be true is false.
         return {node for node in true_nodes if node in self._defined and not self._circuit.gates[node]}
 
     def _define(self, root: Bit) -> None:
         add = self._backend.add
-        for node in self._circuit.cone([root], self._defined):
-            self._defined.add(node)
-            if gate := self._circuit.gates[node]:
+        bits = self._circuit.bits_below([root], self._defined)
+        self._defined |= bits
+        for bit in sorted(bits, key=abs):
+            gate = self._circuit.gates[abs(bit)]
+            if bit > 0:
                 for operand in gate:
-                    add((-node, operand))
-                add([node, *(-operand for operand in gate)])
+                    add((-bit, operand))
+            elif gate:
+                add([-bit, *map(neg, gate)])
 
 
 def new_backend() -> Backend:
@@ -85,6 +96,7 @@ class Cadical:
         from pysat.solvers import Cadical195
 
         self._solver = Cadical195()
+        self._solver.configure(_CADICAL_OPTIONS)
 
     def add(self, clause: Sequence[Bit]) -> None:
         """See `Backend`."""

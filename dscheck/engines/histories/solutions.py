@@ -6,6 +6,7 @@ query is repeated.
 
 from collections.abc import Iterable
 from collections.abc import Set as AbstractSet
+from functools import cache
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.record import record
@@ -36,8 +37,10 @@ class Solutions:
         self._solver.require(dict.fromkeys(formula.required))
         self._facts = set(formula.facts.values())
         self._lemmas = Lemmas(formula)
+        self._lemma_of_quorum = cache(self._lemmas.of_quorum)  # Most candidates are tested in several rounds.
+        self._lemma_of_group = cache(self._lemmas.of_group)
         echoed = dict.fromkeys(label for history in formula.histories for label in history.step.echoed)
-        self._solver.require(self._lemmas.of_group(self._lemmas.groups[label]) for label in echoed)
+        self._solver.require(self._lemma_of_group(frozenset(self._lemmas.groups[label])) for label in echoed)
 
     def find(self, goal: Bit, excuse: Bit = FALSE) -> Solution | None:
         """Return a solution in which the goal or the excuse is true, or None if no run has either.
@@ -84,10 +87,10 @@ class Solutions:
         lemmas = self._lemmas
         founded = self._circuit.true_bits(lemmas.guards, inputs - unfounded)
         quorums = [bit for node in sorted(lemmas.quorums) for bit in (node, -node) if bit in true and -bit in founded]
-        groups = [group for group in lemmas.groups.values() if group & unfounded]
+        groups = [frozenset(group) for group in lemmas.groups.values() if group & unfounded]
         self._solver.require(
-            self._violated(map(lemmas.of_quorum, quorums), inputs)
-            or self._violated(map(lemmas.of_group, groups), inputs)
+            self._violated(map(self._lemma_of_quorum, quorums), inputs)
+            or self._violated(map(self._lemma_of_group, groups), inputs)
             or [lemmas.of_group(unfounded)]
         )
 

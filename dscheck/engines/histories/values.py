@@ -26,7 +26,9 @@ Symbolic = Any  # A constant, or an instance of one of the four classes below.
 
 
 class Cases(dict[Value, Bit]):
-    """For each possible value, the condition that it is the value."""
+    """For each possible value, the condition that it is the value. It never changes."""
+
+    members: Mapping[Value, Bit] | None = None  # The result of `Values.members`, once that is known.
 
 
 class Members(dict[Value, Bit]):
@@ -53,9 +55,9 @@ class Entries:
 _SYMBOLIC = frozenset({Cases, Members, Count, Entries})
 
 
-def is_symbolic(value: Symbolic) -> bool:
-    """Return whether a value is no constant."""
-    return type(value) in _SYMBOLIC
+def are_constants(values: Iterable[Symbolic]) -> bool:
+    """Return whether none of the values depends on an input."""
+    return _SYMBOLIC.isdisjoint(map(type, values))
 
 
 def may_be_none(value: Symbolic) -> bool:
@@ -149,7 +151,7 @@ class Values:
 
     def combinations(self, values: Sequence[Symbolic]) -> Iterator[tuple[tuple[Value, ...], Bit]]:
         """Yield each combination of possible values with its condition."""
-        if not any(map(is_symbolic, values)):
+        if are_constants(values):
             yield tuple(values), TRUE
             return
         options = [self.cases(value).items() for value in values]
@@ -164,8 +166,15 @@ class Values:
         """Return each possible element of a set with its condition."""
         if type(value) is Members:
             return value
+        if type(value) is frozenset and len(value) <= MAX_CASES:
+            return dict.fromkeys(value, TRUE)
+        if type(value) is Cases and value.members is not None:
+            return value.members
         cases = self.cases(value).items()
-        return self.grouped((element, bit) for elements, bit in cases for element in elements or ())
+        members = self.grouped((element, bit) for elements, bit in cases for element in elements or ())
+        if type(value) is Cases:
+            value.members = members
+        return members
 
     def entries(self, value: Symbolic, domain: Map) -> Entries:
         """Return a map as its entries."""
