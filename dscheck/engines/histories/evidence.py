@@ -254,11 +254,19 @@ class Evidence:
         self._add_transitions(run.steps)
         for length, state in enumerate(run.states):
             self._add_state(run, length, state)
-        able: list[History] = []
+        expected: dict[History, Coverage] = defaultdict(Coverage)
         for target in met:
-            able += [history for history, can_take in self._takers.get(target, ()) if can_take in solution.true][:1]
-        for history in dict.fromkeys(able):
-            self._add_transitions(transitions_of(self._real, history.step.process, run.states[-1]))
+            able = [history for history, can_take in self._takers.get(target, ()) if can_take in solution.true]
+            if able:
+                expected[able[0]] = expected[able[0]].union(target)
+        for history, targets in expected.items():
+            self._add_next_steps(history, run.states[-1], targets)
+
+    def _add_next_steps(self, history: History, state: State, targets: Coverage) -> None:
+        """Count the transitions of a process until no target is missing. A quorum may have hundreds of them."""
+        transitions = transitions_of(self._real, history.step.process, state)
+        while targets.without(self.missing()) != targets and (transition := next(transitions, None)):
+            self._add_transitions([transition])
 
     def _add_transitions(self, transitions: Iterable[Transition]) -> None:
         rules: set[int] = set()

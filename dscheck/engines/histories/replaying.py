@@ -90,7 +90,7 @@ class _Replay:
                     return [*deliveries, transition]
                 if self._has_labels(after, wanted) and self._makes(taken.facts, after, transition.notes):
                     fitting.append(transition)
-                    if not self._real.rules[transition.rule].is_fault and not _losses(transition.notes):
+                    if not _losses(transition.notes):
                         break
                 elif delivery is None and self._real.rules[transition.rule].only_counts and after != state:
                     delivery = transition

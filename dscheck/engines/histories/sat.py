@@ -20,8 +20,8 @@ from dscheck.engines.histories.circuit import FALSE, TRUE, Bit, Circuit
 _CONFLICTS_PER_SLICE = 2_000
 _PAUSE_SECONDS = 0.0005
 # The hard queries have no solution, so CaDiCaL omits the mode that looks for one. It restarts less often, since
-# propagating through a circuit again is costly, and it first tries false, as most bits of a state are.
-_CADICAL_OPTIONS = {"stabilize": 0, "restartint": 20, "phase": 0}
+# propagating through a circuit again is costly.
+_CADICAL_OPTIONS = {"stabilize": 0, "restartint": 20}
 _TRUE_VARIABLE = re.compile(r"k!(\d+) \(\) Bool\s+true")
 
 
@@ -46,8 +46,9 @@ class Solver:
 
     def require(self, bits: Iterable[Bit]) -> None:
         """Let these bits be true in all further solutions."""
-        for bit in bits:
-            self._define(bit)
+        required = list(bits)
+        self._define(required)
+        for bit in required:
             self._backend.add([bit])
 
     def solve(self, goal: Bit = TRUE) -> set[int] | None:
@@ -58,16 +59,16 @@ class Solver:
         """
         if goal == FALSE:
             return None
-        self._define(goal)
+        self._define([goal])
         true_nodes = self._backend.solve(goal)
         if true_nodes is None:
             return None
         # An input that no clause needs to be true is false.
         return {node for node in true_nodes if node in self._defined and not self._circuit.gates[node]}
 
-    def _define(self, root: Bit) -> None:
+    def _define(self, roots: Sequence[Bit]) -> None:
         add = self._backend.add
-        bits = self._circuit.bits_below([root], self._defined)
+        bits = self._circuit.bits_below(roots, self._defined)
         self._defined |= bits
         for bit in sorted(bits, key=abs):
             gate = self._circuit.gates[abs(bit)]
