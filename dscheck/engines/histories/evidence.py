@@ -264,7 +264,8 @@ class Evidence:
 
     def _add_next_steps(self, history: History, state: State, targets: Coverage) -> None:
         """Count the transitions of a process until no target is missing. A quorum may have hundreds of them."""
-        transitions = transitions_of(self._real, history.step.process, state)
+        likely = {self._real.rules[number].name for number in targets.rules}
+        transitions = transitions_of(self._real, history.step.process, state, likely)
         while targets.without(self.missing()) != targets and (transition := next(transitions, None)):
             self._add_transitions([transition])
 

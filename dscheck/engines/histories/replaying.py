@@ -4,7 +4,7 @@ The monotone system has more runs, and a step of a solution may follow a failure
 it shows is real, because only the reference semantics has produced it.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 from dataclasses import replace
 
 from dscheck.engines.histories.circuit import TRUE, Circuit
@@ -24,10 +24,10 @@ from dscheck.semantics.step import EvaluatedNote, Transition, initial_notes, rul
 _MAX_DELIVERIES = 64  # before one step, of the votes that only join a tally
 
 
-def transitions_of(system: System, process: Process, state: State) -> Iterator[Transition]:
-    """Yield the transitions of one process. Its faults come last."""
-    own = [number for number, rule in enumerate(system.rules) if rule.process == process.name]
-    for number in sorted(own, key=lambda number: system.rules[number].is_fault):
+def transitions_of(system: System, process: Process, state: State, likely: Container[str] = ()) -> Iterator[Transition]:
+    """Yield the transitions of one process, first of the rules with a `likely` name. Faults come last in each part."""
+    own = {number: rule for number, rule in enumerate(system.rules) if rule.process == process.name}
+    for number in sorted(own, key=lambda number: (own[number].name not in likely, own[number].is_fault)):
         yield from rule_transitions(system, number, state, given=(process.number,))
 
 
@@ -80,11 +80,13 @@ class _Replay:
         """Return the transition with the effect of a step, or one that fails, after the deliveries that it needs."""
         slots = {atom.slot for atom in step.next}
         wanted = self._labels({atom: bit for atom, bit in taken.state.items() if atom.slot in slots})
+        effects = zip(taken.selectors, step.rule_names, strict=True)
+        likely = next(names for is_selected, names in effects if is_selected in self._solution.true)
         deliveries: list[Transition] = []
         while len(deliveries) <= _MAX_DELIVERIES:
             fitting = []
             delivery = None
-            for transition in transitions_of(self._real, step.process, state):
+            for transition in transitions_of(self._real, step.process, state, likely):
                 after = transition.successor
                 if after is None:
                     return [*deliveries, transition]

@@ -70,6 +70,7 @@ class Step:
         made: The condition under which each fact is made.
         rules: For each rule of the system, the conditions under which it has a transition.
         branches: Likewise, for each outcome of a numbered branch.
+        rule_names: For each effect, the names of the rules that have it.
         postponed: For each effect that makes no fact, the effects that need not follow it directly.
         echoed: The labels of the facts that some effect both needs and makes, such as an amplified message.
 
@@ -96,12 +97,14 @@ class Step:
         self._guards_with_forgeries: list[Bit] = []
         self._instances = 0
         self._guards: dict[_Effect, list[Bit]] = defaultdict(list)
+        self._rule_names: dict[_Effect, set[str]] = defaultdict(set)
         for number, rule in enumerate(problem.system.rules):
             if rule.process == process.name:
                 self._add_rule(number, rule)
         self._combine_effects()
         self._require_monotone()
         self.fails = self.circuit.any(self._failures)
+        self.rule_names = [self._rule_names[effect] for effect in self._guards]
         self.postponed = self._postponed_effects()
         self.echoed = self._echoed_labels()
 
@@ -183,6 +186,7 @@ class Step:
                 self.branches[outcome].append(self.circuit.both(is_enabled, self._if_all_forged(is_taken)))
             if (effect := self._effect_of(execution)) != ((), ()):
                 self._guards[effect].append(is_enabled)
+                self._rule_names[effect].add(rule.name)
 
     def _record(self, execution: Execution) -> None:
         self._failures += execution.failures
