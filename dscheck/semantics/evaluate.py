@@ -130,8 +130,8 @@ def elements(over: Expression, scope: EvaluationScope) -> Iterator[Value]:
 def elements_of(collection: Value, domain: Domain) -> tuple[Value, ...]:
     """Return a collection's elements in iteration order: the keys of a map, or the distinct elements of a bag."""
     match domain:
-        case Set(element):
-            return tuple(sorted(collection, key=order_key(element)))
+        case Set(element):  # Building the key of a message takes longer than most evaluations.
+            return tuple(sorted(collection, key=order_key(element)) if len(collection) > 1 else collection)
         case Map():
             return tuple(key for key, _ in collection)
         case Bag():

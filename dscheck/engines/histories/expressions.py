@@ -115,7 +115,9 @@ class Evaluator:
                 raise Refused(f"iteration over a `{type(over.domain).__name__}` is not supported")
         domain = element_of(over.domain)
         possible = [key for key in present if key is not None or isinstance(domain, Optional)]
-        return [(key, present[key]) for key in sorted(possible, key=order_key(domain)) if present[key] != FALSE]
+        if len(possible) > 1:
+            possible.sort(key=order_key(domain))
+        return [(key, present[key]) for key in possible if present[key] != FALSE]
 
     def _items(self, collection: Symbolic) -> list[Element]:
         lists = [(items, bit) for items, bit in self.values.cases(collection).items() if items]
