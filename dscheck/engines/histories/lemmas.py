@@ -49,7 +49,7 @@ class Lemmas:
             self.groups[fact.label].add(bit)
 
     def of_group(self, group: AbstractSet[Bit]) -> Bit:
-        """If a fact of the group is true, then the start or an early step makes one."""
+        """Return the lemma: if a fact of the group is true, then the initial state or an early step makes one."""
         early = self._early_facts(group, withheld=group)
         return self._circuit.implies(self._circuit.any(group), self._circuit.any(early[fact] for fact in group))
 
@@ -100,7 +100,11 @@ class Lemmas:
         return makers
 
     def _early_facts(self, facts: Iterable[Bit], withheld: Iterable[Bit]) -> dict[Bit, Bit]:
-        """Return for each fact the condition that the start makes it, or a step that is early without some bits."""
+        """Return for each of the `facts` the condition that the initial state or an early step makes it.
+
+        `withheld` are the bits of the echo or the certificate. A step is early if its guard, and those of all earlier
+        steps of its history, hold even with these bits false.
+        """
         circuit = self._circuit
         without = Substitution(circuit, dict.fromkeys(withheld, FALSE))
         without.visit(self.guards)

@@ -1,10 +1,17 @@
-"""Decides whether some inputs make bits of a circuit true, with a SAT solver.
+"""Decides whether some inputs make bits of a Boolean circuit true, with a SAT solver.
 
-The clauses say only that a needed bit implies its definition, which is about half of the Tseitin encoding (Plaisted and
-Greenbaum, "A structure-preserving clause form translation", 1986). So only the inputs of a solution are meaningful.
+The proof in this package builds its formula as a `Circuit` of `and` gates, and asks many queries about it. A `Bit` is
+the number of an input or a gate, negated for its negation, and so is also a literal of the solver. A gate becomes
+clauses only when a query first depends on it. For `g = a and b`:
 
-CaDiCaL keeps its clauses, and what it has learned, from one query to the next. It comes with `python-sat`, which has
-no wheels for some platforms. There z3 does the same work more slowly.
+    if the query needs g        (not g or a), (not g or b)
+    if it needs not g           (g or not a or not b)
+
+That is about half of the Tseitin encoding (Plaisted and Greenbaum, "A structure-preserving clause form translation",
+1986). A gate's variable may then differ from its real value, so only the inputs of a solution are meaningful.
+
+The solver is CaDiCaL, which keeps its clauses, and what it has learned, from one query to the next. It comes with
+`python-sat`, which has no wheels for some platforms. There z3 does the same work more slowly.
 """
 
 import re
@@ -67,6 +74,7 @@ class Solver:
         return {node for node in true_nodes if node in self._defined and not self._circuit.gates[node]}
 
     def _define(self, roots: Sequence[Bit]) -> None:
+        """Add the clauses of each bit that the roots need, unless it has them already."""
         add = self._backend.add
         bits = self._circuit.bits_below(roots, self._defined)
         self._defined |= bits
@@ -89,8 +97,8 @@ def new_backend() -> Backend:
 class Cadical:
     """The `Backend` of CaDiCaL 1.9.5.
 
-    Its binding holds the interpreter's lock during a query. So a query runs in slices, between which the heartbeat of
-    the process can report its memory and notice that the parent is gone.
+    Its binding holds the GIL during a query. So a query runs in slices, between which another thread can report this
+    process's memory to its parent, and notice if the parent is gone.
     """
 
     def __init__(self) -> None:
