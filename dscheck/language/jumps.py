@@ -27,8 +27,7 @@ from itertools import islice
 
 from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
-from dscheck.language.syntax.traversal import copied, walk
-from dscheck.language.typechecking.sorting import has_key
+from dscheck.language.syntax.traversal import copied, has_key, walk
 
 _Written = Sequence[syntax.Statement | syntax.Jump]
 _TRUE, _FALSE = syntax.Name("true"), syntax.Name("false")

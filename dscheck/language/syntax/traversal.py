@@ -6,7 +6,7 @@ from functools import cache
 from typing import Any, TypeVar, cast
 
 from dscheck.base.source import Span
-from dscheck.language.syntax.expressions import Binary, Expression, Temporal
+from dscheck.language.syntax.expressions import Binary, Call, Expression, NamedArgument, Temporal
 from dscheck.language.syntax.statements import Assign, LocalVariable
 
 _Node = TypeVar("_Node")
@@ -89,3 +89,8 @@ def children(node: Any) -> Iterator[object]:
             yield from children(part)
         elif _field_names(part.__class__) is not None:
             yield part
+
+
+def has_key(node: Call) -> bool:
+    """Return whether a call has the argument `key`."""
+    return any(isinstance(one, NamedArgument) and one.name.name == "key" for one in node.arguments)

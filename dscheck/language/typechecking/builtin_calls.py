@@ -10,6 +10,7 @@ from dscheck.language.builtins import BUILTINS, Builtin
 from dscheck.language.checked import BuiltinMeaning, CounterMeaning, ProcessInfo
 from dscheck.language.named_fields import has_named
 from dscheck.language.scopes import Context
+from dscheck.language.syntax.traversal import has_key
 from dscheck.language.typechecking.comparisons import check_ordered, share_enum_order
 from dscheck.language.typechecking.derived_forms import (
     infer_absolute_value,
@@ -19,7 +20,7 @@ from dscheck.language.typechecking.derived_forms import (
     refuse_counting_values,
 )
 from dscheck.language.typechecking.expectations import check, infer_unwrapped, report_wrong_type
-from dscheck.language.typechecking.sorting import has_key, infer_best, infer_sorted
+from dscheck.language.typechecking.sorting import infer_best, infer_sorted
 from dscheck.language.typechecking.temporal import check_enabled
 from dscheck.language.typechecking.type_rules import element_of, join, phrase
 from dscheck.language.types import Bool, Difference, Id, Int, List, Map, Set, Type, Unknown

@@ -28,11 +28,6 @@ _Options = dict[str, syntax.Expression]
 _Directed = Callable[[Callable[[str], syntax.Expression]], syntax.Expression]  # applies `reverse` to a comparison
 
 
-def has_key(node: syntax.Call) -> bool:
-    """Return whether a call has the argument `key`."""
-    return any(isinstance(one, syntax.NamedArgument) and one.name.name == "key" for one in node.arguments)
-
-
 def with_lambdas_as_keys(spec: syntax.Spec) -> syntax.Spec:
     """Replace each `key = f` by `key = lambda x: f(x)`, so that later stages find the call."""
     if not any(isinstance(node, syntax.NamedArgument) and node.name.name == "key" for node in walk(spec)):
