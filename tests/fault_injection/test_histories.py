@@ -78,6 +78,10 @@ def test_a_printed_history_needs_a_read_after_the_last_fault_too(tmp_path, optio
     assert (verification.verdict.outcome, verification.is_unread) == (RunOutcome.ACCEPTED, is_unread)
 
 
+def test_the_order_of_a_trace_is_not_that_of_the_log(tmp_path):
+    assert verify(tmp_path, WRITE, READ, is_dated=True).verdict.verify[1:] == ("--model", "register")
+
+
 def test_the_trace_is_verified_instead_of_the_log(tmp_path):
     stale = [("invoke", "read", None), ("ok", "read", 7)]
     assert verify(tmp_path, WRITE, stale, is_dated=True).verdict.outcome is RunOutcome.FAILED

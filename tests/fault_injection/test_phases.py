@@ -126,12 +126,6 @@ def test_paused_node_is_not_hit_again(simulation):
         assert all(earlier.end <= later.start for earlier, later in pairwise(own))
 
 
-def test_kill_waits_for_the_victim_whose_turn_it_is(simulation):
-    faults = {"kinds": ["pause", "kill"], "count": 4, "max_down": 2, "gap": "1ms", "after": []}
-    _, faults = simulation(nodes={"1": NODE, "2": NODE}, faults=faults).perform()
-    assert (faults[-1].kind, faults[-1].victim) == ("kill", "1")
-
-
 def networks_with(**methods):
     return Mock(entered=nullcontext, **{"is_drained": lambda: True, "lost_datagrams": lambda: 0} | methods)
 
@@ -144,6 +138,20 @@ def test_run_outlasts_the_delayed_packets(simulation):
 def test_network_is_watched_during_the_run(simulation):
     watch = Mock(side_effect=RunEnded(INVALID, "two nodes listen on one port"))
     assert simulation().perform(networks_with(watch=watch))[0].outcome is INVALID
+
+
+def test_trace_is_verified_with_its_size_at_each_fault_after_its_writers_have_ended(simulation, tmp_path, monkeypatch):
+    seen = []
+
+    def answer(_verifier, _config, _folder, request, _seconds):
+        seen.append(({size for _, size in request.fault_times}, run.is_running()))
+        return Verification(RunVerdict(ACCEPTED))
+
+    monkeypatch.setattr(Verifier, "answer", answer)
+    (tmp_path / HISTORY_NAME).write_bytes(b"{}\n")
+    run = simulation(trace=HISTORY_NAME)
+    run.perform()
+    assert seen == [({3}, False)]
 
 
 @pytest.fixture

@@ -65,6 +65,7 @@ def test_relay_is_told_from_a_tool_of_the_program(rows, relay):
     [
         ("docker run -d db && echo ready; sleep 600", "sleep 600", True),
         ("A=1 timeout 9 '/usr/bin/ssh' host start; tail -f log", "tail -f log", True),
+        ("sudo -n docker start db; timeout 600 sleep 600", "timeout 600 sleep 600", True),
         ("docker run --rm migrations; echo ready; ./db", "./db", False),
         ("docker run --rm migrations; echo ready; sh db.sh", "sh db.sh", False),
         ("docker pull db; echo docker run; sleep 600", "sleep 600", False),
@@ -94,6 +95,23 @@ def test_port_of_a_workload_must_belong_to_its_node(is_own):
         else:
             with pytest.raises(RunEnded, match="listens on port"):
                 require_within_reach(cluster, ["1"])
+
+
+def test_holder_of_the_port_is_the_main_process(monkeypatch):
+    from dscheck.fault_injection.processes import reach
+    from dscheck.fault_injection.processes.cluster import Readiness
+
+    commands = {1: ("./monitor",), 2: ("ssh", "-N", "host")}
+    linux = Mock(command_line=commands.get, start_tick=int, reads_pipe=lambda _: False, holders_of_port=lambda *_: [2])
+    monkeypatch.setattr(reach, "linux", linux)
+    cluster = SimpleNamespace(
+        config=SimpleNamespace(nodes={"1": "start"}, workload=SimpleNamespace(ports={"1": 5001})),
+        running={"1": Mock(processes=lambda: [SimpleNamespace(id=pid, parent=0) for pid in commands])},
+        readiness={"1": Readiness(9, 1)},
+        wait=lambda condition, _: condition(),
+    )
+    with pytest.raises(RunEnded, match="`ssh`"):
+        reach.require_within_reach(cluster, ["1"])
 
 
 @pytest.mark.parametrize(

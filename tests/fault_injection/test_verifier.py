@@ -33,6 +33,13 @@ def test_error_of_the_verifier_is_no_acceptance(run, monkeypatch, is_fault, outc
     assert run.verify(VerifyRequest()).verdict.outcome is outcome
 
 
+def test_acceptance_keeps_its_assumptions_and_warnings(run, monkeypatch):
+    caveats = [SimpleNamespace(text="assumed", is_warning=False), SimpleNamespace(text="weak", is_warning=True)]
+    monkeypatch.setattr(verifier, "caveats_of_passes", lambda _: caveats)
+    verdict = run.verify(VerifyRequest()).verdict
+    assert (verdict.assumptions, verdict.warnings) == (("assumed",), ("weak",))
+
+
 def test_interrupted_verification_has_no_verdict(run, monkeypatch):
     verify_with(monkeypatch, lambda report: replace(report, interrupted=True))
     with pytest.raises(KeyboardInterrupt):

@@ -46,24 +46,34 @@ ERRORS = {
 WARNINGS = {
     "a pure helper with its own q": ("n += 1\naudit()", AUDIT),
     "a qualified timer": ("if not running(self.t[self]):\n    start t[q]", ""),
+    "a qualified timer of a stranger": ("if not waits(self):\n    start t[q]", "def waits(p) = running(self.t[p])"),
     "a qualified timer in a function": ("if not waits(self):\n    start t[q]", "def waits(q) = running(self.t[q])"),
 }
 
 
-def severity_of_conflict(body, members):
+def conflicts(body, members):
     rest = "linearizable history: register" if "invoke" in body else ""
     text = SPEC.format(members=indented(members, 4), body=indented(body, 12), rest=rest)
     try:
         diagnostics = read_spec(SourceFile("<test>", text)).warnings
     except SpecError as error:
         diagnostics = error.diagnostics
-    return [one.severity for one in diagnostics if one.code == "DS0411"]
+    return [one for one in diagnostics if one.code == "DS0411"]
 
 
 @pytest.mark.parametrize("name", [*ERRORS, *WARNINGS])
 def test_conflict_between_iterations_is_reported(name):
-    assert severity_of_conflict(*(ERRORS | WARNINGS)[name]) == ["error" if name in ERRORS else "warning"]
+    (conflict,) = conflicts(*(ERRORS | WARNINGS)[name])
+    assert conflict.severity == ("error" if name in ERRORS else "warning")
+
+
+@pytest.mark.parametrize(
+    ("body", "cause"),
+    [("x[self] = x[q]", "overwrites"), ("if q in s:\n    n = 1\nelse:\n    n = 2", "last iteration")],
+)
+def test_conflict_names_its_cause(body, cause):
+    assert [cause in conflict.label for conflict in conflicts(body, "")] == [True]
 
 
 def test_own_entries_do_not_conflict():
-    assert not severity_of_conflict("if not running(t[q]):\n    start t[q]\n    x[q] = entry(q)", "def entry(p) = x[p]")
+    assert not conflicts("if not running(t[q]):\n    start t[q]\n    x[q] = entry(q)", "def entry(p) = x[p]")

@@ -169,8 +169,23 @@ STOP = "found = true; break"
         (" ordered", f"q in Node:|if x[q] == 2: {STOP}|elif x[q] == 1: {STOP}", []),
         ("", f"i in [1, 0]:|if x[self] / i > 0: {STOP}|elif x[self] > i: {STOP}", [12]),
         ("", f"q in Node, i in 0..1:|if x[q] > i: {STOP}|elif x[q] == i: {STOP}", [12]),
+        ("", f"q in Node:|if x[q] > 0: {STOP}|else: continue", [12]),
+        ("", f"q in Node:|if x[q] > 0: {STOP}|found = true|break", [11]),
+        ("", "q in Node:|if x[q] > 0:|    if x[q] == 0:|        continue|    found = true|    break", [10]),
     ],
-    ids=["elif", "live", "continue", "constant", "second if", "ordered", "later element", "joined"],
+    ids=[
+        "elif",
+        "live",
+        "continue",
+        "constant",
+        "second if",
+        "ordered",
+        "later element",
+        "joined",
+        "else",
+        "rest",
+        "nested",
+    ],
 )
 def test_branch_of_a_search_that_never_runs_is_reported(order, loop, dead_lines, tmp_path):
     lines = loop.replace(": found", ":|    found").replace("; ", "|    ").replace(": continue", ":|    continue")

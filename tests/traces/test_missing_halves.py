@@ -3,6 +3,7 @@
 import pytest
 
 import dscheck
+from dscheck.traces.checks.windows import histories
 
 # Each word is a process, `i` for an invocation or the first letter of an outcome, and a value.
 IDS = {
@@ -64,3 +65,9 @@ def test_a_gap_may_hide_both_halves_of_a_write(tmp_path, result, expected):
     lines = [f":process 0 :type :{kind} :f :write :value {value}" for value in (1, 2) for kind in ("invoke", "ok")]
     lines += [":process 1 :type :invoke :f :read :value nil", f":process 1 :type :ok :f :read :value {result}"]
     assert outcome(tmp_path, lines, checks=["linearizability"], gaps=True) == expected
+    assert outcome(tmp_path, lines, checks=["linearizability"]) == "rejected"
+
+
+def test_rejection_of_a_workload_is_not_revised_for_gaps(tmp_path, monkeypatch):
+    monkeypatch.setattr(histories, "confirmed", lambda *_: pytest.fail("the check has allowed for the gaps"))
+    assert outcome(tmp_path, generated("0i 0o41 1i 1o41"), workload="unique-ids", gaps=True) == "rejected"

@@ -49,6 +49,9 @@ process Node:
     var last: Job? = none
     var n: 0..9 = 0
     var done: bool = false
+    timer t
+    on timeout t:
+        pass
     def note(job):
         last = job
     action run when {guard}:
@@ -107,6 +110,9 @@ ORDER_MATTERS = [
     ("for j in jobs:;    if cost(j) == 0:;        last = j", "alphabetical"),
     ("for j in jobs:;    if 0 == cost(j):;        last = j", "alphabetical"),
     ("for j in jobs:;    maybe -= {ack};    maybe = maybe + {pick if j == ack else j}", "alphabetical"),
+    ("for j in jobs:;    maybe -= {j}, maybe += {ack}", "alphabetical"),
+    ("for j in jobs:;    if j == ack:;        start t;    if running(self.t):;        costs[j] = 1", "alphabetical"),
+    ("for j in jobs:;    if j == ack:;        n = 1;    costs[j] = n", "alphabetical"),
     ("n = first_differs(jobs)", "alphabetical"),
     ("for j in jobs:;    n += change(j)", "alphabetical"),
     ("for j in jobs:;    n = n + deltas[j]", "alphabetical"),

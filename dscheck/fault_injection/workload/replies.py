@@ -158,6 +158,6 @@ class LearnedReplies:
             return [] if self.is_set else None
         if self.is_set and (elements := elements_of(reply, self.replies[READ])):
             return elements
-        if not self.is_set and reply == self.replies[READ] and len(set(reply.values)) == 1:
+        if reply == self.replies[READ] and len(set(reply.values)) == 1:
             return reply.values[0]
         raise Indeterminate(str(reply))

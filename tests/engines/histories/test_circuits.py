@@ -6,7 +6,7 @@ from typing import get_args
 import pytest
 
 from dscheck.engines.histories.applicability import problem_of
-from dscheck.engines.histories.circuit import FALSE, TRUE, Circuit
+from dscheck.engines.histories.circuit import FALSE, TRUE, Circuit, Substitution
 from dscheck.engines.histories.encoding import labels_of
 from dscheck.engines.histories.operators import OPERATORS
 from dscheck.engines.histories.start import Start
@@ -136,3 +136,10 @@ def test_cases_use_every_supported_construct():
     aggregates = [(Collected, kind) for kind in ("set", "list", "map", "count", "sum", "min", "max")]
     supported = {*OPERATORS, *get_args(Effect), *get_args(Expression), *aggregates} - {Invoke}
     assert supported - used == set()
+
+
+def test_replaced_gate_keeps_its_replacement_although_an_operand_changes():
+    circuit = Circuit()
+    first, second = circuit.new_input(), circuit.new_input()
+    gate = circuit.both(first, second)
+    assert Substitution(circuit, {gate: TRUE, first: FALSE}).image(gate) == TRUE

@@ -469,10 +469,11 @@ def test_premise_that_only_a_pruned_state_meets_is_exercised():
     assert not proved.refuted.premises
 
 
-@pytest.mark.parametrize(("test", "dead"), [("level == 1", {0}), ("level == 0", {1})], ids=["if", "else"])
+@pytest.mark.parametrize(("test", "dead"), [("level == 2", {0}), ("level < 2", {1})], ids=["if", "else"])
 def test_written_branch_that_never_runs_is_refuted(test, dead):
-    action = f"action act when not flag:\n    if {test}:\n        flag = true\n    else:\n        flag = true, pick = 1"
-    assert result_of_proof(system_of(spec([action], size=1))).refuted.branches == dead
+    rise = "action rise when level == 0:\n    level = 1"
+    branch = f"action act when not flag:\n    if {test}:\n        flag = true\n    else:\n        flag = true, pick = 1"
+    assert result_of_proof(system_of(spec([rise, branch], size=1))).refuted.branches == dead
 
 
 def test_unconfirmed_step_does_not_end_a_strict_search():

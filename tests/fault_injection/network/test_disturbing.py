@@ -77,6 +77,19 @@ def test_packet_that_one_fault_drops_does_not_count_for_another():
     assert (disturber.end("first"), disturber.end("second")) == (COUNT, 0)
 
 
+def test_packets_are_examined_while_any_fault_or_delayed_packet_remains():
+    disturber = disturber_with(slow=Action.DELAY, other=Action.CUT)
+    disturber.end("other")
+    assert not disturber.is_idle
+    released(disturber)
+    assert not disturber.is_idle
+    passed(disturber, [udp(1, 2)])
+    disturber.end("slow")
+    assert not disturber.is_idle
+    released(disturber)
+    assert disturber.is_idle
+
+
 def test_delayed_datagrams_overtake_and_outlast_their_fault():
     disturber = disturber_with(victim=Action.DELAY)
     assert passed(disturber, numbered(udp)) == []

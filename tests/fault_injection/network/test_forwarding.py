@@ -9,7 +9,7 @@ import pytest
 from dscheck.fault_injection.messages import RunEnded
 from dscheck.fault_injection.network.links import Action, Disturbance
 from dscheck.fault_injection.network.listeners import Listener, Socket
-from dscheck.fault_injection.network.packets import IPV6_FRAGMENT, TCP, UDP
+from dscheck.fault_injection.network.packets import IPV6_FRAGMENT, TCP, UDP, address_to_loopback
 from dscheck.traces.run_results import RunOutcome
 from tests.support.fixtures.run_files import needs_linux
 from tests.support.generators.packets import ip_packet, tcp, udp
@@ -41,6 +41,13 @@ def test_fault_applies_only_while_it_lasts(switch):
     assert (switch.end("1"), switch._taps["2"].deliver.call_count) == (1, 0)
     switch._forward(udp(1, 2), "1")
     assert switch._taps["2"].deliver.call_count == 1
+
+
+@pytest.mark.parametrize(("sender", "copies"), [("1", 1), ("2", 0)])
+def test_packet_on_the_loopback_interface_has_arrived_only_in_its_own_place(switch, sender, copies):
+    address_to_loopback(packet := udp(1, 2))
+    switch._forward(packet, sender)
+    assert switch._taps["2"].deliver.call_count == copies
 
 
 def test_delayed_packet_is_awaited(switch):

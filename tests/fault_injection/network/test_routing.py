@@ -1,5 +1,7 @@
 """Which place gets a packet, and which listeners conflict."""
 
+import errno
+import struct
 from functools import partial
 from ipaddress import ip_address
 from unittest.mock import Mock
@@ -8,7 +10,7 @@ import pytest
 
 from dscheck.fault_injection.messages import RunEnded
 from dscheck.fault_injection.network import routing
-from dscheck.fault_injection.network.listeners import Listener, Socket, shared_ports
+from dscheck.fault_injection.network.listeners import Listener, Socket, _describes_socket, shared_ports
 from dscheck.fault_injection.network.packets import TCP, UDP, flow_of
 from dscheck.fault_injection.network.routing import Router
 from dscheck.traces.run_results import RunOutcome
@@ -72,6 +74,7 @@ def test_tables_are_bounded_and_connections_survive_that(monkeypatch):
         ("::", "127.0.0.1", True),
         ("::ffff:127.0.0.1", "127.0.0.1", True),
         ("0.0.0.0", "::ffff:127.0.0.1", True),
+        ("::ffff:127.0.0.1", "::ffff:127.0.0.1", True),
         ("127.0.0.1", "127.0.0.2", False),
         ("::1", "0.0.0.0", False),
     ],
@@ -100,3 +103,12 @@ def test_shared_port_ends_the_run_unless_it_has_only_changed_hands():
     with pytest.raises(RunEnded, match="port 80") as end:
         networks.require_working()
     assert end.value.verdict.outcome is RunOutcome.INVALID
+
+
+def test_error_of_the_kernel_does_not_mean_that_no_socket_exists():
+    def error(number):
+        return struct.pack("IHH8xi", 20, 2, 0, -number)
+
+    assert not _describes_socket(error(errno.ENOENT), 0)
+    with pytest.raises(PermissionError):
+        _describes_socket(error(errno.EPERM), 0)

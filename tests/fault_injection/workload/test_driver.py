@@ -37,12 +37,14 @@ class Store(MemoryStore):
         if request.key == trial_key(0):
             return "down"
         name = super().apply(request)
+        if self._fault == "refuses" and not request.key.startswith("try"):
+            if not request.value:
+                (self._folder / STOP_FILE).touch()
+            return "down" if request.value else name
         if request.value and not request.key.startswith("try"):
             (self._folder / STOP_FILE).touch()
             if self._fault == "loses":
                 del self.data[request.key]
-            if self._fault == "refuses":
-                return "down"
             self.is_down = self._fault == "dies"
         return name
 

@@ -57,6 +57,28 @@ def test_registers_are_rejected_only_after_a_loss(seed, loses):
     assert {event.kind for event in recorder.trace.events} == {"invoke", "ok", "info"}
 
 
+def test_neither_a_read_nor_a_cas_that_does_not_match_is_an_update():
+    store = MemoryStore()
+    (client,), _, _ = clients_of([store], REGISTERS)
+    generator, random = Generator(REGISTERS, count(FIRST_VALUE)), Random(1)
+    assert not any(generator.step(client, random, is_reader=True) for _ in range(5))
+    for _ in range(20):
+        store.data.clear()
+        assert generator.step(client, random, is_reader=False) == (store.requests[-1].operation == "write")
+    assert "cas" in {request.operation for request in store.requests}
+
+
+def test_node_with_an_invented_value_is_worse_than_one_with_unacknowledged_ones():
+    store, replica = MemoryStore(), MemoryStore()
+    clients, recorder, _ = clients_of([store, replica], SET)
+    store.is_down = True
+    generator = work(SET, clients[:1], seed=1, steps=2)
+    store.is_down = False
+    store.data[SET_KEY], replica.data[SET_KEY] = [FIRST_VALUE, FIRST_VALUE + 1], [1234567]
+    read_set(clients, generator.acknowledged, generator.attempted, PATIENCE)
+    assert dscheck.verify(recorder, workload="set").outcome == "rejected"
+
+
 def test_keys_retire_and_values_are_unique():
     store = MemoryStore()
     generator = work(REGISTERS, clients_of([store], REGISTERS)[0], seed=1, steps=200)
@@ -106,7 +128,7 @@ def test_final_reads_skip_a_node_that_is_down():
     dead, store = MemoryStore(), MemoryStore()
     dead.is_down = True
     clients, _, tally = clients_of([dead, store], REGISTERS)
-    read_keys(clients, ["key1", "key2", "key3"], PATIENCE)
+    read_keys(clients, ["key1", "key2", "key3"], patience=0)
     assert tally.counts() == ({"2": 3}, {"1": 1, "2": 3}, {"read: exit 7: connection refused": 1})
 
 

@@ -11,12 +11,13 @@ from dscheck.traces.options import VerifyOptions
 KINDS = {"i": "invoke", "o": "ok"}
 
 
-def halves(folder, words, *, has_gaps, node="c", is_service_log=False):
+def halves(folder, words, *, has_gaps, node="c", is_service_log=False, **invoked):
     """Each word is `i` or `o`, followed by the id of the operation if it has one. Return the positions of halves."""
     records = [
         {"node": node, "kind": KINDS[word[0]], "f": "write", "value": 1} | ({"op": word[1:]} if word[1:] else {})
         for word in words.split()
     ]
+    records[0] |= invoked
     if is_service_log:
         lines = [f"{one.pop('node')}-1  | {json.dumps({'level': 'info', 'msg': 'request'} | one)}" for one in records]
     else:
@@ -34,6 +35,10 @@ def halves(folder, words, *, has_gaps, node="c", is_service_log=False):
 )
 def test_gap_explains_a_half_that_completes_no_open_operation(tmp_path, words, positions):
     assert halves(tmp_path, words, has_gaps=True) == positions
+
+
+def test_completion_need_not_repeat_its_key(tmp_path):
+    assert not halves(tmp_path, "i o", has_gaps=True, key="x")
 
 
 @pytest.mark.parametrize("keys", [{"has_gaps": False}, {"has_gaps": True, "node": "nemesis"}], ids=["whole", "faults"])

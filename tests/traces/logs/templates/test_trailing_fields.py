@@ -2,7 +2,10 @@
 
 import pytest
 
+from dscheck.base.source import SourceFile
+from dscheck.language.rules.lowering import read_rules
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
+from dscheck.traces.logs.templates.trailing_fields import read_phrase
 from tests.support.rule_logs import verdict, verified
 
 ONCE = "rule once: forall a, b in ran: a.job == b.job implies a == b"
@@ -38,6 +41,14 @@ def test_declared_event_is_in_doubt_too(tmp_path):
         == "unknown"
     )
     assert verified(tmp_path, rules, "@1 a takes my lock ; @2 b takes my lock", complete=True).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("name", "declared"), [("node", ""), ("ts", ""), ("name", ' as "lock={name} hold=true"')])
+def test_phrase_counts_as_read_although_no_rule_names_it(name, declared):
+    (template,) = read_rules(
+        SourceFile("rules.dsc", f'event e = "by {{{name}...}}"{declared}\nrule r: len(e) < 2')
+    ).templates
+    assert read_phrase(template, ()) == name
 
 
 def test_phrase_with_fields_causes_no_rejection(tmp_path):
