@@ -3,6 +3,7 @@
 import signal
 import sys
 import time
+from math import inf
 from types import FrameType
 
 _TICK_SECONDS = 0.05  # of CPU time
@@ -26,6 +27,10 @@ class CpuShare:
         if sys.platform != "win32":
             signal.signal(signal.SIGVTALRM, self._pause)
             signal.setitimer(signal.ITIMER_VIRTUAL, _TICK_SECONDS, _TICK_SECONDS)
+
+    def lift(self) -> None:
+        """Make the allowance unlimited."""
+        self._first_seconds = inf
 
     def _pause(self, _number: int, _frame: FrameType | None) -> None:
         if (overrun := -self.unused_seconds()) > 0:

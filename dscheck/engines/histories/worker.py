@@ -44,7 +44,8 @@ class Budget(NamedTuple):
 
     Attributes:
         seconds: Its CPU time.
-        share: The part of one core that it gets after `HISTORY_FIRST_SECONDS`, or None for a low priority instead.
+        share: The part of one core that it gets after `HISTORY_FIRST_SECONDS`, until it has proved the
+            invariants. None stands for a low priority instead.
         own_bytes: Its memory.
         shared_bytes: The memory of both processes together.
     """
@@ -165,6 +166,7 @@ def work(parent: Channel) -> None:
             start_heartbeat(parent, partial(_usage, allowance))
             for result in prove(problem, awaited, walks):
                 parent.send(result)
+                allowance.lift()  # The invariants are decided, so the rest of the work is no longer a gamble.
     except Refused as reason:
         parent.send(str(reason))
     except Exception as problem:  # noqa: BLE001 - the search does not depend on the proof

@@ -7,7 +7,7 @@ from random import Random
 import pytest
 
 from dscheck.engines.histories import sat
-from dscheck.engines.histories.circuit import Circuit
+from dscheck.engines.histories.circuit import TRUE, Circuit
 
 
 @pytest.fixture(params=[sat.Cadical, sat.Z3])
@@ -41,6 +41,25 @@ def test_successive_queries_agree_with_enumeration():
         assert solution is None or wanted <= circuit.true_bits(nodes, solution)
         answers.add(is_satisfiable)
     assert answers == {False, True}
+
+
+@pytest.mark.usefixtures("backend")
+def test_gate_that_one_query_has_needed_can_be_negated_in_the_next():
+    circuit = Circuit()
+    first, second = circuit.new_input(), circuit.new_input()
+    gate = circuit.both(first, second)
+    solver = sat.Solver(circuit)
+    assert solver.solve(gate) == {first, second}
+    solver.require([first])
+    assert solver.solve(-gate) == {first}
+    assert solver.solve(circuit.both(-gate, second)) is None
+
+
+def test_conjunction_of_two_bits_is_that_of_any_number():
+    circuit = Circuit()
+    nodes = [TRUE, circuit.new_input(), circuit.new_input()]
+    for pair in product([*nodes, *(-node for node in nodes)], repeat=2):
+        assert circuit.both(*pair) == circuit.all(pair)
 
 
 @pytest.mark.parametrize(("pigeons", "fit"), [(5, True), (6, False)])
