@@ -373,5 +373,10 @@ def format_value(value: Any) -> str:
 
 
 def _abbreviate(text: str) -> str:
-    """Keep mostly the end, because that is where growing values differ."""
-    return text if len(text) <= _MAX_VALUE_LENGTH else f"{text[:8]}…{text[-(_MAX_VALUE_LENGTH - 9) :]}"
+    """Keep mostly the end, because that is where growing values differ. A list is cut between its elements."""
+    if len(text) <= _MAX_VALUE_LENGTH:
+        return text
+    end = text[-(_MAX_VALUE_LENGTH - 9) :]
+    if text.startswith("[") and ", " in end:
+        return "[…, " + end.partition(", ")[2]
+    return f"{text[:8]}…{end}"
