@@ -85,6 +85,9 @@ def with_timing(verdict: RunVerdict, found: list[Sign], signs: Signs, config: Ru
     sign = min(found, key=lambda one: (not one.is_before_faults, one.awaits_line, one.begun, one.seconds or 0))
     latest = _latest_cause(sign, faults, log)
     trace = first_exception(log, config.commands, latest, [line.line for line in verdict.output])
+    if trace is None and sign.is_repairable:
+        later = first_exception(log, config.commands, _end_of_same_faults(sign, faults, log))
+        trace = later if later and later.is_uncaught else None
     exception = None
     if trace:
         exception = signs.at_line("the exception", trace.gist[0])
@@ -128,6 +131,11 @@ def _latest_cause(sign: Sign, faults: tuple[InjectedFault, ...], log: RunLog) ->
     if sign.seconds is not None and not sign.awaits_line:
         return round(sign.seconds * MICROSECONDS)
     return round(faults[0].start * MICROSECONDS) if faults and sign.is_before_faults else log.end_time()
+
+
+def _end_of_same_faults(sign: Sign, faults: tuple[InjectedFault, ...], log: RunLog) -> int:
+    """Return the time, in microseconds of the run, of the next fault after a sign, or else that of the end."""
+    return round(faults[sign.begun].start * MICROSECONDS) if sign.begun < len(faults) else log.end_time()
 
 
 def _with_exception(verdict: RunVerdict, trace: StackTrace, log: RunLog) -> RunVerdict:

@@ -1,5 +1,6 @@
 """What the report of a failed run says about its cause. The logs are written by hand."""
 
+from pathlib import Path
 from random import Random
 from types import SimpleNamespace
 
@@ -8,6 +9,7 @@ import pytest
 from dscheck.fault_injection.failures import with_timing
 from dscheck.fault_injection.judging.advice import may_be_settled
 from dscheck.fault_injection.judging.excerpts import first_exception, last_lines, last_lines_of_all, lines_up_to
+from dscheck.fault_injection.judging.exits import remedy_for_early_exit
 from dscheck.fault_injection.judging.signs import Signs
 from dscheck.fault_injection.kinds import RESTART, Hit
 from dscheck.fault_injection.messages import Violation
@@ -152,6 +154,19 @@ def test_violation_is_placed_among_the_faults(run, second, position):
 
 
 @pytest.mark.parametrize(
+    ("second", "trace", "is_irreparable", "is_quoted"),
+    [(2, "jvm", False, True), (2, "jvm", True, False), (2, "python chain", False, False), (8, "jvm", False, False)],
+)
+def test_thread_that_dies_after_a_violation_may_have_been_about_to_repair_it(
+    run, second, trace, is_irreparable, is_quoted
+):
+    run.add("1 1 goes wrong", *printed(second, "1", trace))
+    signs = signs_of(run)
+    violation = Violation("sound", moment=run.log.number_of(run.seen.last_work), is_irreparable=is_irreparable)
+    assert bool(with_timing(STALL, [signs.of_violation(violation)], signs, run.config, run.log).exception) is is_quoted
+
+
+@pytest.mark.parametrize(
     ("seconds", "trace", "position"),
     [
         ([4, 4.1, 4.2, 4.3], None, BEFORE),
@@ -201,3 +216,19 @@ def test_restart_lists_the_few_files_that_its_node_finds(tmp_path, files, is_lis
     hit = Hit(RESTART, "1", 0, Random(1))
     RESTART.end(SimpleNamespace(folder_of=lambda _: tmp_path, start=lambda _: None), hit)
     assert hit.detail == "finds `state` with 0 bytes" * is_listed
+
+
+@pytest.mark.parametrize(
+    ("code", "output", "blames_the_path"),
+    [
+        (2, ["python3: can't open file 'node.py': [Errno 2] No such file or directory"], True),
+        (127, ["sh: 1: ./node: not found"], True),
+        (1, ["  code: 'MODULE_NOT_FOUND',"], True),
+        (1, ["Error: Unable to access jarfile node.jar"], True),
+        (1, [], True),
+        (1, ["ConnectionRefusedError: [Errno 111] Connection refused"], False),
+        (0, [], False),
+    ],
+)
+def test_path_is_blamed_for_an_early_exit_only_if_a_file_may_be_missing(code, output, blames_the_path):
+    assert ("$HERE" in remedy_for_early_exit(Path("/project"), code, output)) is blames_the_path

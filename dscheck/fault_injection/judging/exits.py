@@ -14,7 +14,10 @@ that never starts shows a mistake in the run file, and the run is *invalid*:
 A process is *ready* once it has printed the run file's `ready` line. `Observations` records that.
 """
 
+import re
 import signal
+from collections.abc import Sequence
+from pathlib import Path
 
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.judging.excerpts import last_lines, lines_up_to
@@ -22,6 +25,9 @@ from dscheck.fault_injection.judging.observations import Observations
 from dscheck.fault_injection.messages import RunEnded
 from dscheck.fault_injection.run_log import Line, RunLog
 from dscheck.traces.run_results import RunOutcome
+
+# as shells, Python, Node.js, Java and Go say it
+_MISSING_FILE = re.compile(r"(?i)no such file|not[ _]?found|no module|(can't|cannot|not|unable to) (find|open|access)")
 
 
 def describe_exit(code: int) -> str:
@@ -49,13 +55,22 @@ def require_allowed_exit(config: RunConfig, seen: Observations, log: RunLog, nam
         problem += " after its restart"
     else:
         problem += " before it was ready"
-        remedy = "Each command starts in an empty folder, so name your files as in $HERE/node.py."
-        remedy += " It must stay in the foreground."
-        if " " in str(config.folder):
-            remedy += """ $HERE contains a space, so quote it: 'python3 "$HERE/node.py"'."""
+        remedy = remedy_for_early_exit(config.folder, code, [line.text for line in last_lines(log, name)])
     if is_in_setup(config, seen, name):
         raise RunEnded(RunOutcome.INVALID, problem, remedy, last_lines(log, name))
     raise RunEnded(RunOutcome.FAILED, problem, remedy, last_lines(log, name, config.commands))
+
+
+def remedy_for_early_exit(folder: Path, code: int, output: Sequence[str]) -> str:
+    """Return the advice for a process that exits before it is ready. `folder` holds the run file."""
+    if code == 0:
+        return "It must stay in the foreground."
+    if output and not any(map(_MISSING_FILE.search, output)):
+        return "Its output should say why. If it needs another process, list that under [services], or let it retry."
+    remedy = "Each command starts in an empty folder, so name your files as in $HERE/node.py."
+    if " " in str(folder):
+        remedy += """ $HERE contains a space, so quote it: 'python3 "$HERE/node.py"'."""
+    return remedy
 
 
 def forbidden_line(config: RunConfig, log: RunLog, line: Line) -> RunEnded:

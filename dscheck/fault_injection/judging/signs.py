@@ -74,7 +74,7 @@ class Signs:
             sign = self.at_line(name, self._lines[number - 1])
         else:
             return self._violated_at_end(violation)
-        return replace(sign, awaits_line=violation.lacks_line)
+        return replace(sign, awaits_line=violation.lacks_line, is_repairable=not violation.is_irreparable)
 
     def of_unanswered(self, violation: Violation, at_first_fault: Sequence[Violation]) -> Sign:
         """Like `of_violation`, for a request before the first fault that was never answered. Say if it was overdue.

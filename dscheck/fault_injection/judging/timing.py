@@ -30,6 +30,7 @@ class Sign:
         awaits_line: the failure is that some line did not follow it, which the next fault may have prevented.
         is_overdue: that line was overdue before the first fault.
         evidence: words for the report on why the line was overdue or not.
+        is_repairable: later lines might have undone the failure, so its cause may also come after it.
     """
 
     name: str
@@ -39,6 +40,7 @@ class Sign:
     awaits_line: bool = False
     is_overdue: bool = False
     evidence: str = ""
+    is_repairable: bool = False
 
     @property
     def is_before_faults(self) -> bool:
