@@ -26,7 +26,6 @@ ACCEPTED, FAILED, INVALID, UNKNOWN = RunOutcome.ACCEPTED, RunOutcome.FAILED, Run
 RESTARTS = {"kinds": ["restart"]}
 NO_FAULTS = {"count": 0}
 SHORT = {"patience": "2s"}  # It expires in the test, but a shell starts well within it.
-SHORTER = {"patience": "1s"}  # for the default suite, which waits for it three times
 # A stdio buffer, whose last line is cut.
 BLOCK = "yes 'it works' | head -c 4096 > block; cat block"
 # Fills the socket without blocking, as Node.js would, while the worker cannot read.
@@ -54,19 +53,19 @@ def client(command: str) -> dict:
             default(after_restart("echo goes wrong"), FAILED, "REJECTED"),
             default(node(f"echo asks for 1; {NODE}"), FAILED, "served"),
             default(after_restart("echo no disk; exit 3"), FAILED, "no disk"),
-            default(after_restart("echo panic") | {"fail_on": "panic"}, FAILED, "fail_on"),
-            default(after_restart(IDLE) | SHORTER, FAILED, "restart"),
-            default(client(f"echo works; {IDLE}") | SHORTER, FAILED, "progress has stopped"),
-            default(client(IDLE) | SHORTER, UNKNOWN, "nothing was tested"),
-            default(client("echo works"), UNKNOWN, "clients ended"),
-            default(node(f"echo ready; {IDLE}"), UNKNOWN, "nothing was tested"),
+            (after_restart("echo panic") | {"fail_on": "panic"}, FAILED, "fail_on"),
+            (after_restart(IDLE) | SHORT, FAILED, "restart"),
+            (client(f"echo works; {IDLE}") | SHORT, FAILED, "progress has stopped"),
+            (client(IDLE) | SHORT, UNKNOWN, "nothing was tested"),
+            (client("echo works"), UNKNOWN, "clients ended"),
+            (node(f"echo ready; {IDLE}"), UNKNOWN, "nothing was tested"),
             default(node(f"echo node 1 starts up; echo ready; {IDLE}"), UNKNOWN, "nothing was tested"),
             (client(WORKLOAD.replace("works", "ok")) | {"progress": "ok"}, ACCEPTED, ""),
             default(node(f"{BLOCK}; echo ' '; {NODE}"), UNKNOWN, "buffers"),
             default(node(f"{FLOOD}; {NODE}") | {"faults": NO_FAULTS}, UNKNOWN, "may be missing"),
             default(node(f"echo wrong > /dev/stderr; {NODE}"), INVALID, "socket"),
-            default(node(f"echo node 7 starts up; {NODE}"), INVALID, "`7`"),
-            default(
+            (node(f"echo node 7 starts up; {NODE}"), INVALID, "`7`"),
+            (
                 node("echo works; echo ready") | {"may_exit": [1], "faults": {"kinds": ["pause"], "count": 50}},
                 UNKNOWN,
                 "of 50 faults",
@@ -130,6 +129,7 @@ def test_stall_shows_what_the_verifier_found(tmp_path, line, rules, shown):
     assert verdict.verify
 
 
+@pytest.mark.second_tier
 def test_run_whose_client_is_killed_in_a_request_is_unknown(tmp_path):
     work = f"echo asks for 1; echo gets 1; echo asks for 2; {WORKLOAD.replace('works', 'ok')}"
     keys = client(work) | {"progress": "ok"}

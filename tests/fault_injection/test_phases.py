@@ -63,6 +63,7 @@ RUNS = {
     "violation in the last words": ({"node": f"unfinished goes wrong; {NODE} | {NODE}", "faults": RESTARTS}, FAILED),
     "violation before the timeout": ({"node": f"goes wrong; {NODE}", "rest": "1h", "timeout": 3}, FAILED),
     "timeout": ({"rest": "1h", "timeout": 0.5}, UNKNOWN),
+    "misattributed faults": ({"node": f"node 7 starts up; {NODE}"}, INVALID),
     "misattributed violation": ({"node": f"node 7 starts up; goes wrong; {NODE}", "rest": "1s"}, INVALID),
     "always behind": ({"node": "ready; " + "".join(BEHIND), "faults": {"count": 0}, "patience": "20ms"}, UNKNOWN),
     "program in a container": ({"node": f"docker run -d db; {NODE}"}, INVALID),

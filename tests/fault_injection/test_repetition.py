@@ -231,3 +231,17 @@ def test_earlier_verification_does_not_answer_a_request():
     channel.require_open()
     channel.send(VerifyRequest())
     assert channel.verification is None
+
+
+@pytest.mark.usefixtures("handlers")
+@pytest.mark.parametrize(
+    ("error", "outcome"),
+    [(RunEnded(RunOutcome.INVALID, ""), "invalid"), (OSError(), "unknown"), (KeyError(), "internal_error")],
+)
+def test_exception_in_a_worker_becomes_its_verdict(monkeypatch, error, outcome):
+    from dscheck.fault_injection import worker
+
+    monkeypatch.setattr(worker, "_perform", Mock(side_effect=error))
+    monkeypatch.setattr(worker, "os", Mock())
+    worker.main(parent := Mock())
+    assert parent.send.call_args.args[0].verdict.outcome == outcome
