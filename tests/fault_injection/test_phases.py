@@ -58,7 +58,7 @@ RUNS = {
     "forbidden line": ({"node": f"panic; {NODE}", "fail_on": "panic"}, FAILED),
     "forbidden line of a broken client": ({"client": "panic; exit 1", "fail_on": "panic"}, INVALID),
     "lost output": ({"node": f"{LOST_OUTPUT}; {NODE}"}, INVALID),
-    "lost output at an exit": ({"services": {"db": f"unfinished {LOST_OUTPUT}; exit 1"}}, INVALID),
+    "lost output at an exit": ({"services": {"db": f"ready; unfinished {LOST_OUTPUT}; exit 1"}}, INVALID),
     "lost output at an allowed exit": ({"client": f"ok; unfinished {LOST_OUTPUT}; exit 0"}, INVALID),
     "violation in the last words": ({"node": f"unfinished goes wrong; {NODE} | {NODE}", "faults": RESTARTS}, FAILED),
     "violation before the timeout": ({"node": f"goes wrong; {NODE}", "rest": "1h", "timeout": 3}, FAILED),

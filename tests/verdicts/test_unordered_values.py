@@ -113,6 +113,7 @@ ORDER_MATTERS = [
     ("for j in jobs:;    maybe -= {j}, maybe += {ack}", "alphabetical"),
     ("for j in jobs:;    if j == ack:;        start t;    if running(self.t):;        costs[j] = 1", "alphabetical"),
     ("for j in jobs:;    if j == ack:;        n = 1;    costs[j] = n", "alphabetical"),
+    ("for j in jobs:;    n = max(n, cost(j));    n = n + 1", "alphabetical"),
     ("n = first_differs(jobs)", "alphabetical"),
     ("for j in jobs:;    n += change(j)", "alphabetical"),
     ("for j in jobs:;    n = n + deltas[j]", "alphabetical"),

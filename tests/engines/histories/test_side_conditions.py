@@ -107,6 +107,10 @@ VIOLATED = {
         "safe",
         spec([NEVER_SENDS, "on Ping(v) from q when signed(Vote(v), q):\n    flag = true"], NO_FLAG, BYZANTINE),
     ),
+    "a loop visits a set in ascending order": (
+        "safe",
+        spec(["action act:\n    for v in {0, -1}:\n        level = 2 * v + 2"], LOW_LEVEL, size=1),
+    ),
     "a step reads what it has added": (
         "assertion",
         spec(["action act when not flag:\n    flag = true, seen += {0}\n    assert len(seen) == 0"], size=1),
