@@ -48,14 +48,14 @@ class Triggers:
         return min((node for node in free if node in self._candidates[text]), key=self._hits.__getitem__, default=None)
 
     def printer(self, text: str, nodes: Collection[str]) -> str | None:
-        """Return one of `nodes`, a client or a service that has just printed the trigger, or None if there is none."""
+        """Return a process that has just printed the trigger, or None. Of the nodes, only those in `nodes` count."""
         name = next((name for name in self._recent[text] if name in nodes or name not in self._nodes), None)
         if name is None:
             self._recent[text].clear()  # A node that becomes free later has not just printed it.
         return name
 
     def skip(self, text: str, node: str) -> None:
-        """Do not await a node again until it has printed the trigger again. It may be a former leader."""
+        """After a wait in vain, do not await a node until it prints the trigger again. It may be a former leader."""
         self._candidates[text].discard(node)
 
     def count_hit(self, victim: str) -> None:

@@ -55,7 +55,11 @@ def notes_on_restarts(folders: list[Path]) -> Iterator[str]:
 
 
 def may_be_settled(config: RunConfig, progress: Sequence[Line], faults: Sequence[InjectedFault]) -> bool:
-    """Return whether `progress` looks like the line of an election, which only a start or a fault brings about."""
+    """Return whether `progress` looks like the line of an election, which only a start or a fault brings about.
+
+    `progress` are the lines that matched the run file's key of that name. If they are so rare, and no client asks for
+    more, their absence after the faults may only mean that the nodes have settled on a leader.
+    """
     if config.clients or len(progress) > len(config.nodes) * (config.faults.count + 1):
         return False
     printers = [line.name for line in progress if faults and line.time < faults[0].start * MICROSECONDS]

@@ -11,7 +11,7 @@ faults:
     a node exits                     the end of the run
 
 In the second and third case, an expected line is missing. A later fault may have prevented it, unless it was *overdue*
-by the time of the first fault; see `waits`.
+by the time of the first fault: it had already taken much longer than such lines usually did (`waits`).
 """
 
 from collections.abc import Sequence
@@ -63,13 +63,16 @@ class Signs:
         return Sign(name, 0, self._end / MICROSECONDS, len(self.faults))
 
     def of_violation(self, violation: Violation) -> Sign:
-        """Return a sign at the line that completes a violation, or at the one that it blames if a line is missing."""
+        """Return a sign at the line that completes a violation, or at the one that it blames if a line is missing.
+
+        If the run file has the key `trace`, that line is in the program's own file, and so has no number in the log.
+        """
         number = violation.first_sign
         name = f"the line that `{violation.rule}` blames" if violation.lacks_line else "the violation"
         if self._config.trace and number:
             begun = sum(fault.trace_line < number for fault in self.faults)
             seconds = violation.time and (violation.time - self._log.unix_time(0)) / NANOSECONDS["s"]
-            sign = Sign(f"{name} ({PurePath(self._config.trace).name}:{number})", 0, seconds, begun)
+            sign = Sign(f"{name} ({PurePath(self._config.trace).name}:{number})", line=0, seconds=seconds, begun=begun)
         elif 0 < number <= len(self._lines):  # The file has one more line, which ends the test, and may be blamed.
             sign = self.at_line(name, self._lines[number - 1])
         else:
@@ -77,12 +80,18 @@ class Signs:
         return replace(sign, awaits_line=violation.lacks_line, is_repairable=not violation.is_irreparable)
 
     def of_unanswered(self, violation: Violation, at_first_fault: Sequence[Violation]) -> Sign:
-        """Like `of_violation`, for a request before the first fault that was never answered. Say if it was overdue.
+        """Like `of_violation`, if the blamed line precedes the first fault, and some line should have followed it.
+
+        There are two cases, which the log up to the first fault tells apart:
+
+        - That shorter log is rejected for the same line, as for a request without an answer. The sign is that line,
+          and says whether the answer was overdue.
+        - It is not. For example, `node 2 follows 3` violates "every node follows a live leader" only once node 3 has
+          been killed. The line's own time then says nothing, so the sign is the end of the run.
 
         Args:
-            violation: blames the request.
-            at_first_fault: the violations of the `faultless_lines` alone. If these do not blame that line, it was fine
-                until a fault came, as `follows 3` is until node 3 is killed. The sign is then the end of the run.
+            violation: of the whole log.
+            at_first_fault: the violations of the `faultless_lines` alone.
         """
         sign = self.of_violation(violation)
         of_rule = (one for one in at_first_fault if one.rule == violation.rule)
@@ -109,6 +118,7 @@ class Signs:
         return replace(sign, is_overdue=is_overdue, evidence=evidence)
 
     def _violated_at_end(self, violation: Violation) -> Sign:
+        """Return a sign at the log's last line or its last fault. The present is later, since the runner has waited."""
         sign = self.at_end(f"the end of the log, which violates `{violation.rule}`,")
         last_change = max((fault.end or fault.start for fault in self.faults), default=0)
         return replace(sign, seconds=max(last_change, self._log.end_time() / MICROSECONDS))
