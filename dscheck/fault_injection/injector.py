@@ -188,9 +188,9 @@ class Injector:
             The entry, and the process that the fault should hit because of it. Both are None if nobody printed the
             entry, and the second is None for a permanent fault.
         """
-        if fault.trigger is None:
-            return None, None
         triggers = self._triggers
+        if fault.trigger is None or triggers.is_silent:
+            return None, None
         text = triggers.draw(fault.trigger)
         free = self._free(fault.victims)
         is_permanent = fault.seconds is None  # The plan has chosen its victim, which may never print the entry.
@@ -202,8 +202,7 @@ class Injector:
 
         if self._wait(printer, self._settings.gap):
             return text, None if is_permanent else awaited or printer()
-        if awaited:
-            triggers.skip(text, awaited)
+        triggers.give_up(text, awaited)
         return None, None
 
     def _wait(self, condition: Callable[[], object], seconds: float) -> bool:

@@ -5,11 +5,14 @@ that node immediately, for example between its acknowledgement and its write to 
 
 If a fault hit whichever node printed the line first, the head of a chain of replicas would get them all, since the
 others print it a moment later. So the victim is chosen first, and then its line is awaited. For each fault, `injector`
-calls `draw` and `least_hit`, polls `printer`, and calls `count_hit` when the fault begins.
+calls `draw` and `least_hit`, polls `printer`, calls `give_up` if the line does not come, and `count_hit` when the fault
+begins.
 """
 
 from collections import Counter, defaultdict
 from collections.abc import Collection, Sequence
+
+_MAX_SILENT_WAITS = 2
 
 
 class Triggers:
@@ -26,11 +29,18 @@ class Triggers:
         self._recent: defaultdict[str, dict[str, None]] = defaultdict(dict)  # who has just printed it, in order
         self._candidates: defaultdict[str, set[str]] = defaultdict(set)  # who has printed it, and so may do so again
         self._hits: Counter[str] = Counter()
+        self._silent_waits = 0  # the waits that have expired since any trigger was last printed
+
+    @property
+    def is_silent(self) -> bool:
+        """Whether waiting would only lengthen the run, as when an election prints nothing while its leader stays."""
+        return self._silent_waits >= _MAX_SILENT_WAITS
 
     def add(self, text: str, printer: str) -> None:
         """Note that the process `printer` has printed a trigger."""
         self._recent[text][printer] = None
         self._candidates[text].add(printer)
+        self._silent_waits = 0
 
     def draw(self, share: float) -> str:
         """Return the trigger to await from now on. `share` is a random number from 0 to below 1, which selects it."""
@@ -54,9 +64,10 @@ class Triggers:
             self._recent[text].clear()  # A node that becomes free later has not just printed it.
         return name
 
-    def skip(self, text: str, node: str) -> None:
-        """After a wait in vain, do not await a node until it prints the trigger again. It may be a former leader."""
-        self._candidates[text].discard(node)
+    def give_up(self, text: str, node: str | None) -> None:
+        """Note a wait in vain. The awaited node, perhaps a former leader, is not awaited until it prints it again."""
+        self._silent_waits += 1
+        self._candidates[text] -= {node}
 
     def count_hit(self, victim: str) -> None:
         """Note that a fault begins."""

@@ -69,7 +69,17 @@ def test_only_the_awaited_node_or_a_client_triggers(printers, printer):
 
 def test_node_that_was_awaited_in_vain_is_skipped_until_it_prints_again():
     triggers = triggers_after("1", "2", hits="2")
-    triggers.skip("acked", "1")
+    triggers.give_up("acked", "1")
     assert triggers.least_hit("acked", "12") == "2"
     triggers.add("acked", "1")
     assert triggers.least_hit("acked", "12") == "1"
+
+
+def test_silent_program_is_not_awaited_until_it_prints_again():
+    triggers = triggers_after("1")
+    triggers.give_up("acked", "1")
+    assert not triggers.is_silent
+    triggers.give_up("acked", None)
+    assert triggers.is_silent
+    triggers.add("acked", "2")
+    assert not triggers.is_silent
