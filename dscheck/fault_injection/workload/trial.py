@@ -31,6 +31,8 @@ _RETRY_SECONDS = 0.05
 # The pause between an update and its read. It doubles after each pass over the nodes, for stores that apply late.
 _FIRST_LAG_SECONDS = 0.05
 _MAX_LAG_SECONDS = 1.0
+# A count or a version changes within every round. A reply such as that of Redis's WAIT changes once, as replicas join.
+_MAX_VARYING_ROUNDS = 3
 _TIME_IN_SECONDS = re.compile(r"\d:\d\d:\d\d|\d{10}")  # as in the header `Date`, or since 1970
 _WITH_A_CLASS = "If no command can do that, write a class; see `dscheck docs stores`."
 
@@ -49,6 +51,10 @@ class Refusal(Exception):
 
 class _FailedRound(Exception):
     """A round in which the node did not work. The message says what it lacked."""
+
+
+class _VaryingRound(Exception):
+    """A round in which the second update or read got another reply than the first."""
 
 
 class Trial:
@@ -124,6 +130,7 @@ class Trial:
         nodes = list(self._connections)
         previous: Replies = {}
         variation: list[str] = []
+        varying_rounds = 0
         lag = _FIRST_LAG_SECONDS
         failure = "only one round has ended"
         for number in count(1):
@@ -133,6 +140,11 @@ class Trial:
             except _FailedRound as error:
                 failure = str(error)
                 time.sleep(_RETRY_SECONDS)
+            except _VaryingRound:
+                variation, previous = self._quotes[node], {}
+                varying_rounds += 1
+                if varying_rounds == _MAX_VARYING_ROUNDS:
+                    raise _varying(variation) from None
             else:
                 if replies == previous:
                     break
@@ -169,7 +181,7 @@ class Trial:
             # A count, as in psql's `(2 rows)` or the reply to RPUSH, would make all later replies unknown.
             larger = self._read_back(node, key, [{first, second}], lag)
             if again != replies[ADD] or not elements_of(larger, replies[READ]):
-                raise _varying(self._quotes[node])
+                raise _VaryingRound
             return replies
         if again.code:
             raise _FailedRound(f"a {OVERWRITE} fails")
@@ -177,7 +189,7 @@ class Trial:
         # Only the read shows that a new reply is a success. After the known one, a stale read is for the check to find.
         latest = self._read_back(node, key, [{first}, {second}] if again == replies[WRITE] else [{second}], lag)
         if latest != replies[READ]:  # The key has a version, say.
-            raise _varying(self._quotes[node])
+            raise _VaryingRound
         if CAS in self._settings.operations:
             third = next(self._values)
             replies[CAS] = self._send(node, Request(CAS, key, third, second))

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from dscheck.fault_injection.workload import trial as trial_module
-from dscheck.fault_injection.workload.replies import FIRST_VALUE, OVERWRITE, Reply, work_key
+from dscheck.fault_injection.workload.replies import FIRST_VALUE, OVERWRITE, Reply, trial_key, work_key
 from dscheck.fault_injection.workload.trial import Refusal, Trial
 from tests.support.fixtures.workloads import REGISTERS, SET, MemoryStore, learned
 
@@ -118,6 +118,16 @@ def test_read_with_the_version_of_its_key_is_refused():
 
     with pytest.raises(Refusal, match="vary"):
         replies_of(WRITES, Versioned())
+
+
+def test_reply_that_changes_while_replicas_join_is_learned_afterwards():
+    class Joining(MemoryStore):
+        def send(self, request, seconds):
+            adds = sum(one.operation == "add" for one in self.requests if one.key != trial_key(0))
+            self.outputs["add"] = (0, "2 replicas" if adds else "1 replica")
+            return super().send(request, seconds)
+
+    assert replies_of(SET, Joining())["add"] == Reply(0, "2 replicas")
 
 
 @pytest.mark.parametrize("template", ["Date: 12:00:{:02}", "time: 17000000{:02}"])
