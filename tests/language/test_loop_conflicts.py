@@ -28,6 +28,7 @@ ERRORS = {
     "an assertion": ("n += 1\nassert n < 3", ""),
     "an inner range": ("s += {q}\nfor r in s:\n    x[q] += 1", ""),
     "the rest of a set": ("s -= s - {q}", ""),
+    "the element of another": ("if q in s:\n    n += 1\ns += {self}", ""),
     "a message": ("n += 1\nsend Go(n) to q", ""),
     "the index of a timer": ("n += 1\nstart slot[n]", "timer slot[0..3]"),
     "the timer of another": ("start t[self]\nstop t[self]", ""),
