@@ -126,6 +126,8 @@ class Violation:
     @property
     def first_sign(self) -> int:
         """The number of the line with which the violation began to show, or 0."""
+        if self.lacks_line and self.awaited and not self.all_lines:  # As in `len(replies) >= 5`, no line is to blame.
+            return 0
         return self.line if self.lacks_line else self.moment
 
 

@@ -12,8 +12,9 @@ from dscheck.fault_injection.judging.excerpts import first_exception, last_lines
 from dscheck.fault_injection.judging.exits import remedy_for_early_exit
 from dscheck.fault_injection.judging.signs import Signs
 from dscheck.fault_injection.kinds import RESTART, Hit
-from dscheck.fault_injection.messages import Violation
+from dscheck.fault_injection.messages import VerifyRequest, Violation
 from dscheck.traces.run_results import InjectedFault, Position, ProblemKind, RunOutcome, RunVerdict
+from tests.support.fixtures.run_files import RULES
 from tests.support.fixtures.scripted_runs import ScriptedRun
 
 pytestmark = pytest.mark.second_tier  # An explanation guards no pass.
@@ -197,9 +198,29 @@ def test_request_precedes_the_faults_only_if_its_answer_was_overdue(
         run.add(f"{at} c asks for {at}", f"{at + latency} 1 gets {at}")
     run.add(f"{blamed} c asks for 4", "9 c works")
     signs = signs_of(run)
-    violation = Violation("served", 8, awaited=("gets",), lacks_line=True)
+    violation = Violation("served", 8, (8,), awaited=("gets",), lacks_line=True)
     sign = signs.of_unanswered(violation, [violation] * is_violated_by_then)
     assert with_timing(STALL, [sign], signs, run.config, run.log).timing.position is position
+
+
+@pytest.mark.parametrize(
+    ("rule", "position"),
+    [
+        ("forall a in asks: len({g.node for g in gets if g.id == a.id}) >= 2", AT_FIRST),
+        ("forall a in asks: 2 * count(g in gets if g.id == a.id) - 1 == 3", AT_FIRST),
+        ("len(gets) >= 2", AFTER),
+        ("max(g.id for g in gets) >= 2", AFTER),
+        ("forall a in asks: count(g in gets if g.id == a.id) < 1", BEFORE),
+        ("forall g in gets: count(a in asks if a -> g) >= 2", BEFORE),
+    ],
+)
+def test_fault_may_have_kept_a_count_too_low(tmp_path, rule, position):
+    run = ScriptedRun(tmp_path, f"{RULES}rule counted: {rule}\n")
+    run.add("4.98 1 asks for 1", "4.99 1 gets 1")
+    signs = signs_of(run)
+    (violation,) = run.verify(VerifyRequest(is_at_rest=True)).violations
+    verdict = with_timing(STALL, [signs.of_violation(violation)], signs, run.config, run.log)
+    assert verdict.timing.position is position
 
 
 @pytest.mark.parametrize(("seconds", "is_settled"), [([1, 6], True), ([1, 2], False)])
