@@ -51,21 +51,25 @@ def process(pid: int) -> Process | None:
     except (OSError, ValueError):
         return None
     if state == b"Z":  # That is the state of its first thread, which a C program may end with `pthread_exit`.
-        state = _state_of_live_thread(pid) or state
+        state = _state_of(_folder_of_live_thread(pid)) or state
     return Process(pid, state.decode("ascii"), int(parent), int(session))
 
 
-def _state_of_live_thread(pid: int) -> bytes | None:
-    try:
-        threads = list(Path(f"/proc/{pid}/task").iterdir())
-    except OSError:
-        return None
-    for thread in threads:
+def _folder_of_live_thread(pid: int) -> Path:
+    """Return where /proc describes a process. Its own folder has no command line or files after its first thread."""
+    own = Path(f"/proc/{pid}")
+    if _state_of(own) == b"Z":
         with suppress(OSError):
-            state = (thread / "stat").read_bytes().rpartition(b")")[2][1:2]
-            if state not in b"ZX":
-                return state
-    return None
+            return next((thread for thread in (own / "task").iterdir() if _state_of(thread) not in b"ZX"), own)
+    return own
+
+
+def _state_of(thread: Path) -> bytes:
+    """Return the letter for the state of a thread, or nothing if it is gone."""
+    try:
+        return (thread / "stat").read_bytes().rpartition(b")")[2][1:2]
+    except OSError:
+        return b""
 
 
 def descendants(ancestor: int) -> list[Process]:
@@ -83,7 +87,7 @@ def descendants(ancestor: int) -> list[Process]:
 def command_line(pid: int) -> tuple[str, ...]:
     """Return the program of a process and its arguments, or nothing if it has ended."""
     try:
-        text = Path(f"/proc/{pid}/cmdline").read_bytes().rstrip(b"\0")
+        text = (_folder_of_live_thread(pid) / "cmdline").read_bytes().rstrip(b"\0")
     except OSError:
         return ()
     return tuple(map(os.fsdecode, text.split(b"\0"))) if text else ()
@@ -142,7 +146,7 @@ def holders_of_port(port: int, pid: int, candidates: Iterable[int]) -> list[int]
 
 
 def _open_files(pid: int) -> Iterator[str]:
-    for descriptor in Path(f"/proc/{pid}/fd").iterdir():
+    for descriptor in (_folder_of_live_thread(pid) / "fd").iterdir():
         with suppress(FileNotFoundError):  # It has been closed meanwhile.
             yield str(descriptor.readlink())
 

@@ -77,6 +77,22 @@ def test_detached_program_is_found_in_the_command(command, last, is_refused):
     assert bool(relay_among(*members_of(["0 * sh -c x", f"1 {last}"]), command)) == is_refused
 
 
+@pytest.mark.parametrize(
+    ("command", "is_refused"),
+    [
+        ("docker run cache & exec ./db", False),
+        ("cd app; docker run cache > log 2>&1 & exec ./db", False),
+        ("docker run migrations 2>&1 && exec ./db", True),
+        ("docker run migrations &> log; exec ./db", True),
+        ("docker pull cache & exec ./db", True),
+    ],
+)
+def test_relay_that_the_shell_has_started_beside_the_program_is_no_obstacle(command, is_refused):
+    from dscheck.fault_injection.processes.reach import relay_among
+
+    assert bool(relay_among(*members_of(["0 * ./db", "1 docker run cache"]), command)) == is_refused
+
+
 @pytest.mark.parametrize("is_own", [True, False])
 def test_port_of_a_workload_must_belong_to_its_node(is_own):
     from dscheck.fault_injection.processes.cluster import Readiness

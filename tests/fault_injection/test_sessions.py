@@ -2,6 +2,8 @@
 
 import os
 import shlex
+import socket
+import subprocess
 import sys
 from types import SimpleNamespace
 
@@ -54,6 +56,23 @@ def test_process_whose_first_thread_has_ended_is_paused_and_resumed(tmp_path):
     lines = log_of(run)
     assert run.verdict.outcome is RunOutcome.ACCEPTED, text_of(run)
     assert lines.index("[dscheck] pause of 1 ends") == lines.index("[dscheck] pause of 1 begins") + 1
+
+
+@pytest.mark.second_tier
+def test_process_whose_first_thread_has_ended_still_holds_its_port():
+    from dscheck.host import linux
+
+    command = (sys.executable, "-uS", "-c", FIRST_THREAD_ENDS)
+    with (
+        socket.create_server(("127.0.0.1", 0)) as server,
+        subprocess.Popen(command, stdout=subprocess.PIPE, pass_fds=[server.fileno()]) as child,
+    ):
+        try:
+            assert child.stdout.readline() == b"ready\n"
+            assert linux.command_line(child.pid) == command
+            assert linux.holders_of_port(server.getsockname()[1], os.getpid(), [child.pid]) != []
+        finally:
+            child.kill()
 
 
 def test_fault_that_may_not_signal_its_victim_is_an_error(monkeypatch):

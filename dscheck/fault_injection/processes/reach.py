@@ -33,6 +33,8 @@ _INTERPRETER = re.compile(rf"{'|'.join(sorted(_SHELLS))}|python[\d.]*")
 _WRAPPERS = frozenset({"exec", "env", "sudo", "timeout", "stdbuf", "nohup", "setsid", "sshpass"})
 _WAITERS = frozenset({"sleep", "tail", "cat"})
 _SIMPLE_COMMAND = re.compile(r"[^;&|()`\n]+")
+_BACKGROUND_COMMAND = re.compile(rf"(?<![^;&|()`\n])({_SIMPLE_COMMAND.pattern})&(?![&>])")
+_DUPLICATION = re.compile(r"\d?[<>]&[\d-]")  # as in `2>&1`
 _SETTLING_SECONDS = 1.0  # A script may be in a short call of a relay, or about to start its program.
 _REMEDY = (
     'Start the program itself. Or list only your own faults in [faults], as with kinds = ["freeze"] and '
@@ -131,7 +133,9 @@ def relay_among(members: Sequence[Member], main_id: int, command: str) -> Obstac
         return _behind(main.call[0], main.id)
     if main and not _is_plumbing(main) and _name(main.words) not in _SHELLS:
         # It is the program, unless it is a part of a relay, or a launcher that has waited for one to start the program.
-        launched = [one for one in _descendants(main, members) if one.is_early]
+        # After `docker run cache & exec ./db`, it has only inherited that child from the shell.
+        inherited = {call[0] for call in _calls_in(command, _BACKGROUND_COMMAND) if _is_hosting(call)}
+        launched = [one for one in _descendants(main, members) if one.is_early and one.call[0] not in inherited]
         hosts = [one for one in hosts if one in launched or main in _descendants(one, members)]
     if hosts:
         return _behind(hosts[0].call[0], hosts[0].id)
@@ -178,12 +182,12 @@ def _descendants(ancestor: Member, members: Sequence[Member]) -> list[Member]:
     return found
 
 
-def _calls_in(command: str) -> Iterator[tuple[str, ...]]:
-    """Yield the name and the arguments of each simple command of a shell, without what precedes the name."""
+def _calls_in(command: str, kind: re.Pattern[str] = _SIMPLE_COMMAND) -> Iterator[tuple[str, ...]]:
+    """Yield the name and the arguments of each command of a kind in a shell's line, without what precedes the name."""
 
     def precedes_name(word: str) -> bool:
         return word in _WRAPPERS or "=" in word or word[0] == "-" or word[0].isdigit()
 
-    for text in _SIMPLE_COMMAND.findall(re.sub("[\"']", "", command)):
+    for text in kind.findall(_DUPLICATION.sub("", re.sub("[\"']", "", command))):
         if words := tuple(dropwhile(precedes_name, text.split())):
             yield (_name(words), *words[1:])
