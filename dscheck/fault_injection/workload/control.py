@@ -74,13 +74,22 @@ class WorkloadControl:
         """Start the driver before the nodes, and wait until it has seen what errors look like."""
         config = self._job.config
         if taken := linux.awaiting_ports(os.getpid()).intersection(self._settings.ports.values()):
-            problem = f"another program listens on port {min(taken)}, and the workload would write to it"
-            remedy = "Stop that program, choose another port, or write private_network = true."
-            raise RunEnded(RunOutcome.INVALID, problem, remedy)
+            raise self._taken_port(min(taken))
         history = self._job.folder / HISTORY_NAME
         save(self._folder / JOB_FILE, DriverJob(self._settings, history, self._job.seed, config.rest, config.patience))
         self._cluster.start(DRIVER)
         self._await_phase_after(None)
+
+    def _taken_port(self, port: int) -> RunEnded:
+        """Return the error for a node's port that is in use before the nodes have started."""
+        for name in self._job.config.services:
+            if linux.holders_of_port(port, os.getpid(), self._cluster.process_ids(name)):
+                problem = f"service {name} listens on port {port}, but [ports] gives that to a node"
+                remedy = f"List the node's own port. To go through a proxy, write {port} in place of $PORT."
+                return RunEnded(RunOutcome.INVALID, problem, remedy)
+        problem = f"another program listens on port {port}, and the workload would write to it"
+        remedy = "Stop that program, choose another port, or write private_network = true."
+        return RunEnded(RunOutcome.INVALID, problem, remedy)
 
     def begin(self) -> None:
         """Once the nodes are ready, wait until the trial has ended and the clients work."""

@@ -20,6 +20,7 @@ from typing import NamedTuple, Protocol
 
 from dscheck.base.record import record
 from dscheck.fault_injection.workload.settings import CAS, READ, WRITE
+from dscheck.traces.runner.excerpts.masking import masked
 
 FIRST_VALUE = 7_000_001  # Few other numbers in a reply have seven digits.
 LAST_VALUE = 9_999_999
@@ -104,8 +105,8 @@ def timed_out(seconds: float) -> Indeterminate:
 
 
 def shortened(text: str) -> str:
-    """Return the beginning of a text, on one line."""
-    line = " ".join(text[: 10 * _MAX_QUOTED].split())
+    """Return the beginning of a text, on one line and without secrets, such as the password in a URL."""
+    line = masked(" ".join(text[: 10 * _MAX_QUOTED].split()))
     return line if len(line) <= _MAX_QUOTED else f"{line[:_MAX_QUOTED]}…"
 
 

@@ -1,5 +1,6 @@
 """What the driver has saved decides how a run goes on."""
 
+import os
 import socket
 from contextlib import suppress
 from math import inf
@@ -67,6 +68,17 @@ def test_driver_that_has_saved_nothing_is_an_error(tmp_path):
     assert control.summary() is None
     with pytest.raises(RunEnded):
         control.begin()
+
+
+@needs_linux
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("is_service", "culprit"), [(True, "service proxy"), (False, "another program")])
+def test_service_that_holds_the_port_of_a_node_is_named(tmp_path, is_service, culprit):
+    with socket.create_server(("127.0.0.1", 0)) as proxy:
+        config = workload_config(tmp_path, ports={"1": [proxy.getsockname()[1]]}, services={"proxy": "proxy"})
+        cluster = SimpleNamespace(folder_of=lambda _: tmp_path, process_ids=lambda _: [os.getpid()] * is_service)
+        with pytest.raises(RunEnded, match=culprit):
+            WorkloadControl(Job(config, 1, tmp_path), config.workload, cluster).start()
 
 
 def test_workload_does_not_write_to_a_program_that_it_has_not_started(tmp_path):
