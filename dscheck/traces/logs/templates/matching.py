@@ -93,6 +93,7 @@ class TemplateMatcher:
         matched = []
         missed = []
         with_larger_unit = []
+        with_fields = []
         for template in templates:
             texts = entry.texts
             is_logfmt = TEXT in entry.record and entry.text not in texts
@@ -100,11 +101,10 @@ class TemplateMatcher:
                 texts = [*texts, _own_pairs(entry.text, template)]
             if match := next(filter(None, map(template.exact.search, texts)), None):
                 captures: dict[str, Any] = template.captures(_unescaped(match, entry))
-                if (
-                    self._phrases
-                    and template.event not in found
-                    and self._takes_fields(template, captures, file, entry)
-                ):
+                phrase = self._phrases.get(template) if self._phrases else None
+                if phrase and (field := trailing_field(captures[phrase])):
+                    with_fields.append((template, field))  # It is no event, since a wrong value can cause any verdict.
+                    self.unmatched.discard(template)
                     continue
                 if self._has_fields:
                     captures = declared_captures(template, captures, entry.fields(), process_id(entry.record))
@@ -129,6 +129,9 @@ class TemplateMatcher:
                 missed.append(template)
             elif template in self.unmatched and template not in self._in_fields:
                 self._search_fields(template, entry, Place(file, entry.line))
+        for template, field in with_fields:
+            if template.event not in found:  # Another wording may end the phrase before its fields.
+                self._doubt_fields(template, field, Place(file, entry.line))
         for template in missed:
             # `job 7 not done` is no near miss of `job {id} done` if the template `job {id} not done` matches it.
             has_longer_match = any(map(template.is_shorter_than, matched))
@@ -145,16 +148,11 @@ class TemplateMatcher:
                 self.doubt(template.event, Place(file, entry.line), problem, unit_remedy(template.text))
         return found
 
-    def _takes_fields(self, template: Template, captures: Mapping[str, str], file: str, entry: LogEntry) -> bool:
-        """Doubt a line whose last phrase has fields. It is then no event, since a wrong value can cause any verdict."""
-        name = self._phrases.get(template)
-        field = trailing_field(captures[name]) if name else None
-        if name is None or field is None:
-            return False
+    def _doubt_fields(self, template: Template, field: re.Match[str], place: Place) -> None:
+        """Report a line whose last phrase has taken in a field."""
+        name = self._phrases[template]
         problem = f"has fields that `{{{name}...}}` of `{template.event}` captures too: {shortened(field.string)}"
-        self.doubt(template.event, Place(file, entry.line), problem, trailing_field_remedy(name, field))
-        self.unmatched.discard(template)
-        return True
+        self.doubt(template.event, place, problem, trailing_field_remedy(name, field))
 
     def _search_fields(self, template: Template, entry: LogEntry, place: Place) -> None:
         """Remember a template that matches a field other than the message, such as the level or the exception."""

@@ -34,6 +34,13 @@ def test_phrase_with_fields_is_in_doubt(tmp_path, template, line, expected):
     assert verdict(verified(tmp_path, f'event ran = "{template}"\n{ONCE}', log)) == expected
 
 
+@pytest.mark.second_tier
+@pytest.mark.parametrize("endings", [("", " took={_}"), (" took={_}", "")])
+def test_another_template_may_end_the_phrase(tmp_path, endings):
+    events = "".join(f'event ran = "ran {{job...}}{ending}"\n' for ending in endings)
+    assert verdict(verified(tmp_path, events + ONCE, "@1 ran my job ; @2 ran my job took=2")) == "rejected"
+
+
 def test_declared_event_is_in_doubt_too(tmp_path):
     rules = 'event takes = "{node} takes {name...}" as "lock={name} hold=true"'
     assert (
