@@ -100,8 +100,12 @@ def with_timing(verdict: RunVerdict, found: list[Sign], signs: Signs, config: Ru
         printed = lines_before(log, [*config.services, *config.nodes], latest)  # A history has only the clients' view.
         verdict = replace(verdict, output=(*verdict.output, *printed))
     timing = timing_of(sign, exception, faults, signs.log_name)
-    is_before_faults = timing.position is Position.BEFORE_ANY_FAULT
-    return replace(verdict, timing=timing, faults_before=0 if is_before_faults else verdict.faults_before)
+    faults_before = verdict.faults_before
+    if timing.position is Position.BEFORE_ANY_FAULT:
+        faults_before = 0
+    elif faults_before is not None and not sign.awaits_line:
+        faults_before = max(faults_before, sign.begun)
+    return replace(verdict, timing=timing, faults_before=faults_before)
 
 
 def _signs_of_violations(

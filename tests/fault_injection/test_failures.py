@@ -1,5 +1,6 @@
 """What the report of a failed run says about its cause. The logs are written by hand."""
 
+from dataclasses import replace
 from pathlib import Path
 from random import Random
 from types import SimpleNamespace
@@ -131,6 +132,12 @@ def test_message_of_an_exit_is_not_buried_by_its_stack_trace(run):
     assert last_lines(run.log, "1")[0].text.startswith("panic: ")
 
 
+def test_panic_that_quotes_a_traceback_keeps_its_message(run):
+    run.add("1 1 panic: the hook failed: Traceback (most recent call last):", "1 1 goroutine 1 [running]:")
+    trace = first_exception(run.log, ["1"], run.log.end_time())
+    assert trace.gist == (trace.message,)
+
+
 def test_forbidden_line_is_not_buried_by_later_ones(run):
     run.add("0 1 FATAL", *(f"1 1 beat {at}" for at in range(50)))
     assert [line.text for line in lines_up_to(run.log, run.log.lines()[1])] == ["FATAL"]
@@ -253,3 +260,13 @@ def test_restart_lists_the_few_files_that_its_node_finds(tmp_path, files, is_lis
 )
 def test_path_is_blamed_for_an_early_exit_only_if_a_file_may_be_missing(code, output, blames_the_path):
     assert ("$HERE" in remedy_for_early_exit(Path("/project"), code, output)) is blames_the_path
+
+
+@pytest.mark.parametrize(("second", "position"), [(4, BEFORE), (5.5, DURING)])
+def test_buffered_line_of_a_trace_is_placed_by_its_time(tmp_path, second, position):
+    run = ScriptedRun(tmp_path, trace="history.jsonl", verify="--checks linearizability")
+    (pause,) = signs_of(run).faults
+    signs = Signs(run.config, run.log, [replace(pause, trace_line=90)], [1])
+    violation = Violation("linearizability", moment=40, time=run.log.unix_time(round((1 + second) * 10**6)))
+    verdict = with_timing(replace(STALL, faults_before=0), [signs.of_violation(violation)], signs, run.config, run.log)
+    assert (verdict.timing.position, verdict.faults_before) == (position, int(position is DURING))

@@ -70,8 +70,9 @@ class Signs:
         number = violation.first_sign
         name = f"the line that `{violation.rule}` blames" if violation.lacks_line else "the violation"
         if self._config.trace and number:
-            begun = sum(fault.trace_line < number for fault in self.faults)
             seconds = violation.time and (violation.time - self._log.unix_time(0)) / NANOSECONDS["s"]
+            # Clients that buffer their lines may write one from before a fault after one from after it.
+            begun = sum(fault.trace_line < number or fault.start < (seconds or 0) for fault in self.faults)
             sign = Sign(f"{name} ({PurePath(self._config.trace).name}:{number})", line=0, seconds=seconds, begun=begun)
         elif 0 < number <= len(self._lines):  # The file has one more line, which ends the test, and may be blamed.
             sign = self.at_line(name, self._lines[number - 1])

@@ -70,7 +70,8 @@ def stack_traces(lines: Sequence[Line]) -> Iterator[StackTrace]:
 
 
 def _trace(lines: Sequence[Line], start: int, end: int, message: int, others: Sequence[int]) -> StackTrace:
-    gist = tuple(lines[at] for at in sorted({start, message, *others}) if not _is_python_heading(lines[at]))
+    quoted = {message, *(at for at in (start, *others) if not _is_python_heading(lines[at]))}
+    gist = tuple(lines[at] for at in sorted(quoted))
     return StackTrace(start, end, lines[message], gist, is_uncaught=bool(_UNCAUGHT.search(lines[start].text)))
 
 
