@@ -21,7 +21,6 @@ from dscheck.fault_injection.judging.excerpts import first_exception, lines_befo
 from dscheck.fault_injection.judging.signs import Signs
 from dscheck.fault_injection.judging.stack_traces import StackTrace
 from dscheck.fault_injection.judging.timing import Sign, timing_of
-from dscheck.fault_injection.kinds import RESTART
 from dscheck.fault_injection.log_checks import LogChecks
 from dscheck.fault_injection.messages import Violation
 from dscheck.fault_injection.processes.cluster import Cluster
@@ -70,7 +69,7 @@ def explained(
     if violations:
         notes += advice.warnings_on_trace_times(config, faults)
     if violations or verdict.problem_kind is ProblemKind.STALLED:
-        restarted = cluster.seen.restarted & {fault.victim for fault in faults if fault.kind == RESTART.name}
+        restarted = cluster.seen.restarted & advice.suspected_restarts(faults, verdict.timing)
         notes += advice.notes_on_restarts(list(map(cluster.folder_of, restarted)))
     return replace(verdict, notes=tuple(notes))
 

@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from dscheck.fault_injection.failures import with_timing
-from dscheck.fault_injection.judging.advice import may_be_settled
+from dscheck.fault_injection.judging.advice import may_be_settled, suspected_restarts
 from dscheck.fault_injection.judging.excerpts import first_exception, last_lines, last_lines_of_all, lines_up_to
 from dscheck.fault_injection.judging.exits import remedy_for_early_exit
 from dscheck.fault_injection.judging.signs import Signs
@@ -270,3 +270,9 @@ def test_buffered_line_of_a_trace_is_placed_by_its_time(tmp_path, second, positi
     violation = Violation("linearizability", moment=40, time=run.log.unix_time(round((1 + second) * 10**6)))
     verdict = with_timing(replace(STALL, faults_before=0), [signs.of_violation(violation)], signs, run.config, run.log)
     assert (verdict.timing.position, verdict.faults_before) == (position, int(position is DURING))
+
+
+@pytest.mark.parametrize(("active", "suspected"), [((), {"1"}), ((3,), {"1"}), ((7,), set())])
+def test_restart_is_not_suspected_of_a_failure_during_another_fault(active, suspected):
+    faults = [InjectedFault("restart", "1", 1, None, 3), InjectedFault("pause", "2", 1, None, 7)]
+    assert suspected_restarts(faults, SimpleNamespace(active_faults=active)) == suspected

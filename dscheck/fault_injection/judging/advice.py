@@ -18,11 +18,11 @@ from itertools import pairwise
 from pathlib import Path, PurePath
 
 from dscheck.fault_injection.config import STDIN_NAME, RunConfig
-from dscheck.fault_injection.kinds import Need, kind_that_needs
+from dscheck.fault_injection.kinds import RESTART, Need, kind_that_needs
 from dscheck.fault_injection.messages import Violation
 from dscheck.fault_injection.own_lines import WORKLOAD_ENDS
 from dscheck.fault_injection.run_log import MICROSECONDS, Line
-from dscheck.traces.run_results import InjectedFault
+from dscheck.traces.run_results import FailureTiming, InjectedFault
 
 FLUSH = "flush each line, or put `stdbuf -oL` before a C or C++ program"
 EXEMPT_LAST_REQUESTS = f'declare `event ends = "{WORKLOAD_ENDS}"`, and exempt what shortly precedes it'
@@ -43,6 +43,14 @@ def notes_on_log(config: RunConfig, lines: list[Line], violations: Iterable[Viol
             f"An empty line follows line {number}. If threads use a plain `print`, that line holds two messages; "
             'write print(text + "\\n", end="").'
         )
+
+
+def suspected_restarts(faults: Sequence[InjectedFault], timing: FailureTiming | None) -> set[str]:
+    """Return the nodes that `faults` have restarted, unless the failure came during a fault of another kind."""
+    active = timing.active_faults if timing else ()
+    if any(fault.line in active and fault.kind != RESTART.name for fault in faults):
+        return set()
+    return {fault.victim for fault in faults if fault.kind == RESTART.name}
 
 
 def notes_on_restarts(folders: list[Path]) -> Iterator[str]:
