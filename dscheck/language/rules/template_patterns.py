@@ -30,10 +30,10 @@ _PHRASE_OR_SKIP = re.compile(rf"({PHRASE.pattern}|\.\.\.)", re.ASCII)
 _QUOTED_WORD = r""""[^"\s]*+"|'[^'\s]*+'"""
 # A string with an escaped quote, as Go's `%q` and Python's `repr` print it. A letter, the closing quote or another
 # escaped quote must follow that one. Otherwise it ends a Windows path, as in `dir="C:\tmp\" error=""`.
-_TO_ESCAPED_QUOTE = r'(?:[^"\\]++|\\[^"])*+\\"'
-_DOUBLE_QUOTED = rf'(?<!\\)"{_TO_ESCAPED_QUOTE}(?=[\w"]|{_TO_ESCAPED_QUOTE})(?:[^"\\]++|\\.)*+"'
+_TO_ESCAPED_QUOTE = r'(?>[^"\\]++|\\[^"])*+\\"'
+_DOUBLE_QUOTED = rf'(?<!\\)"{_TO_ESCAPED_QUOTE}(?=[\w"]|{_TO_ESCAPED_QUOTE})(?>[^"\\]++|\\.)*+"'
 _ESCAPED_STRING = "|".join(_DOUBLE_QUOTED.replace('"', quote) for quote in "\"'")
-_NUMBERS = r"-?\d[\d.]*+(?:,? ++-?\d[\d.]*+)++"
+_NUMBERS = r"-?\d[\d.]*+(?>,? ++-?\d[\d.]*+)++"
 # A dict, a set or a struct with spaces, or a map of Go. Within a template, its first word alone is tried first.
 _OBJECT = r"\{[^{}\s]*+\s[^{}]*+\}|map\[[^\[\]\s]*+\s[^\[\]]*+\]"
 

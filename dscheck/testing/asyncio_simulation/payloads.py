@@ -6,7 +6,7 @@ import re
 _RESP_START = re.compile(r"[*$%]-?\d+\r\n|_\r\n|[:+-][^\r\n]*\r\n")
 _RESP_LENGTH = re.compile(r"(?m)^[*$%][1-9]\d*\r\n")
 _RESP_EMPTY = {"$-1": "nil", "*-1": "nil", "_": "nil", "*0": "[]", "$0": '""'}
-_HTTP_HEAD = re.compile(r"\A([^\r\n]*HTTP/1\.[01][^\r\n]*)\r\n((?:[^\r\n]+\r\n)*+)\r\n")
+_HTTP_HEAD = re.compile(r"\A([^\r\n]*HTTP/1\.[01][^\r\n]*)\r\n((?>[^\r\n]+\r\n)*+)\r\n")
 _ROUTINE_HEADER = re.compile(
     r"(?i)(?:host|accept[\w-]*|connection|content-(?:length|type)|date|server|transfer-encoding|user-agent):"
 )

@@ -17,7 +17,7 @@ KEYS = frozenset(
     {"Time", "Action", "Package", "Test", "Elapsed", OUTPUT, "OutputType", "ImportPath", "FailedBuild"}
     | {"Key", "Value", "Path"}  # of `t.Attr` and `t.ArtifactDir`
 )
-_TEST_NAME = r'(?:[^\s"]|"[^\s"]*+")*+'  # `%q` may name a subtest, but an unpaired quote ends a logger's message.
+_TEST_NAME = r'(?>[^\s"]|"[^\s"]*+")*+'  # `%q` may name a subtest, but an unpaired quote ends a logger's message.
 # Under -v, one of these directly follows a print without a newline.
 STATUS = lazy_pattern(rf"(?:=== (?:RUN  |PAUSE|CONT |NAME ) {_TEST_NAME}|--- (?:PASS|FAIL|SKIP): \S++ \([\d.]++s\))$")
 _T_LOG = lazy_pattern(r" ++[^\s:]+\.go:\d++: ")  # `t.Log` always ends its line.

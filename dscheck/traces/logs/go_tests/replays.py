@@ -21,7 +21,7 @@ _RECORD = re.compile(r'"Action": ?"([a-z]++)"(?:,\s*+"Package": ?"([^"]*+)")?')
 # Successive records of the tests of one package.
 _TEST_RECORDS = re.compile(
     rb'\{"Time":"[^"]*+","Action":"[^"]*+","Package":"([^"]*+)","Test":.*+\n'
-    rb'(?:\{"Time":"[^"]*+","Action":"[^"]*+","Package":"\1","Test":.*+\n)*+'
+    rb'(?>\{"Time":"[^"]*+","Action":"[^"]*+","Package":"\1","Test":.*+\n)*+'
 )
 _SUMMARY = re.compile(r"(?:ok  |FAIL)\t(?P<package>\S++)\s(?P<cached>\(cached\))?")
 _FIRST_TEST = "=== RUN"

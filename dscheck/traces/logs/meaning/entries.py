@@ -75,9 +75,9 @@ from dscheck.traces.logs.syntax.writer_labels import normalized
 
 ORDER_KEYS = frozenset({"kind", "seq", "vc", "ts_err", "args", "vars"})  # A record with one needs `native_record`.
 KEY = lazy_pattern(r"(?<![\w.@/-])[\w.@/-]++=")  # `term=`
-PAIR = lazy_pattern(rf"""({KEY.pattern})("(?:[^"\\]++|\\.)*+"|'[^']*+'|\S*+)""")  # `term=2` or `msg="a b"`
+PAIR = lazy_pattern(rf"""({KEY.pattern})("(?>[^"\\]++|\\.)*+"|'[^']*+'|\S*+)""")  # `term=2` or `msg="a b"`
 RECORD_START = lazy_pattern(r"""\s*(?:\{\s*["']|[\w.@-]+=)""")  # JSON, a Python dict or logfmt: `{"` or `ts=`
-_LOGFMT = lazy_pattern(rf"(?:\s*+{PAIR.pattern})++\s*+")  # nothing but pairs: `level=info msg=sent`
+_LOGFMT = lazy_pattern(rf"(?>\s*+{PAIR.pattern})++\s*+")  # nothing but pairs: `level=info msg=sent`
 _PRETTY_PRINTED = lazy_pattern(r"[ \t]|\{'.*,\Z")  # part of a multi-line object: indented, or pprint's `{'a': 1,`
 _REPEATED = lazy_pattern(r"(.*?: )message repeated (\d{1,6}) times: \[ ?(.*)\]\s*", re.ASCII)  # rsyslog
 _LEVEL_NAMES = (*map(normalized, LEVEL_KEYS), "severitytext", "@l")

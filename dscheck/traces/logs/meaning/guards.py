@@ -93,7 +93,7 @@ _NUMBER = lazy_pattern(r"#?\d+(?!\S)")  # `2` in `node=worker 2`
 _PLACEHOLDER = lazy_pattern(r"\[(?:object Object|Object|Array|Circular|Redacted|REDACTED|FILTERED)\]")
 # A field that is almost a pair: `key = x`, `key=  x`, `key: x` or `put:key=x`. Quoted strings are passed over.
 _NEAR_PAIR = lazy_pattern(
-    r""""(?:[^"\\]++|\\.)*+"?|(?<![\w.-])(?=(([\w.]++)( ?=> ?| ?= ?|:) *+[^\s=]{1,200}+(?!=)))\w"""
+    r""""(?>[^"\\]++|\\.)*+"?|(?<![\w.-])(?=(([\w.]++)( ?=> ?| ?= ?|:) *+[^\s=]{1,200}+(?!=)))\w"""
 )
 _VALUE_MEMBER = lazy_pattern(r"""["'](?:value|result)["']:""")  # `"value":` in an object that did not parse
 _NAMES = ("node", "client", "key", "lock")

@@ -22,7 +22,7 @@ _MAX_KEYS = 12
 _MAX_WORDS = 12  # leading words of a line that are searched for a level
 _MAX_LENGTH = 400  # characters in which a part of a line is looked for
 # `14.03.2025`, `[  12.5]`, `<11>Mar 14`, `Fri, 14 Mar`, `Fri Mar 14`, or the `I0314` of glog.
-_START_OF_TIME = lazy_pattern(r"(?:<\d++>|\W*+(?:\d++[-/.:]|[A-Z]?\d{4}|(?:[A-Z][a-z]{2},? ++)++\d))")
+_START_OF_TIME = lazy_pattern(r"(?:<\d++>|\W*+(?:\d++[-/.:]|[A-Z]?\d{4}|(?>[A-Z][a-z]{2},? ++)++\d))")
 
 
 def layout_remedy(trace: Trace, field: str, place: Place | None = None) -> str:

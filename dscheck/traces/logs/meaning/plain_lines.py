@@ -42,7 +42,7 @@ _NEXT_WORD = lazy_pattern(r"\s*+\S*+\s*+(?:[-|>:]++)?")
 # Up to the second plain word outside brackets, as in `[main loop] job done `; else the whole line.
 _TWO_WORDS = lazy_pattern(r"(?:(?:\[[^\]]*+|\([^)]*+|[^\[(])*?(?<!\S)[A-Za-z][a-z]++ ++(?![-|])){2}|.*")
 # A body that certainly has a field, since no quote or brace can be left open: `done job=7`.
-_WITH_BARE_PAIR = lazy_pattern(r"""(?:[^\s={]*+ )*+[A-Za-z_]\w*+=[^"'{]*+""")
+_WITH_BARE_PAIR = lazy_pattern(r"""(?>[^\s={]*+ )*+[A-Za-z_]\w*+=[^"'{]*+""")
 _EMPTY_OBJECT = lazy_pattern(r"\{\s*+\}\s*+")
 _MAX_NEW_HEADS = 300  # in a block; a preamble with random ids never repeats
 _MAX_HEADS = 50_000

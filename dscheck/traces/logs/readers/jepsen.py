@@ -45,7 +45,7 @@ JSON = "jepsen-json"
 LOG = "jepsen-log"
 _REPEATED = "; repeated"  # the entry of an operation that lists its keys with two values; no keyword has this name
 _FIRST_IN_EDN = lazy_pattern(
-    r"(?:[\s,]++|;[^\n]*+)*+[\[(]?(?:[\s,]++|;[^\n]*+)*+(?:#[\w.:/-]+)?\s*\{[^}]*?:(process|type)\s"
+    r"(?>[\s,]++|;[^\n]*+)*+[\[(]?(?>[\s,]++|;[^\n]*+)*+(?:#[\w.:/-]+)?\s*\{[^}]*?:(process|type)\s"
 )
 
 

@@ -18,7 +18,7 @@ _KEYWORD = re.compile(
     rb":(?!(?:index|time|type|process|f|value) )(?<!:f :)(?<!:type :)"
     rb'(?<!\d\t:)(?<!:ok\t:)(?<!:invoke\t:)(?<!:fail\t:)(?<!:info\t:)([^\s,;"()\[\]{}]+)'
 )
-_STRING = re.compile(rb'"(?:([^\s"\\]*+)|(?:[^"\\\n]++|\\.)*+)"')
+_STRING = re.compile(rb'"(?:([^\s"\\]*+)|(?>[^"\\\n]++|\\.)*+)"')
 
 
 class EdnNames:

@@ -46,8 +46,8 @@ OUTCOME = "@outcome"  # the key of an envelope's `Outcome`
 _MAX_OVERLAP = 1000  # characters of a part of a line that are searched together with the next part
 # A line of text appended to a cut record: `{"msg": "ele 10:00:05 INFO role=leader`.
 _PAIRS_AFTER_OBJECT = lazy_pattern(r'\{".* (?:role|hold|kind|action)=\w')
-_STRING = lazy_pattern(r'"(?:[^"\\]++|\\.)*+"?')  # a JSON string, whose closing quote may be missing
-_PYTHON_STRING = lazy_pattern(r""""(?:[^"\\]++|\\.)*+"?|'(?:[^'\\]++|\\.)*+'?""")
+_STRING = lazy_pattern(r'"(?>[^"\\]++|\\.)*+"?')  # a JSON string, whose closing quote may be missing
+_PYTHON_STRING = lazy_pattern(r""""(?>[^"\\]++|\\.)*+"?|'(?>[^'\\]++|\\.)*+'?""")
 
 
 @mutable

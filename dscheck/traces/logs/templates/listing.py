@@ -25,8 +25,8 @@ from dscheck.traces.logs.templates.preamble_ids import Bracket, brackets_in, wit
 from dscheck.traces.logs.templates.template_mining import hidden_words, masked, merged
 
 # `id=7` or `error="timed out"`, with the spaces after it
-_PAIR = re.compile(r"""(?<!\S)[A-Za-z_][\w.-]*+=(?:"(?:[^"\\]|\\.)*+"|'[^']*+'|[^\s,]*+)(?:\s++|\Z)""")
-_DATA = re.compile(r"\d[\da-f]*+(?:[-:.][\da-f]{2,}+(?![A-Za-z]))*+", re.ASCII)  # `42`, `3fa9-77c1`, `08:15:00`
+_PAIR = re.compile(r"""(?<!\S)[A-Za-z_][\w.-]*+=(?:"(?>[^"\\]|\\.)*+"|'[^']*+'|[^\s,]*+)(?:\s++|\Z)""")
+_DATA = re.compile(r"\d[\da-f]*+(?>[-:.][\da-f]{2,}+(?![A-Za-z]))*+", re.ASCII)  # `42`, `3fa9-77c1`, `08:15:00`
 _TWO_WORDS = re.compile(r"(?>.*?\b[^\W\d]{2,}+\b){2}")  # matches `job 7 done`, but not `job 7`
 _MAX_SHAPES = 100_000
 _MAX_NAME_WORDS = 3

@@ -36,36 +36,36 @@ _DATE = re.compile(
 )
 _OBJECT = re.compile(r"\{[^{}]*+\}")  # an innermost object, such as `{'id': 7}`
 # `[a, b]`. Brackets around pairs, as in `[id=7, try=2]`, hold ids and not a list.
-_LIST = re.compile(r"\[(?![\w.-]++(?: \w++)?(?:=|: ))(?:[^\[\],]|\[\.\.\.\])*+,(?:[^\[\]]|\[\.\.\.\])*+\]")
+_LIST = re.compile(r"\[(?![\w.-]++(?: \w++)?(?:=|: ))(?>[^\[\],]|\[\.\.\.\])*+,(?>[^\[\]]|\[\.\.\.\])*+\]")
 # A word with its inner punctuation: `done`, `-3.5`, `../a/b.txt`, `ann@example.org` or `g++`
-_WORD = re.compile(r"(?:(?<!\w)[-+]|(?<![\w.])(?:\.\.?|~)(?=/))?[\w/@](?:(?:---|[.:%?&+~\\-]{1,2})?[\w/@]|\+\+)*+")
+_WORD = re.compile(r"(?:(?<!\w)[-+]|(?<![\w.])(?:\.\.?|~)(?=/))?[\w/@](?>(?:---|[.:%?&+~\\-]{1,2})?[\w/@]|\+\+)*+")
 # With a query: `/find?q=a`. A phrase is part of it only as a value.
 _URL = re.compile(
     r"(?<![A-Za-z0-9_/.:-])[A-Za-z0-9_.:-]*+/[\w/.:%@+~-]*+\?"
-    rf"(?:=[{_UNSPACED}]++|[^\s'()\[\]{{}}<>{_UNSPACED}])++"
+    rf"(?>=[{_UNSPACED}]++|[^\s'()\[\]{{}}<>{_UNSPACED}])++"
 )
 _LABEL = re.compile(r"(?![a-f]++:)[A-Za-z_][A-Za-z_.]++:(?![/:])")  # of a value, as in `port:80`
 _VALUE = re.compile(r"[\d/\\]|.@|^[a-f]{8,}$")  # found in `n1`, `/tmp`, `ann@host` and `deadbeef`
-_SKIPPED = re.compile(r"(?:\{_\})?\.{3,}+(?:[ ,]*+(?:\{_\})?\.{3,}+|\{_\})*+")  # `..., ...` or `{_}...`
+_SKIPPED = re.compile(r"(?:\{_\})?\.{3,}+(?>[ ,]*+(?:\{_\})?\.{3,}+|\{_\})*+")  # `..., ...` or `{_}...`
 
 # These find parts of a masked message, as their only group.
 _UNIT = r"(?:(?:[KMGTk]i?)?B|[nuµm]?s|sec|min)\b"
 _AMOUNT = rf"(?:<?\{{_\}} {_UNIT}|\{{_\}}|\.\.\.)"
-_RUN = re.compile(rf"({_AMOUNT}(?:(?:[,;] ?| ){_AMOUNT})*+)")  # `{_} ms, {_} ms, {_}`
+_RUN = re.compile(rf"({_AMOUNT}(?>(?:[,;] ?| ){_AMOUNT})*+)")  # `{_} ms, {_} ms, {_}`
 _ITEM = r"[^\s,]++ \(\{_\}[^()]*+\)"  # as in `curl (8.5, automatic)`
 _CUT_ITEM = r",(?: [^\s,]++(?: \([^()]*+)?)?$"  # `, curl (auto` at the end of a truncated message
-_ITEMS = re.compile(rf"(?<!\S)({_ITEM}(?:, {_ITEM}){{2,}}+(?:{_CUT_ITEM})?)")  # three or more items
+_ITEMS = re.compile(rf"(?<!\S)({_ITEM}(?>, {_ITEM}){{2,}}+(?:{_CUT_ITEM})?)")  # three or more items
 _SPACE_OR_ASIDE = re.compile(rf"( (?:\(\{{_\}} (?:{_UNIT}|\{{_\}})\) )?)")  # as in `2048 bytes (2 KiB) copied`
-_NAME = r"[^\W\d_](?:[.-]?\w|\+\+)*+"  # `alice`, `lib-ssl` or `g++`
-_HOST = r"[a-z][a-z-]*+(?:\.[a-z][a-z-]*+)++"  # `db.example.org`
+_NAME = r"[^\W\d_](?>[.-]?\w|\+\+)*+"  # `alice`, `lib-ssl` or `g++`
+_HOST = r"[a-z][a-z-]*+(?>\.[a-z][a-z-]*+)++"  # `db.example.org`
 # A hole; the name in `user=ann`, `'ann'` or a leading `[ann]`; the unit in `{_} ms`; `null`; or a host
 _LIKELY_VALUE = re.compile(
-    rf"(\{{_\}}(?::\{{_\}})*+|(?<==){_NAME}|(?<='){_NAME}(?=')|(?<=^\[){_NAME}(?=\])|(?<=\}} ){_UNIT}"
+    rf"(\{{_\}}(?>:\{{_\}})*+|(?<==){_NAME}|(?<='){_NAME}(?=')|(?<=^\[){_NAME}(?=\])|(?<=\}} ){_UNIT}"
     rf"|(?<![\w.-])(?:null|nil|None|(?:{_HOST}|localhost):\{{_\}}|(?<=.){_HOST})(?![\w-]|\.\w| ?=))"
 )
 _SPACED_LETTER = rf"[^\W{_UNSPACED}]"
 _SPACED_NAME = (
-    rf"(?<!{_SPACED_LETTER})(?![\d_]){_SPACED_LETTER}(?:[.-]?{_SPACED_LETTER}|\+\+)*+"  # `ann` in `用户ann登录`
+    rf"(?<!{_SPACED_LETTER})(?![\d_]){_SPACED_LETTER}(?>[.-]?{_SPACED_LETTER}|\+\+)*+"  # `ann` in `用户ann登录`
 )
 _LONE_PHRASE = r"(?<![\w}])[^\W\d_A-Za-z]++(?![\w{])"  # One that touches a value is the wording of an event.
 # The key of a pair is no value.
@@ -76,7 +76,7 @@ _SHORT_LIST = re.compile(r"(?<=\[)([^\[\]]*+)(?=\])")  # the inside of `[ann]`
 _TOKEN = re.compile(rf"(?<!\S)([^\s={_UNSPACED}]++)(?!\S| =)")
 _QUOTED = re.compile(r"(?<=(?<!\w)')([^'\s][^']*+)(?='(?!\w))")  # the inside of `'disk full'`; `can't` opens none
 # The value of a pair, or the referrer or the user agent in an access log.
-_QUOTED_VALUE = re.compile(r"(?:(?<==')|(?<=' ')|(?<= ')(?=-'|\{_\}))((?:(?!\.\.\.)[^'])++)(?='(?!\w))")
+_QUOTED_VALUE = re.compile(r"(?:(?<==')|(?<=' ')|(?<= ')(?=-'|\{_\}))((?>(?!\.\.\.)[^'])++)(?='(?!\w))")
 _PLAIN_WORD = re.compile(r"\W*+[^\W\d_]++\W*+")  # `done` or `(done):`
 _PARTLY_MASKED = re.compile(r"(?<= )(?:\{_\}:\w++|[\w.+-]++:\{_\})(?!\S)")  # `{_}:all` or `curl:{_}`
 _LOGGER = re.compile(r"\w++(?:\.\w++){2,}")  # `org.example.Server`

@@ -3,7 +3,7 @@
 import re
 
 MASK = "***"
-_QUOTED_OR_WORD = r"""(?:"(?:[^"\\]|\\.)*+"|'[^']*+'|[^\s,;&]++)"""
+_QUOTED_OR_WORD = r"""(?:"(?>[^"\\]|\\.)*+"|'[^']*+'|[^\s,;&]++)"""
 _ASSIGNS = r"""\\?["']?\s*+(?:=>|[=:])\s*+"""
 # `pass: ` is how test frameworks report a success.
 _NAMES = r"pass(?:word|wd|phrase)|pwd|(?<![a-z])pass(?!: )|secret(?:[_-]?key(?:_base)?)?|credentials?"

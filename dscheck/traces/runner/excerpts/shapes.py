@@ -4,7 +4,7 @@ import re
 
 _MAX_SHAPE = 200  # characters
 _VALUES = re.compile(r"(?<![\w.:-])[\w.:-]*?\d[\w.:-]*+")
-_LISTS = re.compile(r"#(?:\W++#)++")
+_LISTS = re.compile(r"#(?>\W++#)++")
 
 
 def shape_of(text: str) -> str:

@@ -49,7 +49,7 @@ ROLE = lazy_pattern(rf"\s*{ROLE_PREFIX}(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*"
 LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "log.level", "@level")
 NESTED_FIELDS = ("fields", "extra", "attributes")
 _NESTING_KEYS = frozenset({*NESTED_FIELDS, "span", "spans", "record"})
-_NESTED_PATH = lazy_pattern(rf"\A(?:(?:{'|'.join(NESTED_FIELDS)})\.)++")  # `extra.` in `extra.term`
+_NESTED_PATH = lazy_pattern(rf"\A(?>(?:{'|'.join(NESTED_FIELDS)})\.)++")  # `extra.` in `extra.term`
 TERM_ONLY_WITH_ROLE = ("leaderepoch", "epoch", "view", "ballot")  # `epoch=3` alone may be a training epoch.
 # The normalized keys that may hold each field, in order of preference.
 ALIASES = {

@@ -16,29 +16,29 @@ SPEC_VALUES = ("vars.", "vars_before.", "args.")  # keys for which null is a val
 _AFTER_PADDED_KEY = "|".join(rf"(?<=\b{key})" for key in ("node", "role", "state", "term", "epoch"))
 _EQUALS = rf"(?:=(?! )|(?= ?= )(?:{_AFTER_PADDED_KEY}) ?= ++(?=[\w.-]++(?!=))|=)"
 # An unquoted value, up to a space, a bracket or the next pair: all of `a,b`, but only `a` of `a,b=1`.
-_WORD = lazy_pattern(rf"(?:[^\s,;()\[\]{{}}<]++|[,;](?![A-Za-z_]\w*+{_EQUALS}))*+")
-_QUOTED = r""""(?:[^"\\]++|\\.)*+"|'(?:[^'\\]++|\\.)*+'"""
-_OPEN_QUOTE = lazy_pattern(r"""=(?:"(?:[^"\\]++|\\.)*+(?!")|'(?:[^'\\]++|\\.)*+(?!'))""")  # `msg="cut of`
-_KEY = r"[A-Za-z_@][\w.@/-]*+|vars\.(?:[\w.]|\[\w++\])++"  # An observation has variables such as `Client[0].mode`.
+_WORD = lazy_pattern(rf"(?>[^\s,;()\[\]{{}}<]++|[,;](?![A-Za-z_]\w*+{_EQUALS}))*+")
+_QUOTED = r""""(?>[^"\\]++|\\.)*+"|'(?>[^'\\]++|\\.)*+'"""
+_OPEN_QUOTE = lazy_pattern(r"""=(?:"(?>[^"\\]++|\\.)*+(?!")|'(?>[^'\\]++|\\.)*+(?!'))""")  # `msg="cut of`
+_KEY = r"[A-Za-z_@][\w.@/-]*+|vars\.(?>[\w.]|\[\w++\])++"  # An observation has variables such as `Client[0].mode`.
 _PAIR = lazy_pattern(rf"(?<![^\s,;(\[{{])({_KEY}){_EQUALS}(?:({_QUOTED})|({_WORD.pattern}))")
 # A string counts only where a value can start, so that the apostrophe in "can't" opens none. The length is bounded
 # because an unclosed quote is scanned in vain. Each alternative begins with a literal, which `re` finds quickly.
 _BRACKET = lazy_pattern(
     r"""\( | \) | \[ | \] | \{ | \}
-    | "(?<=[=(\[{,: ]")(?:[^"\\]|\\.){0,2000}+"
-    | '(?<=[=(\[{,: ]')(?:[^'\\]|\\.){0,2000}+'
+    | "(?<=[=(\[{,: ]")(?>[^"\\]|\\.){0,2000}+"
+    | '(?<=[=(\[{,: ]')(?>[^'\\]|\\.){0,2000}+'
     """,
     re.VERBOSE,
 )
 _OPENING = ("(", "[", "{")
-_REPR = lazy_pattern(r"<[A-Za-z_](?:[^<>]|<[^<>]{0,200}+>){0,200}+>|<")  # <Mode.LEADER: 2>, <Order id=7 qty=1>
+_REPR = lazy_pattern(r"<[A-Za-z_](?>[^<>]|<[^<>]{0,200}+>){0,200}+>|<")  # <Mode.LEADER: 2>, <Order id=7 qty=1>
 _STRUCT = lazy_pattern(r" \{ \w++: ")  # Rust's Debug format: Order { id: 7 }
-_SPANS = lazy_pattern(r"(?:[\w.-]++(?:\{(?:[^{}]++|\{[^{}]*+\})*+\})?:)++(?= )")  # `job{lock=a}:run:`
+_SPANS = lazy_pattern(r"(?>[\w.-]++(?:\{(?>[^{}]++|\{[^{}]*+\})*+\})?:)++(?= )")  # `job{lock=a}:run:`
 _NO_STRING = lazy_pattern(r"-?\d[\d.eE+-]*|true|false|null")  # Without quotes, these would not be strings.
 _ESCAPE = lazy_pattern(r"""\\(?:x[\da-f]{2}|u[\da-f]{4}|U000[\da-f]{5}|[abfnrtv\\'"])""")
 # A pair that has one reading: a quoted value is no literal, and an unquoted one ends in no punctuation.
 _PLAIN_PAIR = r"""([A-Za-z_][\w.-]*+)=(?:"((?!true"|false"|null")[A-Za-z][^"\\]*+)"|([\w/][\w./:+-]*+(?<![.:])))"""
-_PLAIN_WORDS = lazy_pattern(r"(?:[\w.,:/%#-]++(?: ++|\Z))*+")
+_PLAIN_WORDS = lazy_pattern(r"(?>[\w.,:/%#-]++(?: ++|\Z))*+")
 # A plain pair with the words after it. The last group takes any other text, which `plain_pairs` then rejects.
 _PLAIN_PAIRS = lazy_pattern(rf"{_PLAIN_PAIR}(?: |\Z)({_PLAIN_WORDS.pattern})|(.+)", re.DOTALL)
 _AFTER_QUOTE = " \t,;:.)]}>"

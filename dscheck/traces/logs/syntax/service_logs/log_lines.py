@@ -94,7 +94,7 @@ _NAME = lazy_pattern(r"[\[(<]([^\s\])>=]++)[\])>]:?\s*|(\w[\w./-]*+)(?::\s*|\s+|
 # If group 1 matches, the caller also checks the value, since `state: loading` is no event.
 _FIELD_WITH_COLON = lazy_pattern(
     r"(_?(?:role|state|hold|kind):)\s*+\w++(?!=)|(?:is_?)?(?:leader|master|primary):\s*+true\b|lc:\s*+\d++(?!\S)"
-    r"""|(?:vc|vv|hlc):\s*+[\[{](?:(?:["'][\w.-]++["']: ?)?\d++,? ?)++[\]}]""",
+    r"""|(?:vc|vv|hlc):\s*+[\[{](?>(?:["'][\w.-]++["']: ?)?\d++,? ?)++[\]}]""",
     re.IGNORECASE,
 )
 _LABEL = lazy_pattern(r"(?<![\w.-])([\w.]++) ?(?:=>|[=:]) *+\Z")  # `vc:` before an object
@@ -103,15 +103,15 @@ _PAIR_SEPARATOR = lazy_pattern(r"[,;(\[]")
 _DATA_KEY = lazy_pattern(r"key|value|result|(?:vars|vars_before|args)\.[^\s=]++", re.IGNORECASE)
 _OBJECT_MEMBER = lazy_pattern(r'[{,] ?"\w+" ?:')
 # The group is a `#` comment outside strings, which Python's parser would silently drop.
-_PYTHON_COMMENT = lazy_pattern(r""""(?:[^"\\]++|\\.)*+"?|'(?:[^'\\]++|\\.)*+'?|(#[^\r\n]*+)""")
+_PYTHON_COMMENT = lazy_pattern(r""""(?>[^"\\]++|\\.)*+"?|'(?>[^'\\]++|\\.)*+'?|(#[^\r\n]*+)""")
 _MAY_BE_ROUNDED = lazy_pattern(r"[\d._]{16}|[\d.][eE][+-]?[\d_]{3}|0[xX]\w{16}")  # 16 digits, or `1e400`
 TRACEBACK_START = "Traceback (most recent call last):"
-_EXCEPTION = lazy_pattern(r"(?:\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")  # `KeyError: 7`
+_EXCEPTION = lazy_pattern(r"(?>\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")  # `KeyError: 7`
 _MARGIN = " \t+|│"  # Exception groups and Rich draw lines beside a traceback.
 # `  at Main.run`, `  ... 3 more`, `java.io.IOException`, and the lines that link chained exceptions.
 _STACK_LINE = lazy_pattern(
-    r"\s++(?:at \S|\.\.\. \d+ )|Caused by: |(?:\w++\.)++\w*(?:Exception|Error)\b"
-    r'|Exception in thread "[^"]*+" (?:[\w$]++\.)*+[A-Z][\w$]*+(?::|\s*+\Z)'  # the JVM's handler of uncaught exceptions
+    r"\s++(?:at \S|\.\.\. \d+ )|Caused by: |(?>\w++\.)++\w*(?:Exception|Error)\b"
+    r'|Exception in thread "[^"]*+" (?>[\w$]++\.)*+[A-Z][\w$]*+(?::|\s*+\Z)'  # the JVM's handler of uncaught exceptions
     r"|During handling of the above exception|The above exception was the direct cause"
 )
 _STARTS_OF_ENTRY = frozenset("{[0123456789")  # No line of a stack trace begins with one of these.

@@ -9,7 +9,7 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import syslog_header
 _LETTERS = {letter: level.upper() for letter, level in BY_LETTER.items()} | {"V": "VERBOSE", "C": "CRITICAL"}
 _OF_DOTNET = {"trce": "TRACE", "dbug": "DEBUG", "fail": "ERROR"}  # before the category, as in `fail: Shop.Pay[0]`
 _SPELLED_OUT = _LETTERS | _OF_DOTNET
-_BRACKETED = r"\[(?:[^\[\]]|\[[^\[\]]*+\])*+\]|\([^()]*+\)"  # `[main]`, `[a[0]]` or `(main)`
+_BRACKETED = r"\[(?>[^\[\]]|\[[^\[\]]*+\])*+\]|\([^()]*+\)"  # `[main]`, `[a[0]]` or `(main)`
 # A token of a preamble that cannot be an ordinary word, such as `[main]`, `app[7]:` or `web-1`.
 _PART = (
     rf"(?:{_BRACKETED}|[-|:>,\]]++|Main(?:Thread|Process)\b"
@@ -24,7 +24,7 @@ _LEVEL = lazy_pattern(
     r"|\s*+(?:\d++ ++\d++ (?=. )|(?=./[^\s(:]++ *+[(:]))(?P<letter>[VDIWEF])[ /]"  # logcat: ` 71 72 E `, ` E/Tag:`
     rf"| \[(?!(?i:{CAPITALS})\])[\w.-]++\] (?P<labelled>{LEVEL_WORDS})(?=: )"  # winston: ` [shop] info: ready`
     rf"|[\]\s]*+(?P<dotnet>{'|'.join(_OF_DOTNET)})(?=: \S+\[\d++\])"
-    rf"| pid=\d++(?: \w++=\S++)++ (?P<after_pairs>{CAPITALS})(?=: )"  # Sidekiq: ` pid=7 tid=x INFO: ready`
+    rf"| pid=\d++(?> \w++=\S++)++ (?P<after_pairs>{CAPITALS})(?=: )"  # Sidekiq: ` pid=7 tid=x INFO: ready`
     # After other parts, a level needs capitals or brackets: `[main] INFO ready`, `web-1 [info] ready`.
     rf"|\s*+{_PARTS}(?:[A-Za-z]++[\s|]++{_PARTS})??(?:(?:\w++\.)?(?P<capitals>{CAPITALS})(?![^\s:|/\[\]])"
     rf"|[\[<] *+(?:\w++:)?(?P<bracketed>(?i:{LEVEL_WORDS}|information)|{CAPITALS}) *+[\]>])"
@@ -33,9 +33,9 @@ _LEVEL = lazy_pattern(
 _LEVEL_BEFORE_TIME = lazy_pattern(rf"\b(?P<word>{CAPITALS}|{LEVEL_WORDS})\b|\A\[(?P<letter>[DIWEC]) \Z")
 _KLOG = lazy_pattern(r"(?P<letter>[IWEF])\d")  # `I0314 10:00:01.250000`
 _REST_OF_BRACKET = lazy_pattern(r"[^\[\]]{0,200}+\]")
-_COLUMNS = lazy_pattern(r"(?:\|[^\s|]*+(?=\|))*+|")  # `|shop|7` in `|shop|7|ready`, or nothing
+_COLUMNS = lazy_pattern(r"(?>\|[^\s|]*+(?=\|))*+|")  # `|shop|7` in `|shop|7|ready`, or nothing
 _JOINED_LOGGER = lazy_pattern(r"(?::[A-Za-z_][\w.]*+(?=:\S))?(?:[:|,]|\s++(?:-++|\|)(?=\s))?\s*+")  # INFO:root:done
-_LOGGER = r"[A-Za-z_][\w$/-]*+(?:(?:\.|::?)[\w$<>]++)++(?<!Error)(?<!Exception)"  # `shop.Pay`, not `shop.PayError`
+_LOGGER = r"[A-Za-z_][\w$/-]*+(?>(?:\.|::?)[\w$<>]++)++(?<!Error)(?<!Exception)"  # `shop.Pay`, not `shop.PayError`
 _CONTEXT = r" \[(?:-|[^\s\]]++ [^\]]*+)\]"  # OpenStack's request context: ` [-]` or ` [req-1 admin]`
 # The thread and the logger before a message, as in `[main] shop.Pay - `. It also matches the empty string.
 _SOURCE = lazy_pattern(
