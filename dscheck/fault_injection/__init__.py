@@ -1,6 +1,6 @@
 """`dscheck run`: starts a real program, injects faults, and verifies its log, until a run fails.
 
-The *main process*, which the user has started, reads a run file (`config_file`). It then starts a *worker* process for
+The *main process*, which the user has started, reads a run file (`run_file`). It then starts a *worker* process for
 each run (`series`):
 
     main process ── guard ── worker ── a keeper for each service, node and client ── its processes
@@ -9,6 +9,6 @@ The worker reads all output and injects the faults, and the main process verifie
 own because it enters namespaces, adopts orphans, and must go on reading while its log is verified. If the main process
 dies, the worker sees their channel close and cleans up. If the worker dies, the guard does.
 
-Start reading at `Run.perform` in `phases`. Each kind of fault is a row in `kinds`, and `config` explains the keys of a
-run file.
+Start reading at `Run.perform` in `worker.phases`. Each kind of fault is a row in `faults.kinds`, and `config` explains
+the keys of a run file.
 """

@@ -20,20 +20,29 @@ import shutil
 import stat
 import tempfile
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
-from itertools import chain
-from pathlib import Path
-from typing import NamedTuple
+from dataclasses import replace
+from itertools import chain, pairwise
+from pathlib import Path, PurePath
+from typing import TYPE_CHECKING, NamedTuple
 
 from dscheck.base.diagnostics import UserError
-from dscheck.fault_injection.messages import RunEnded
+from dscheck.fault_injection.config import RunConfig
+from dscheck.fault_injection.fault import Hit
+from dscheck.fault_injection.messages import Job, RunEnded
+from dscheck.fault_injection.output.run_log import Line
+from dscheck.fault_injection.processes.resource import ConfigProblem, Launch, Resource
 from dscheck.host.executables import OTHER_PROCESSOR, PRIVILEGED, STATIC, obstacle_to_preloading
 from dscheck.report.text.columns import printable
 from dscheck.runtime.cache import load_library
 from dscheck.runtime.errors import CompilerProblem
 from dscheck.runtime.recipes import wall_clock_recipe
-from dscheck.traces.run_results import ProblemKind, RunOutcome
+from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome, RunVerdict
+
+if TYPE_CHECKING:  # They need Linux.
+    from dscheck.fault_injection.processes.cluster import Cluster
+    from dscheck.fault_injection.processes.guard import Guard
 
 _OFFSET, _READINGS = range(2)  # the indices of the two 64-bit integers with which the state file begins
 _FRACTION_BITS = 30  # The low bits of the offset hold nanoseconds, and the others signed seconds.
@@ -76,36 +85,69 @@ def clock_library() -> Path:
         raise UserError(f"clocks cannot be shifted without a library, but {problem}", remedy) from None
 
 
-class Clocks:
-    """The clocks of the nodes that the fault `clock` may hit in one run. Without that fault, `nodes` is empty.
-
-    Attributes:
-        skew: the largest offset, in seconds.
+class Clocks(Resource):
+    """The clocks of the nodes that the fault `clock` may hit in one run.
 
     Raises:
         RunEnded: clocks cannot be shifted on this system.
     """
 
-    def __init__(self, nodes: Iterable[str], skew: float) -> None:
-        self.skew = skew
+    def __init__(self, job: Job, guard: "Guard") -> None:
+        super().__init__(job, guard)
         with ExitStack() as cleanup:
             try:
+                nodes = job.config.faults.victims
                 self._clocks = {node: cleanup.enter_context(closing(NodeClock())) for node in nodes}
             except UserError as error:
                 raise _unsupported(str(error), f"{error.help[0].upper()}{error.help[1:]}.") from None
             self._cleanup = cleanup.pop_all()
+        guard.watch_folders(clock.folder for clock in self._clocks.values())
+
+    @classmethod
+    def problem_with(cls, config: RunConfig) -> ConfigProblem | None:
+        """Refuse templates that read a timestamp from the program's output.
+
+        The log is verified with `--skew 0`, so a time from a shifted clock would cause a false alarm.
+        """
+        if config.trace or not config.faults.count:
+            return None
+        for name, event in config.events.items():
+            for template in event.templates:
+                if "ts" in template.exact.groupindex or any(field.key == "ts" for field in template.fields):
+                    problem = f"names a rule file whose event `{name}` (line {template.line}) takes `ts` from its "
+                    problem += "line, but the fault `clock` shifts that time"
+                    remedy = "rename or remove that field; `ts` is then the true time of the line"
+                    return ConfigProblem("verify", problem, remedy)
+        return None
+
+    @classmethod
+    def prepare(cls) -> None:
+        """Compile the library, if that is necessary."""
+        clock_library()
+
+    @contextmanager
+    def launching(self, name: str, launch: Launch) -> Iterator[None]:
+        """Make a process load the library, if it has a clock here."""
+        if name in self._clocks:
+            launch.variables |= self._clocks[name].variables()
+        yield
+
+    def review(self, verdict: RunVerdict, faults: Sequence[InjectedFault]) -> RunVerdict:
+        """Warn if an acceptance may rest on shifted timestamps."""
+        if verdict.outcome is not RunOutcome.ACCEPTED:
+            return verdict
+        return replace(verdict, warnings=(*verdict.warnings, *warnings_on_trace_times(self.config, faults)))
+
+    def advice(self, verdict: RunVerdict, faults: Sequence[InjectedFault]) -> list[str]:
+        """Say how the shifts, rather than the program, may have caused a failure."""
+        notes = notes_on_clocks(self.config, faults)
+        if verdict.verification is not None and not verdict.verification.ok:
+            notes += warnings_on_trace_times(self.config, faults)
+        return notes
 
     def close(self) -> None:
         """Delete the files of all clocks."""
         self._cleanup.close()
-
-    def folders(self) -> list[Path]:
-        """Return the temporary folders that `close` deletes."""
-        return [clock.folder for clock in self._clocks.values()]
-
-    def variables_of(self, name: str) -> dict[str, str]:
-        """Return the environment variables that make a process load the library, if it has a clock here."""
-        return self._clocks[name].variables() if name in self._clocks else {}
 
     def shift(self, node: str, seconds: float, pids: Iterable[int]) -> None:
         """See `NodeClock.shift`."""
@@ -122,6 +164,39 @@ class Clocks:
             problem = f"the clock of node {node} cannot be shifted: `{printable(program.name)}` {program.reason}"
             raise _unsupported(problem, _REMEDIES[program.reason])
         return readings
+
+
+def shift_clock(cluster: "Cluster", hit: Hit) -> Line:
+    """Begin the fault `clock`."""
+    offset = hit.random.choice((-1, 1)) * hit.random.uniform(0.5, 1) * cluster.config.faults.skew
+    hit.detail = f"{offset:+.3f} s" if abs(offset) >= 1 else f"{offset * 1000:+.4g} ms"
+    line = hit.announce(cluster, "begins")  # It precedes whatever the victim prints with the wrong time.
+    cluster.resource(Clocks).shift(hit.victim, offset, cluster.process_ids(hit.victim))
+    return line
+
+
+def restore_clock(cluster: "Cluster", hit: Hit) -> None:
+    """End the fault `clock`."""
+    hit.announce(cluster, "ends")  # The jump back may be what the victim stumbles over.
+    hit.effect = cluster.resource(Clocks).restore(hit.victim, cluster.process_ids(hit.victim))
+
+
+def notes_on_clocks(config: RunConfig, shifts: Sequence[InjectedFault]) -> list[str]:
+    """Return a note if two clocks were wrong at once, and so could differ by twice the run file's `skew`."""
+    if not any(first.end is None or second.start < first.end for first, second in pairwise(shifts)):
+        return []
+    note = f"Two clocks were shifted at once, so they could differ by twice `skew`, {2 * config.faults.skew:g} s."
+    return [f"{note} If the program assumes a lower bound, lower `skew`, or write max_down = 1."]
+
+
+def warnings_on_trace_times(config: RunConfig, shifts: Sequence[InjectedFault]) -> list[str]:
+    """Return a warning if a node with a shifted clock may have written the timestamps of the run file's `trace`."""
+    if not config.trace or config.workload or PurePath(config.trace).parent.name in config.clients:
+        return []
+    if all(fault.effect == 0 for fault in shifts):
+        return []
+    warning = f"If a node writes {config.trace}, the fault `clock` has shifted the times in it."
+    return [f"{warning} Let the clients write it, in the folder of a client."]
 
 
 def _unsupported(problem: str, remedy: str) -> RunEnded:

@@ -20,7 +20,7 @@ from typing import Self
 
 from dscheck.base.record import record
 from dscheck.fault_injection.config import RunConfig
-from dscheck.fault_injection.run_log import LogPrefix
+from dscheck.fault_injection.output.run_log import LogPrefix
 from dscheck.traces.run_results import InjectedFault, OutputLine, ProblemKind, RunOutcome, RunVerdict, WorkloadSummary
 
 LOG_NAME = "run.log"

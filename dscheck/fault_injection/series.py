@@ -21,13 +21,12 @@ from typing import Self
 
 from dscheck.base.diagnostics import UserError
 from dscheck.base.record import record
-from dscheck.fault_injection.clocks import clock_library
 from dscheck.fault_injection.config import RunConfig
-from dscheck.fault_injection.config_file import read_config
+from dscheck.fault_injection.faults.kinds import resources_of
 from dscheck.fault_injection.judging.coverage import coverage_of
 from dscheck.fault_injection.judging.verifier import Verifier
-from dscheck.fault_injection.kinds import Need, kind_that_needs
 from dscheck.fault_injection.messages import LOG_NAME, Finished, Job, Status, VerifyRequest
+from dscheck.fault_injection.run_file.reading import read_config
 from dscheck.host.channel import readable
 from dscheck.host.child import Child
 from dscheck.traces.run_results import AbandonedRun, RunOutcome, RunReport, RunResult, RunVerdict
@@ -67,7 +66,7 @@ class _Worker:
         self.is_doomed = False
         self.start_time = time.monotonic()
         # In a session of its own, it survives whatever kills this process group, and cleans up.
-        self.child = Child.start("dscheck.fault_injection.worker", "main", new_session=True)
+        self.child = Child.start("dscheck.fault_injection.worker.main", "main", new_session=True)
         self.child.send(job)
 
     def receive(self) -> Status | VerifyRequest | Finished:
@@ -110,8 +109,8 @@ class Series:
         _require_valid(options)
         config = read_config(options.file, options.verify, verifier, options.settings)
         self.config = replace(config, private_network=config.private_network or options.jobs > 1)
-        if kind_that_needs(config.faults, Need.CLOCK):
-            clock_library()  # If it must be compiled, that happens once, and before anything starts.
+        for resource in resources_of(config.faults):
+            resource.prepare()
         self._verifier = verifier
         self._root = _empty_folder(options.keep)
         self._started = 0

@@ -120,7 +120,7 @@ class InjectedFault:
     """A fault of a run.
 
     Attributes:
-        victim: the node that it hit.
+        victim: the node that it hit, or the words `all nodes`.
         seconds: how long it was planned to last; None if it is permanent.
         trigger: the entry of `after` that has triggered it, if any.
         line: the number of the line of the log that reports it.
@@ -131,6 +131,8 @@ class InjectedFault:
             until the end of the run.
         unit: `packet` or `reading`; empty if it always has an effect.
         trace_line: if a `trace` is verified, the number of the last line of that file before the fault.
+        victims: the nodes that it hit. Older reports have only `victim`; see `nodes`.
+        is_restart: it killed them, and ended by starting them again.
     """
 
     kind: str
@@ -144,6 +146,13 @@ class InjectedFault:
     effect: int | None = None
     unit: str = ""
     trace_line: int = 0
+    victims: tuple[str, ...] = ()
+    is_restart: bool = False
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """The nodes that it hit."""
+        return self.victims or (self.victim,)
 
 
 @record

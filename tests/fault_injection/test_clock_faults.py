@@ -1,14 +1,19 @@
 """The fault `clock` in whole runs, its settings, and what the report says about it."""
 
+from contextlib import closing
+from unittest.mock import Mock
+
 import pytest
 
 from dscheck.base.diagnostics import UserError
 from dscheck.cli.run import parse_verify_options
 from dscheck.fault_injection import clocks
-from dscheck.fault_injection.config_file import read_config
-from dscheck.fault_injection.judging.advice import notes_on_clocks, warnings_on_trace_times
+from dscheck.fault_injection.clocks import notes_on_clocks, warnings_on_trace_times
+from dscheck.fault_injection.faults.kinds import resources_of
 from dscheck.fault_injection.judging.verifier import Verifier
-from dscheck.fault_injection.messages import RunEnded
+from dscheck.fault_injection.messages import Job, RunEnded
+from dscheck.fault_injection.processes.resource import Launch
+from dscheck.fault_injection.run_file.reading import read_config
 from dscheck.runtime.errors import CompilerProblem
 from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome
 from tests.support.fixtures.run_files import IDLE, NODE, RULES, WORKLOAD, needs_linux, perform, write_run_file
@@ -60,22 +65,23 @@ def test_process_may_be_named_skew(tmp_path):
     assert (list(config.nodes), config.faults.skew) == (["skew"], 10)
 
 
-@needs_linux
-@pytest.mark.parametrize(("faults", "preloaded"), [(CLOCK, ["1"]), (OWN_CLOCK, []), ({}, [])])
-def test_only_victims_of_the_built_in_kind_get_the_library(faults, preloaded, tmp_path):
-    keys = {"nodes": {"1": NODE, "2": NODE}, "services": {"store": IDLE}}
-    from dscheck.fault_injection.worker import clocks_of
+@pytest.mark.parametrize(("faults", "resources"), [(CLOCK, [clocks.Clocks]), (OWN_CLOCK, []), ({}, [])])
+def test_only_the_built_in_kind_needs_the_library(faults, resources, tmp_path):
+    assert resources_of(config_of(tmp_path, faults=faults).faults) == resources
 
-    run_clocks = clocks_of(config_of(tmp_path, **keys, faults=faults | {"victims": ["1"]}))
-    assert [name for name in ("1", "2", "store") if run_clocks.variables_of(name)] == preloaded
-    run_clocks.close()
+
+@needs_linux
+def test_only_victims_get_the_library(tmp_path):
+    keys = {"nodes": {"1": NODE, "2": NODE}, "services": {"store": IDLE}, "faults": CLOCK | {"victims": ["1"]}}
+    with closing(clocks.Clocks(Job(config_of(tmp_path, **keys), 1, tmp_path), Mock())) as run_clocks:
+        for name in ("1", "2", "store"):
+            with run_clocks.launching(name, launch := Launch("true", {})):
+                assert bool(launch.variables) == (name == "1")
 
 
 @needs_linux
 def test_unshifted_program_ends_the_run(tmp_path, monkeypatch):
-    from dscheck.fault_injection.worker import clocks_of
-
-    run_clocks = clocks_of(config_of(tmp_path, faults=CLOCK))
+    run_clocks = clocks.Clocks(Job(config_of(tmp_path, faults=CLOCK), 1, tmp_path), Mock())
     monkeypatch.setattr(clocks.NodeClock, "unshifted_program", lambda *_: clocks.UnshiftedProgram("a", clocks.STATIC))
     with pytest.raises(RunEnded) as raised:
         run_clocks.restore("1", [])
@@ -104,7 +110,6 @@ def shift(start: float, end: float | None, readings: int = 1) -> InjectedFault:
         (CLOCK, [shift(0, 2), shift(1, 3)], True),
         (CLOCK, [shift(0, None), shift(1, 3)], True),
         (CLOCK, [shift(0, 1), shift(2, None)], False),
-        (OWN_CLOCK, [shift(0, 2), shift(1, 3)], False),
     ],
 )
 def test_note_on_two_shifted_clocks(faults, shifts, has_note, tmp_path):

@@ -9,9 +9,9 @@ import pytest
 from dscheck.base.diagnostics import UserError
 from dscheck.cli import commands
 from dscheck.cli.run import parse_verify_options
-from dscheck.fault_injection.config_file import read_config
 from dscheck.fault_injection.judging.verifier import Verifier
-from dscheck.fault_injection.own_lines import own_line
+from dscheck.fault_injection.output.own_lines import own_line
+from dscheck.fault_injection.run_file.reading import read_config
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.rule_runs import may_use_spec
 from tests.support.fixtures.run_files import NODE, RULES, config_of, needs_linux, write_run_file

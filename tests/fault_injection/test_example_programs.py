@@ -8,8 +8,8 @@ import pytest
 import dscheck
 from dscheck.cli import commands
 from dscheck.cli.run import parse_verify_options
-from dscheck.fault_injection.config_file import read_config
 from dscheck.fault_injection.judging.verifier import Verifier
+from dscheck.fault_injection.run_file.reading import read_config
 from tests.support.fixtures.run_files import needs_linux, require_namespaces
 
 pytestmark = pytest.mark.second_tier

@@ -7,13 +7,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from dscheck.fault_injection.failures import with_timing
+from dscheck.fault_injection.fault import Hit
+from dscheck.fault_injection.faults.kinds import RESTART
 from dscheck.fault_injection.judging.advice import may_be_settled, suspected_restarts
-from dscheck.fault_injection.judging.excerpts import first_exception, last_lines, last_lines_of_all, lines_up_to
-from dscheck.fault_injection.judging.exits import remedy_for_early_exit
 from dscheck.fault_injection.judging.signs import Signs
-from dscheck.fault_injection.kinds import RESTART, Hit
 from dscheck.fault_injection.messages import VerifyRequest, Violation
+from dscheck.fault_injection.output.excerpts import first_exception, last_lines, last_lines_of_all, lines_up_to
+from dscheck.fault_injection.processes.exits import remedy_for_early_exit
+from dscheck.fault_injection.worker.failures import with_timing
 from dscheck.traces.run_results import InjectedFault, Position, ProblemKind, RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import RULES
 from tests.support.fixtures.scripted_runs import ScriptedRun
@@ -241,7 +242,7 @@ def test_progress_that_a_node_repeats_without_a_fault_is_no_election(tmp_path, s
 def test_restart_lists_the_few_files_that_its_node_finds(tmp_path, files, is_listed):
     for name in files:
         (tmp_path / name).touch()
-    hit = Hit(RESTART, "1", 0, Random(1))
+    hit = Hit(RESTART, ("1",), 0, Random(1))
     RESTART.end(SimpleNamespace(folder_of=lambda _: tmp_path, start=lambda _: None), hit)
     assert hit.detail == "finds `state` with 0 bytes" * is_listed
 
@@ -274,5 +275,5 @@ def test_buffered_line_of_a_trace_is_placed_by_its_time(tmp_path, second, positi
 
 @pytest.mark.parametrize(("active", "suspected"), [((), {"1"}), ((3,), {"1"}), ((7,), set())])
 def test_restart_is_not_suspected_of_a_failure_during_another_fault(active, suspected):
-    faults = [InjectedFault("restart", "1", 1, None, 3), InjectedFault("pause", "2", 1, None, 7)]
+    faults = [InjectedFault("restart", "1", 1, None, 3, is_restart=True), InjectedFault("pause", "2", 1, None, 7)]
     assert suspected_restarts(faults, SimpleNamespace(active_faults=active)) == suspected

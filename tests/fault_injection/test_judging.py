@@ -7,14 +7,14 @@ import pytest
 
 from dscheck.base.diagnostics import UserError
 from dscheck.cli.run import parse_verify_options
-from dscheck.fault_injection.config_file import read_config
 from dscheck.fault_injection.judging.coverage import coverage_of
-from dscheck.fault_injection.judging.exits import require_allowed_exit
-from dscheck.fault_injection.judging.observations import Observations
 from dscheck.fault_injection.judging.verdicts import Attempt, Evidence, judge
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.messages import RunEnded, Verification, Violation
-from dscheck.fault_injection.run_log import Line, RunLog
+from dscheck.fault_injection.output.observations import Observations
+from dscheck.fault_injection.output.run_log import Line, RunLog
+from dscheck.fault_injection.processes.exits import require_allowed_exit
+from dscheck.fault_injection.run_file.reading import read_config
 from dscheck.traces.run_results import InjectedFault, RunOutcome, RunReport, RunResult, RunVerdict
 from tests.support.fixtures.run_files import NODE, needs_linux, write_run_file
 
@@ -115,7 +115,7 @@ def ending_of(phase):
 
 @needs_linux
 def test_a_service_that_is_never_ready_is_invalid(tmp_path, config):
-    from dscheck.fault_injection.phases import Run
+    from dscheck.fault_injection.worker.phases import Run
 
     log = RunLog(tmp_path / "run.log")
     log.save()
@@ -126,7 +126,7 @@ def test_a_service_that_is_never_ready_is_invalid(tmp_path, config):
 
 @needs_linux
 def test_a_trace_that_nobody_wrote_is_invalid(tmp_path, config):
-    from dscheck.fault_injection.log_checks import LogChecks
+    from dscheck.fault_injection.worker.log_checks import LogChecks
 
     job = SimpleNamespace(config=replace(config, trace="history.jsonl"), folder=tmp_path)
     assert ending_of(lambda: LogChecks(job, None, SimpleNamespace(running={})).verify_trace(())) is INVALID
@@ -134,7 +134,7 @@ def test_a_trace_that_nobody_wrote_is_invalid(tmp_path, config):
 
 @needs_linux
 def test_log_is_checked_once_more_before_the_timeout(config, monkeypatch):
-    from dscheck.fault_injection import log_checks
+    from dscheck.fault_injection.worker import log_checks
 
     clock = SimpleNamespace(monotonic=lambda: second)
     monkeypatch.setattr(log_checks, "time", clock)

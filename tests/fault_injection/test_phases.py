@@ -7,9 +7,10 @@ from unittest.mock import Mock
 
 import pytest
 
+from dscheck.fault_injection.config.workload import ACKNOWLEDGED, DRIVER, HISTORY_NAME
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.messages import RunEnded, Verification
-from dscheck.fault_injection.workload.settings import ACKNOWLEDGED, DRIVER, HISTORY_NAME
+from dscheck.fault_injection.network.resource import Networks
 from dscheck.traces.run_results import NodeOperations, ProblemKind, RunOutcome, RunVerdict, WorkloadSummary
 from tests.support.fixtures.run_files import RULES, config_of, needs_linux
 from tests.support.fixtures.simulated_clusters import Simulation
@@ -128,7 +129,9 @@ def test_paused_node_is_not_hit_again(simulation):
 
 
 def networks_with(**methods):
-    return Mock(entered=nullcontext, **{"is_drained": lambda: True, "lost_datagrams": lambda: 0} | methods)
+    networks = object.__new__(Networks)
+    networks.places = Mock(entered=nullcontext, **{"is_drained": lambda: True, "lost_datagrams": lambda: 0} | methods)
+    return networks
 
 
 def test_run_outlasts_the_delayed_packets(simulation):

@@ -136,12 +136,12 @@ def test_holder_of_the_port_is_the_main_process(monkeypatch):
     ids=["built in", "none", "own"],
 )
 def test_victims_of_built_in_faults_are_examined_before_and_after(tmp_path, monkeypatch, faults, examined):
-    from dscheck.fault_injection import phases
+    from dscheck.fault_injection.worker import phases
 
     found = []
     monkeypatch.setattr(phases, "require_within_reach", lambda _, nodes: found.extend(nodes))
     config = config_of(tmp_path, nodes={"1": NODE, "2": NODE}, faults={"victims": ["1"], **faults})
-    run = phases.Run(Job(config, 1, tmp_path), Mock(), Mock(running=(), networks=None), Mock())
+    run = phases.Run(Job(config, 1, tmp_path), Mock(), Mock(running=(), resources=()), Mock())
     run._start_processes = lambda: None
     run._verdict = lambda *_: RunVerdict(RunOutcome.ACCEPTED)
     run._test()

@@ -239,7 +239,7 @@ def test_earlier_verification_does_not_answer_a_request():
     [(RunEnded(RunOutcome.INVALID, ""), "invalid"), (OSError(), "unknown"), (KeyError(), "internal_error")],
 )
 def test_exception_in_a_worker_becomes_its_verdict(monkeypatch, error, outcome):
-    from dscheck.fault_injection import worker
+    from dscheck.fault_injection.worker import main as worker
 
     monkeypatch.setattr(worker, "_perform", Mock(side_effect=error))
     monkeypatch.setattr(worker, "os", Mock())

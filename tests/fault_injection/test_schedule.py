@@ -5,8 +5,8 @@ from itertools import product
 
 import pytest
 
-from dscheck.fault_injection.schedule import plan_faults
-from dscheck.fault_injection.triggers import Triggers
+from dscheck.fault_injection.faults.schedule import plan_faults
+from dscheck.fault_injection.output.triggers import Triggers
 from tests.support.fixtures.run_files import NODE, config_of
 
 TEMPORARY = ("restart", "pause", "a", "b")

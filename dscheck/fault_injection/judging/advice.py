@@ -5,7 +5,6 @@ A correct program can fail because of how it is tested. A note is given only if 
 - A rule awaits a line of a client that dscheck has killed at the end of the run.
 - Two threads have printed into one line, or buffered output has swapped the lines of two processes.
 - Nodes that keep no state on disk were restarted.
-- Two clocks were shifted at once, or a shifted clock may have dated the file that is verified.
 
 No note changes the outcome. An *event* is a line that the user's rules recognize, and a violation *blames* the line
 that its report points to. Line numbers are 1-based.
@@ -14,14 +13,12 @@ that its report points to. Line numbers are 1-based.
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from itertools import pairwise
-from pathlib import Path, PurePath
+from pathlib import Path
 
 from dscheck.fault_injection.config import STDIN_NAME, RunConfig
-from dscheck.fault_injection.kinds import RESTART, Need, kind_that_needs
 from dscheck.fault_injection.messages import Violation
-from dscheck.fault_injection.own_lines import WORKLOAD_ENDS
-from dscheck.fault_injection.run_log import MICROSECONDS, Line
+from dscheck.fault_injection.output.own_lines import WORKLOAD_ENDS
+from dscheck.fault_injection.output.run_log import MICROSECONDS, Line
 from dscheck.traces.run_results import FailureTiming, InjectedFault
 
 FLUSH = "flush each line, or put `stdbuf -oL` before a C or C++ program"
@@ -48,9 +45,9 @@ def notes_on_log(config: RunConfig, lines: list[Line], violations: Iterable[Viol
 def suspected_restarts(faults: Sequence[InjectedFault], timing: FailureTiming | None) -> set[str]:
     """Return the nodes that `faults` have restarted, unless the failure came during a fault of another kind."""
     active = timing.active_faults if timing else ()
-    if any(fault.line in active and fault.kind != RESTART.name for fault in faults):
+    if any(fault.line in active and not fault.is_restart for fault in faults):
         return set()
-    return {fault.victim for fault in faults if fault.kind == RESTART.name}
+    return {node for fault in faults if fault.is_restart for node in fault.nodes}
 
 
 def notes_on_restarts(folders: list[Path]) -> Iterator[str]:
@@ -130,27 +127,3 @@ def _joined_line(config: RunConfig, lines: list[Line]) -> int | None:
                 return latest[line.name]
         latest[line.name] = number
     return None
-
-
-def notes_on_clocks(config: RunConfig, faults: Sequence[InjectedFault]) -> list[str]:
-    """Return a note if two clocks were wrong at once, and so could differ by twice the run file's `skew`."""
-    shifts = _clock_faults(config, faults)
-    if not any(first.end is None or second.start < first.end for first, second in pairwise(shifts)):
-        return []
-    note = f"Two clocks were shifted at once, so they could differ by twice `skew`, {2 * config.faults.skew:g} s."
-    return [f"{note} If the program assumes a lower bound, lower `skew`, or write max_down = 1."]
-
-
-def warnings_on_trace_times(config: RunConfig, faults: Sequence[InjectedFault]) -> list[str]:
-    """Return a warning if a node with a shifted clock may have written the timestamps of the run file's `trace`."""
-    if not config.trace or config.workload or PurePath(config.trace).parent.name in config.clients:
-        return []
-    if all(fault.effect == 0 for fault in _clock_faults(config, faults)):
-        return []
-    warning = f"If a node writes {config.trace}, the fault `clock` has shifted the times in it."
-    return [f"{warning} Let the clients write it, in the folder of a client."]
-
-
-def _clock_faults(config: RunConfig, faults: Sequence[InjectedFault]) -> list[InjectedFault]:
-    kind = kind_that_needs(config.faults, Need.CLOCK)
-    return [fault for fault in faults if kind and fault.kind == kind.name]

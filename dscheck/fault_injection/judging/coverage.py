@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 
 from dscheck.fault_injection.config import FaultSettings
-from dscheck.fault_injection.kinds import KILL, known_kinds
+from dscheck.fault_injection.faults.kinds import known_kinds
 from dscheck.traces.run_results import Coverage, RunResult
 
 
@@ -14,7 +14,7 @@ def coverage_of(settings: FaultSettings, runs: Iterable[RunResult]) -> Coverage:
     injected = {fault.kind for fault in faults}
     effective = {fault.kind for fault in faults if fault.effect != 0}
     idle = [kind for name, kind in kinds.items() if name in injected - effective]
-    killed = {fault.victim for fault in faults if fault.kind == KILL.name}
+    killed = {node for fault in faults if kinds[fault.kind].end is None for node in fault.nodes}
     return Coverage(
         untried=tuple(name for name in kinds if name not in injected),
         never_killed=tuple(victim for victim in settings.victims if killed and victim not in killed),

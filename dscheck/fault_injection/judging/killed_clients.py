@@ -10,10 +10,10 @@ may also hang, so such a run is unknown, and not accepted.
 from collections.abc import Set as AbstractSet
 
 from dscheck.fault_injection.config import RunConfig
-from dscheck.fault_injection.judging.observations import Observations, matches
 from dscheck.fault_injection.messages import Violation
-from dscheck.fault_injection.own_lines import WORKLOAD_ENDS
-from dscheck.fault_injection.run_log import MICROSECONDS, Line
+from dscheck.fault_injection.output.observations import Observations, matches
+from dscheck.fault_injection.output.own_lines import WORKLOAD_ENDS
+from dscheck.fault_injection.output.run_log import MICROSECONDS, Line
 
 
 class KilledClients:

@@ -13,7 +13,6 @@ the wait, such as an unanswered request. A later fault may then still be the cau
 from collections.abc import Sequence
 
 from dscheck.base.record import record
-from dscheck.fault_injection.kinds import RESTART
 from dscheck.traces.run_results import FailureTiming, InjectedFault, Position
 
 
@@ -96,7 +95,7 @@ def _clause(sign: Sign, faults: Sequence[InjectedFault], log: str) -> str:
         parts.append(f"after the start of {named(earlier[-1])}")
     elif earlier:
         latest = max(earlier, key=lambda fault: fault.end or fault.start)
-        has_ended = latest.end is not None and latest.kind != RESTART.name  # The restart is the end of that fault.
+        has_ended = latest.end is not None and not latest.is_restart  # The restart is the end of that fault.
         parts.append(f"{distance(latest.end or latest.start)}after {named(latest)}{' had ended' * has_ended}")
     if sign.begun < len(faults) and (sign.awaits_line or not earlier):
         following = faults[sign.begun]

@@ -21,13 +21,12 @@ from dataclasses import replace
 from math import inf
 
 from dscheck.base.record import record
-from dscheck.base.wording import counted
 from dscheck.fault_injection.judging.advice import EXEMPT_LAST_REQUESTS, FLUSH
 from dscheck.fault_injection.judging.killed_clients import KilledClients
-from dscheck.fault_injection.judging.observations import Observations
 from dscheck.fault_injection.messages import Verification, Violation
-from dscheck.fault_injection.run_log import Line
-from dscheck.traces.run_results import InjectedFault, OutputLine, ProblemKind, RunOutcome, RunVerdict
+from dscheck.fault_injection.output.observations import Observations
+from dscheck.fault_injection.output.run_log import Line
+from dscheck.traces.run_results import InjectedFault, OutputLine, RunOutcome, RunVerdict
 
 _SURVIVOR = "survivor"  # the rule of the shipped files that demands work by a node which is not killed afterwards
 _NO_EVENT = "the program printed no event after the first fault"
@@ -130,17 +129,6 @@ def judge(evidence: Evidence) -> RunVerdict | None:
     if verdict.outcome is RunOutcome.ACCEPTED:
         return _untested(evidence) or _with_warnings(verdict, evidence)
     return verdict
-
-
-def after_lost_datagrams(verdict: RunVerdict, count: int) -> RunVerdict:
-    """Withdraw a failure if the run's network has lost datagrams without a fault. An acceptance stands."""
-    if not count or verdict.outcome is not RunOutcome.FAILED:
-        return verdict
-    problem = f"the run failed, but dscheck could not keep up with its datagrams, and lost {counted(count, 'datagram')}"
-    if verdict.problem:
-        problem += f": {verdict.problem}"
-    note = "Send fewer datagrams at a time, lower --jobs, or remove the faults of the network from `kinds`."
-    return replace(verdict, outcome=RunOutcome.UNKNOWN, problem=problem, problem_kind=ProblemKind.OTHER, notes=(note,))
 
 
 def _stall(evidence: Evidence) -> RunVerdict | None:

@@ -13,8 +13,8 @@ from itertools import pairwise
 
 from dscheck.base.record import record
 from dscheck.fault_injection.config import RunConfig
-from dscheck.fault_injection.judging.observations import captures_of
-from dscheck.fault_injection.run_log import MICROSECONDS, Line
+from dscheck.fault_injection.output.observations import captures_of
+from dscheck.fault_injection.output.run_log import MICROSECONDS, Line
 
 # A wait is overdue if it takes over `_FACTOR` times the longest earlier one, plus the jitter of a busy machine.
 _MIN_SAMPLES = 3

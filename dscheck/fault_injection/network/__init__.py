@@ -10,7 +10,7 @@ interface of the receiver's place:
 
 All of this exists only inside the run's own namespaces, which end with their last process.
 
-In the worker, `node_networks` is the interface, `namespaces` sets up the places, and `links` draws what a fault does.
+In the worker, `resource` calls `node_networks`, `namespaces` sets up the places, and `links` draws what a fault does.
 In the process of `switch`, a packet passes `taps`, `routing` and `disturbing`. Both read the kernel's tables through
 `listeners`. `support` finds out beforehand whether the system allows all this.
 """

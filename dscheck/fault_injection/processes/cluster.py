@@ -14,30 +14,29 @@ import os
 import select
 import subprocess
 import time
-from collections.abc import Callable, Iterable
-from contextlib import ExitStack, nullcontext
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import ExitStack
 from math import inf
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from dscheck.fault_injection.channel import CommandChannel
-from dscheck.fault_injection.clocks import Clocks
 from dscheck.fault_injection.config import STDIN_NAME
-from dscheck.fault_injection.judging.exits import (
+from dscheck.fault_injection.messages import Job, RunEnded
+from dscheck.fault_injection.output.observations import Observations
+from dscheck.fault_injection.output.own_lines import DOWN, STARTED, own_line
+from dscheck.fault_injection.output.run_log import Line, RunLog
+from dscheck.fault_injection.processes.exits import (
     forbidden_line,
     is_in_setup,
     require_allowed_exit,
     require_writable_output,
 )
-from dscheck.fault_injection.judging.observations import Observations
-from dscheck.fault_injection.messages import Job, RunEnded
-from dscheck.fault_injection.network.node_networks import NodeNetworks
-from dscheck.fault_injection.own_lines import DOWN, STARTED, own_line
 from dscheck.fault_injection.processes.guard import Guard
 from dscheck.fault_injection.processes.own_faults import OwnFaults
+from dscheck.fault_injection.processes.resource import Launch, Resource
 from dscheck.fault_injection.processes.sessions import Session
 from dscheck.fault_injection.processes.shared_output import SharedOutput
-from dscheck.fault_injection.run_log import Line, RunLog
 from dscheck.host import linux
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.run_results import RunOutcome
@@ -46,6 +45,8 @@ _POLL_SECONDS = 0.02  # for exits and signals; output ends a wait immediately
 _TRACEBACK_SECONDS = 0.2  # for the lines that follow `fail_on`
 _MAX_LINES = 2_000_000
 _MAX_BYTES = 500_000_000
+
+_Resource = TypeVar("_Resource", bound=Resource)
 
 
 class Readiness(NamedTuple):
@@ -64,7 +65,7 @@ class Cluster:
         while_waiting: is called whenever the run waits and checks its processes. It may raise `RunEnded`.
         seen: what the output has shown so far, such as which nodes are ready.
         own_faults: runs the shell commands of the faults that the run file defines.
-        networks: the network namespaces of the nodes; None unless the run has network faults.
+        resources: what the kinds of fault have set up for this run.
     """
 
     def __init__(
@@ -73,8 +74,7 @@ class Cluster:
         channel: CommandChannel,
         guard: Guard,
         log: RunLog,
-        networks: NodeNetworks | None,
-        clocks: Clocks,
+        resources: Sequence[Resource],
     ) -> None:
         self._job = job
         self.config = config = job.config
@@ -84,13 +84,12 @@ class Cluster:
         self._next_port_check = 0.0
         self._cleanup = ExitStack()
         self.log = log
-        self.networks = networks
+        self.resources = resources
         self.output = SharedOutput(log.now)
         self.seen = Observations(config, log.withdraw)
         self.running: dict[str, Session] = {}
         self.readiness: dict[str, Readiness] = {}
         self.own_faults = OwnFaults(config, self, guard)
-        self.clocks = clocks
         self.while_waiting: Callable[[], None] = lambda: None
         for name in self._commands:
             self.folder_of(name).mkdir()
@@ -100,6 +99,10 @@ class Cluster:
             self._cleanup.callback(fifo.unlink, missing_ok=True)  # It would block whoever copies the folder.
             # While it is open here, a client can write to a node that is down.
             self._cleanup.callback(os.close, os.open(fifo, os.O_RDWR))
+
+    def resource(self, wanted: type[_Resource]) -> _Resource:
+        """Return the resource of a kind that the run file lists."""
+        return next(one for one in self.resources if isinstance(one, wanted))
 
     def folder_of(self, name: str) -> Path:
         """Return the working folder of a process."""
@@ -126,10 +129,10 @@ class Cluster:
                 stdin = self._open_stdin(folder)
                 stack.callback(os.close, stdin)
             self.seen.expect_start(name, started)
-            output = self.output.writer.fileno()
-            variables = self.variables_of(name) | self.clocks.variables_of(name)
-            with self.networks.entered(name) if self.networks else nullcontext():
-                session = Session(self._commands[name], folder, variables, stdin, output)
+            launch = Launch(self._commands[name], self.variables_of(name))
+            for resource in self.resources:
+                stack.enter_context(resource.launching(name, launch))
+            session = Session(launch.command, folder, launch.variables, stdin, self.output.writer.fileno())
         self.running[name] = session
         self.output.sessions |= {session.id: name, session.keeper: name}
 
@@ -141,16 +144,18 @@ class Cluster:
             os.mkfifo(fifo)
         return os.open(fifo, os.O_RDWR)
 
-    def crash(self, node: str) -> Line:
-        """Kill a node, and return the line of the runner that reports it.
+    def crash(self, nodes: Sequence[str]) -> Line:
+        """Kill some nodes at once, log a line of the runner for each, and return the first of these lines.
 
-        That line must follow all lines of the node, but precede any reaction to its death. If it were logged
+        Such a line must follow all lines of its node, but precede any reaction to its death. If it were logged
         afterwards, the next holder of a lock that the kernel frees would seem to overlap with the dead one. So all
-        processes of the node first get SIGSTOP, which nobody notices.
+        processes of the nodes first get SIGSTOP, which nobody notices.
         """
-        stop_time = self._stop(node)
-        self.end(node)
-        return self._say_after(node, stop_time, own_line(self.config.events, DOWN, node))
+        stop_times = {node: self._stop(node) for node in nodes}
+        for node in nodes:
+            self.end(node)
+        lines = [self._say_after(node, stop_times[node], own_line(self.config.events, DOWN, node)) for node in nodes]
+        return min(lines, key=lambda line: line.time)
 
     def pause(self, node: str, text: str) -> Line:
         """Stop a node with SIGSTOP, log `text` at a position as in `crash`, and return that line."""
@@ -259,8 +264,8 @@ class Cluster:
     def _check_processes(self) -> None:
         """Raise `RunEnded` if a process has printed the forbidden line `fail_on`, or has exited although it may not."""
         config = self.config
-        if self.networks:
-            self.networks.watch()
+        for resource in self.resources:
+            resource.watch()
         if line := self.seen.failed:
             name = line.name
             self.wait(lambda: False, _TRACEBACK_SECONDS, checks_processes=False)

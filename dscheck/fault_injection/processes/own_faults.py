@@ -19,8 +19,8 @@ from tempfile import TemporaryFile
 from typing import Protocol
 
 from dscheck.fault_injection.config import RunConfig
-from dscheck.fault_injection.judging.exits import describe_exit
 from dscheck.fault_injection.messages import RunEnded
+from dscheck.fault_injection.processes.exits import describe_exit
 from dscheck.fault_injection.processes.guard import Guard
 from dscheck.fault_injection.processes.sessions import Session
 from dscheck.host.network_namespaces import lending_network_rights

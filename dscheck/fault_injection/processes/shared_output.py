@@ -14,7 +14,7 @@ import struct
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from dscheck.fault_injection.run_log import UNKNOWN_WRITER, Line
+from dscheck.fault_injection.output.run_log import UNKNOWN_WRITER, Line
 from dscheck.host import linux
 from dscheck.traces.logs.syntax.files.sources import plain_text
 

@@ -14,8 +14,8 @@ results. The timeout in question is the run file's `patience`, the longest wait 
 from dataclasses import replace
 
 from dscheck.fault_injection.config import FaultSettings
+from dscheck.fault_injection.faults.kinds import known_kinds
 from dscheck.fault_injection.judging.verdicts import MAY_BE_UNTESTED
-from dscheck.fault_injection.kinds import known_kinds
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.run_results import ProblemKind, RunOutcome, RunReport, RunVerdict
 from dscheck.traces.survival_results import RowOutcome, SurvivalRow

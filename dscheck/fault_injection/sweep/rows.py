@@ -18,7 +18,7 @@ from math import ceil, prod
 from dscheck.base.diagnostics import UserError
 from dscheck.base.record import record
 from dscheck.fault_injection.config import DEFAULT_COUNT, FaultSettings
-from dscheck.fault_injection.kinds import KILL, PAUSE, known_kinds
+from dscheck.fault_injection.faults.kinds import KILL, PAUSE, known_kinds
 
 KINDS, COUNT = "faults.kinds", "faults.count"
 _LONG_PAUSE_FACTOR = 5  # times the run file's `length` of a fault

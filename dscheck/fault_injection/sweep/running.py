@@ -17,9 +17,11 @@ from dataclasses import field, replace
 
 from dscheck.base.record import mutable, record
 from dscheck.fault_injection.config import RunConfig
-from dscheck.fault_injection.config_file import read_config
+from dscheck.fault_injection.fault import Need
+from dscheck.fault_injection.faults.kinds import KILL, kind_that_needs
 from dscheck.fault_injection.judging.verifier import Verifier
-from dscheck.fault_injection.kinds import KILL, Need, kind_that_needs
+from dscheck.fault_injection.run_file.reading import read_config
+from dscheck.fault_injection.run_file.toml_table import KeyProblem
 from dscheck.fault_injection.series import Series, SeriesOptions, await_messages, require_linux
 from dscheck.fault_injection.sweep.outcomes import (
     after_repeating,
@@ -30,7 +32,6 @@ from dscheck.fault_injection.sweep.outcomes import (
     outcome_of,
 )
 from dscheck.fault_injection.sweep.rows import COUNT, KINDS, NO_FAULTS, PlannedRow, plan_rows
-from dscheck.fault_injection.toml_table import KeyProblem
 from dscheck.traces.run_results import RunReport
 from dscheck.traces.survival_results import RowOutcome, SurvivalReport, SurvivalRow
 from dscheck.version import VERSION
@@ -168,7 +169,7 @@ class Sweep:
         needs_other_network = not first.config.private_network and not has_only_stalled(first.result.report)
         self._repeat_alone(first, 1)
         for row in others:
-            if needs_other_network and row.config and kind_that_needs(row.config.faults, Need.NETWORK):
+            if needs_other_network and row.config and kind_that_needs(row.config.faults, Need.PRIVATE_NETWORK):
                 reason = "the program did not work in a private network, beside other runs"
                 row.result = _result(row, RowOutcome.NOT_RUN, reason)
         return 1

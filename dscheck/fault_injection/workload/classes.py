@@ -19,8 +19,8 @@ from queue import Empty, SimpleQueue
 from threading import Thread
 from typing import Any, TypeVar
 
+from dscheck.fault_injection.config.workload import CAS, READ, SETUP, WorkloadKind
 from dscheck.fault_injection.workload.replies import VALUE_MASK, Indeterminate, Reply, Request, shortened, timed_out
-from dscheck.fault_injection.workload.settings import CAS, READ, SETUP, WorkloadKind
 
 MAX_ABANDONED_CALLS = 20  # of one client
 

@@ -14,10 +14,10 @@ from collections import Counter
 from collections.abc import Sequence
 from threading import Lock
 
+from dscheck.fault_injection.config.workload import CAS, READ, WorkloadKind, WorkloadSettings
 from dscheck.fault_injection.workload.classes import ClassConnection
 from dscheck.fault_injection.workload.other_replies import OtherReplies
 from dscheck.fault_injection.workload.replies import Connection, Indeterminate, LearnedReplies, Request, Result
-from dscheck.fault_injection.workload.settings import CAS, READ, WorkloadKind, WorkloadSettings
 from dscheck.traces.recorder import TraceRecorder
 
 # Ports, ids and times are masked, so that errors which differ only in these are counted together. A 503 is not.

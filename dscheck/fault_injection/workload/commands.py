@@ -18,8 +18,8 @@ import time
 from collections.abc import Mapping
 from contextlib import suppress
 
+from dscheck.fault_injection.config.workload import ADD, READ, SETUP
 from dscheck.fault_injection.workload.replies import Indeterminate, Reply, Request, reply_of_command, timed_out
-from dscheck.fault_injection.workload.settings import ADD, READ, SETUP
 from dscheck.host import linux
 
 _MAX_BYTES = 100_000  # of the output of a command

@@ -17,6 +17,7 @@ from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace
 
+from dscheck.fault_injection.config.workload import DRIVER, FINAL_READER, HISTORY_NAME, READ, WorkloadSettings
 from dscheck.fault_injection.messages import Job, RunEnded
 from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.fault_injection.workload.messages import (
@@ -31,7 +32,6 @@ from dscheck.fault_injection.workload.messages import (
     load,
     save,
 )
-from dscheck.fault_injection.workload.settings import DRIVER, FINAL_READER, HISTORY_NAME, READ, WorkloadSettings
 from dscheck.host import linux
 from dscheck.traces.checks import linearizability, workload_findings
 from dscheck.traces.finding import TraceOutcome

@@ -24,6 +24,7 @@ from pathlib import Path
 from random import Random
 from threading import Event
 
+from dscheck.fault_injection.config.workload import ACKNOWLEDGED, FINAL_READER, WorkloadKind
 from dscheck.fault_injection.workload.classes import ClassConnection
 from dscheck.fault_injection.workload.clients import Client, Tally
 from dscheck.fault_injection.workload.commands import CommandConnection
@@ -42,7 +43,6 @@ from dscheck.fault_injection.workload.messages import (
     save,
 )
 from dscheck.fault_injection.workload.replies import FIRST_VALUE, LAST_VALUE, Connection, Indeterminate, LearnedReplies
-from dscheck.fault_injection.workload.settings import ACKNOWLEDGED, FINAL_READER, WorkloadKind
 from dscheck.fault_injection.workload.trial import Refusal, Trial
 from dscheck.traces.recorder import TraceRecorder
 from dscheck.traces.runner.python_models import classes_in

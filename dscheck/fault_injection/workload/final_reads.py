@@ -12,10 +12,10 @@ from collections import deque
 from collections.abc import Iterable, Sequence
 from collections.abc import Set as AbstractSet
 
+from dscheck.fault_injection.config.workload import READ
 from dscheck.fault_injection.workload.clients import Client
 from dscheck.fault_injection.workload.generation import SET_KEY
 from dscheck.fault_injection.workload.replies import Indeterminate, Request
-from dscheck.fault_injection.workload.settings import READ
 
 _RETRY_SECONDS = 0.2
 

@@ -15,9 +15,9 @@ from collections.abc import Iterator
 from random import Random
 from threading import Lock
 
+from dscheck.fault_injection.config.workload import ADD, CAS, READ, WRITE, WorkloadKind, WorkloadSettings
 from dscheck.fault_injection.workload.clients import Client
 from dscheck.fault_injection.workload.replies import Request, work_key
-from dscheck.fault_injection.workload.settings import ADD, CAS, READ, WRITE, WorkloadKind, WorkloadSettings
 
 SET_KEY = work_key(1)
 

@@ -13,8 +13,8 @@ from pathlib import Path
 from typing import Any
 
 from dscheck.base.record import record
+from dscheck.fault_injection.config.workload import WorkloadSettings
 from dscheck.fault_injection.workload.other_replies import Quote
-from dscheck.fault_injection.workload.settings import WorkloadSettings
 
 JOB_FILE = ".job"  # a `DriverJob`
 START_FILE = ".start"  # exists once the nodes are ready

@@ -13,8 +13,8 @@ import time
 from threading import Lock
 from typing import NamedTuple
 
+from dscheck.fault_injection.config.workload import READ
 from dscheck.fault_injection.workload.replies import Reply, Request
-from dscheck.fault_injection.workload.settings import READ
 
 
 class Quote(NamedTuple):

@@ -19,7 +19,7 @@ from dataclasses import field
 from typing import NamedTuple, Protocol
 
 from dscheck.base.record import record
-from dscheck.fault_injection.workload.settings import CAS, READ, WRITE
+from dscheck.fault_injection.config.workload import CAS, READ, WRITE
 from dscheck.traces.runner.excerpts.masking import masked
 
 FIRST_VALUE = 7_000_001  # Few other numbers in a reply have seven digits.

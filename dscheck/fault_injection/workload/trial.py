@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from itertools import count, cycle
 
+from dscheck.fault_injection.config.workload import ADD, CAS, READ, SETUP, WRITE, WorkloadKind, WorkloadSettings
 from dscheck.fault_injection.workload.replies import (
     MISMATCH,
     MISSING,
@@ -25,7 +26,6 @@ from dscheck.fault_injection.workload.replies import (
     elements_of,
     trial_key,
 )
-from dscheck.fault_injection.workload.settings import ADD, CAS, READ, SETUP, WRITE, WorkloadKind, WorkloadSettings
 
 _RETRY_SECONDS = 0.05
 # The pause between an update and its read. It doubles after each pass over the nodes, for stores that apply late.

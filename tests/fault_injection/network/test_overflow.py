@@ -2,12 +2,13 @@
 
 from collections import Counter
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
-from dscheck.fault_injection.judging.verdicts import after_lost_datagrams
 from dscheck.fault_injection.messages import RunEnded
 from dscheck.fault_injection.network.overflow import Overflow
+from dscheck.fault_injection.network.resource import Networks, after_lost_datagrams
 from dscheck.traces.run_results import RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import needs_linux
 
@@ -73,10 +74,14 @@ def fail():
     [(RunOutcome.ACCEPTED, fail, RunOutcome.INVALID), (RunOutcome.FAILED, lambda: None, RunOutcome.UNKNOWN)],
 )
 def test_each_run_ends_with_a_look_at_its_network(outcome, require_working, expected):
-    from dscheck.fault_injection.phases import Run
+    from dscheck.fault_injection.worker.phases import Run
 
     run = Run.__new__(Run)
     run._test = lambda: RunVerdict(outcome)
-    run._cluster = SimpleNamespace(networks=SimpleNamespace(require_working=require_working, lost_datagrams=lambda: 1))
+    networks = Networks.__new__(Networks)
+    networks.config = Mock(faults=Mock(commands={}))
+    networks.places = SimpleNamespace(require_working=require_working, lost_datagrams=lambda: 1)
+    run._cluster = SimpleNamespace(resources=[networks])
+    run._injector = SimpleNamespace(injected=tuple)
     run.workload = None
     assert run.perform().outcome is expected

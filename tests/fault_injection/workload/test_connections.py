@@ -7,10 +7,10 @@ from threading import Event, get_ident
 
 import pytest
 
+from dscheck.fault_injection.config.workload import WorkloadKind
 from dscheck.fault_injection.workload.classes import MAX_ABANDONED_CALLS, ClassConnection
 from dscheck.fault_injection.workload.commands import CommandConnection
 from dscheck.fault_injection.workload.replies import Indeterminate, Reply, Request
-from dscheck.fault_injection.workload.settings import WorkloadKind
 from tests.support.fixtures.run_files import eventually, needs_linux
 
 LONG = 60  # seconds

@@ -41,10 +41,10 @@ def test_unreadable_key_fails_the_run(tmp_path):
     [(Phase.DONE, None, RunOutcome.ACCEPTED), (Phase.UNREADABLE, PROBLEM, RunOutcome.FAILED)],
 )
 def test_accepted_history_passes_only_if_the_final_reads_succeed(tmp_path, phase, problem, expected):
-    from dscheck.fault_injection.phases import Run
+    from dscheck.fault_injection.worker.phases import Run
 
     job = Job(workload_config(tmp_path, faults={"count": 0}), 1, tmp_path)
-    cluster = Mock(running=(), networks=None, folder_of=lambda _: tmp_path)
+    cluster = Mock(running=(), resources=(), folder_of=lambda _: tmp_path)
     run = Run(job, Mock(), cluster, Mock(injected=tuple, lines_before=tuple))
     run.workload = control_after(tmp_path, phase, problem)
     run._start_processes = run._await_new_progress = lambda: None

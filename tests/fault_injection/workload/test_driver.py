@@ -7,6 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 import dscheck
+from dscheck.fault_injection.config.workload import ACKNOWLEDGED
 from dscheck.fault_injection.workload import driver, final_reads, trial
 from dscheck.fault_injection.workload.messages import (
     JOB_FILE,
@@ -19,7 +20,6 @@ from dscheck.fault_injection.workload.messages import (
     save,
 )
 from dscheck.fault_injection.workload.replies import FIRST_VALUE, trial_key
-from dscheck.fault_injection.workload.settings import ACKNOWLEDGED
 from tests.support.fixtures.workloads import REGISTERS, SET, MemoryStore
 
 WRITES = replace(REGISTERS, operations=("read", "write"))

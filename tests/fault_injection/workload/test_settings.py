@@ -7,10 +7,10 @@ import pytest
 from dscheck.base.diagnostics import UserError
 from dscheck.cli import commands
 from dscheck.cli.run import parse_verify_options
-from dscheck.fault_injection.config_file import read_config
-from dscheck.fault_injection.judging.observations import Observations
 from dscheck.fault_injection.judging.verifier import Verifier
-from dscheck.fault_injection.run_log import Line
+from dscheck.fault_injection.output.observations import Observations
+from dscheck.fault_injection.output.run_log import Line
+from dscheck.fault_injection.run_file.reading import read_config
 from tests.support.fixtures.run_files import IDLE
 from tests.support.fixtures.workloads import COMMANDS, workload_config
 

@@ -18,12 +18,21 @@ from pathlib import Path
 from dscheck.base.diagnostics import UserError
 from dscheck.base.wording import closest, hint
 from dscheck.fault_injection.config import DEFAULT_COUNT, FaultSettings, LinePattern, RunConfig, Service
+from dscheck.fault_injection.config.workload import DRIVER, WorkloadSettings
+from dscheck.fault_injection.fault import Need
+from dscheck.fault_injection.faults.kinds import (
+    BUILT_IN,
+    DEFAULT_KINDS,
+    kind_that_needs,
+    known_kinds,
+    listed_kinds,
+    resources_of,
+)
 from dscheck.fault_injection.judging.verifier import Verifier
-from dscheck.fault_injection.kinds import BUILT_IN, DEFAULT_KINDS, Need, kind_that_needs, known_kinds, listed_kinds
-from dscheck.fault_injection.own_lines import DOWN, OWN_EVENTS, STOPPED, own_line_problem
-from dscheck.fault_injection.settings import apply_setting, is_of_rules
-from dscheck.fault_injection.toml_table import Table
-from dscheck.fault_injection.workload.settings import DRIVER, WorkloadSettings, implied_keys, read_workload
+from dscheck.fault_injection.output.own_lines import DOWN, OWN_EVENTS, STOPPED, own_line_problem
+from dscheck.fault_injection.run_file.overrides import apply_setting, is_of_rules
+from dscheck.fault_injection.run_file.toml_table import Table
+from dscheck.fault_injection.run_file.workload_table import implied_keys, read_workload
 from dscheck.language.rules.templates import problem_of, template_of
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 
@@ -90,12 +99,10 @@ def read_config(file: str, extra_options: Sequence[str], verifier: Verifier, set
     services = _services(top.table("services"), events)
     faults = _faults(top.table("faults"), nodes, events)
     _check_own_lines(top, events, nodes, faults)
-    if trace is None and faults.count and kind_that_needs(faults, Need.CLOCK):
-        _refuse_captured_times(top, events)
     ready = None
     if "ready" in top.values or not workload:
         ready = _pattern(top, "ready", top.string("ready", "listening on"), events)
-    return RunConfig(
+    config = RunConfig(
         folder=folder,
         verify=verify,
         events=events,
@@ -105,7 +112,7 @@ def read_config(file: str, extra_options: Sequence[str], verifier: Verifier, set
         rest=top.seconds("rest", "2s"),
         patience=top.seconds("patience", "10s"),
         may_exit=_node_names(top, "may_exit", (), nodes),
-        private_network=top.flag("private_network") or bool(kind_that_needs(faults, Need.NETWORK)),
+        private_network=top.flag("private_network") or bool(kind_that_needs(faults, Need.PRIVATE_NETWORK)),
         trace=trace,
         services=services,
         nodes=nodes,
@@ -114,6 +121,10 @@ def read_config(file: str, extra_options: Sequence[str], verifier: Verifier, set
         faults=faults,
         workload=workload,
     )
+    for resource in resources_of(faults):
+        if refusal := resource.problem_with(config):
+            raise top.error(*refusal)
+    return config
 
 
 def _top_level(file: str, settings: Sequence[str]) -> Table:
@@ -313,21 +324,6 @@ def _check_own_lines(top: Table, events: Events, nodes: Collection[str], faults:
             continue
         if problem := own_line_problem(events, event, nodes):
             raise top.error("verify", f"names a rule file in which {problem[0]}", problem[1])
-
-
-def _refuse_captured_times(top: Table, events: Events) -> None:
-    """Refuse templates that read a timestamp from the program's output, for a run that shifts clocks.
-
-    The log is verified with `--skew 0`, so a time from a shifted clock would cause a false alarm.
-    """
-    for name, event in events.items():
-        for template in event.templates:
-            if "ts" in template.exact.groupindex or any(field.key == "ts" for field in template.fields):
-                problem = f"names a rule file whose event `{name}` (line {template.line}) takes `ts` from its line, "
-                problem += "but the fault `clock` shifts that time"
-                raise top.error(
-                    "verify", problem, "rename or remove that field; `ts` is then the true time of the line"
-                )
 
 
 def _ports(top: Table, processes: Collection[str]) -> dict[str, tuple[int, ...]]:

@@ -20,28 +20,27 @@ import inspect
 import os
 import shlex
 import sys
-from collections.abc import Collection, Mapping, Sequence
-from enum import Enum
+from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Any
 
-from dscheck.base.record import record
 from dscheck.base.wording import hint
-from dscheck.fault_injection.toml_table import Table
+from dscheck.fault_injection.config.workload import (
+    ACKNOWLEDGED,
+    ADD,
+    CAS,
+    DRIVER,
+    HISTORY_NAME,
+    READ,
+    SETUP,
+    TRANSACTION,
+    WRITE,
+    WorkloadKind,
+    WorkloadSettings,
+)
+from dscheck.fault_injection.run_file.toml_table import Table
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.runner.python_models import classes_in
-
-DRIVER = "workload"  # the name of the client process
-HISTORY_NAME = "history.jsonl"
-ACKNOWLEDGED = "update acknowledged"  # The driver prints this, followed by ` by NODE`.
-FINAL_READER = "final"  # begins the names of the clients that read after the faults
-
-READ = "read"
-WRITE = "write"
-CAS = "cas"
-ADD = "add"
-SETUP = "setup"
-TRANSACTION = "transaction"
 
 _EXAMPLES = {
     READ: "redis-cli -p $PORT get $KEY",
@@ -50,63 +49,11 @@ _EXAMPLES = {
     ADD: "redis-cli -p $PORT sadd $KEY $VALUE",
     SETUP: "$HERE/create_table.sh $PORT",
 }
-_CHECK_OPTIONS = ("--model", "--workload", "--isolation", "--checks")
 _REPLACED_KEYS = ("clients", "progress", "trace")  # `implied_keys` sets these, so the run file may not.
 # The driver finds its modules where this process has found them.
 _PROGRAM = "import sys; sys.path[:] = sys.argv[1:]; from dscheck.fault_injection.workload.driver import main; main()"
 _MIN_DEFAULT_CLIENTS = 6
 _MAX_CLIENTS = 500
-
-
-class WorkloadKind(Enum):
-    """What the clients do. The value holds the options of `dscheck verify` that check it by default."""
-
-    REGISTERS = ("--model", "cas-register")
-    SET = ("--workload", "set")
-    TRANSACTIONS = ("--isolation", "serializable")
-
-
-@record
-class WorkloadSettings:
-    """The table `[workload]`.
-
-    Attributes:
-        operations: the names of its commands, or of the methods of its class.
-        commands: the shell command of each operation; empty if there is a class.
-        client_class: the absolute path of a Python file, and the name of a class in it.
-        ports: the first port of each node that has one.
-        clients: the number of concurrent clients.
-        timeout: the seconds after which an operation is given up, with an unknown outcome.
-    """
-
-    kind: WorkloadKind
-    operations: tuple[str, ...]
-    commands: Mapping[str, str]
-    client_class: tuple[str, str] | None
-    ports: Mapping[str, int]
-    clients: int
-    timeout: float
-
-    @property
-    def update(self) -> str:
-        """The operation that stores a value unconditionally."""
-        return ADD if self.kind is WorkloadKind.SET else WRITE
-
-    def role_of_client(self, index: int) -> tuple[str, bool]:
-        """Return the node of the client with this 0-based index, and whether that client only reads registers.
-
-        Each node gets a writer and a reader in turn. If there are too few clients, all nodes first get a writer.
-        """
-        nodes = list(self.ports)
-        if self.clients < 2 * len(nodes):
-            return nodes[index % len(nodes)], index >= len(nodes)
-        return nodes[index // 2 % len(nodes)], index % 2 == 1
-
-    def with_default_check(self, options: Sequence[str]) -> tuple[str, ...]:
-        """Add the default check of this kind of workload to options of `dscheck verify`, unless they select a check."""
-        if any(word.partition("=")[0] in _CHECK_OPTIONS for word in options):
-            return tuple(options)
-        return (*self.kind.value, *options)
 
 
 def read_workload(top: Table, folder: Path, ports: Mapping[str, int]) -> WorkloadSettings:

@@ -1,4 +1,4 @@
-"""The contents of a run file, after `config_file` has validated it. All durations are in seconds.
+"""The contents of a run file, after `run_file` has validated it. All durations are in seconds.
 
 A *run file* tells `dscheck run` how to start the user's program, and which faults to inject. The keys are described in
 docs/reference/run-files.md. For example:
@@ -20,7 +20,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from dscheck.base.record import record
-from dscheck.fault_injection.workload.settings import WorkloadSettings
+from dscheck.fault_injection.config.workload import WorkloadSettings
 from dscheck.language.rules.templates import Template
 
 DEFAULT_COUNT = 12  # faults in a run

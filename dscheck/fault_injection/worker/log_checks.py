@@ -18,9 +18,9 @@ from math import inf
 from dscheck.fault_injection.channel import CommandChannel
 from dscheck.fault_injection.judging.advice import FLUSH
 from dscheck.fault_injection.messages import LOG_NAME, Job, RunEnded, Verification, VerifyRequest, Violation
-from dscheck.fault_injection.own_lines import STOPPED, own_line
+from dscheck.fault_injection.output.own_lines import STOPPED, own_line
+from dscheck.fault_injection.output.run_log import Line
 from dscheck.fault_injection.processes.cluster import Cluster
-from dscheck.fault_injection.run_log import Line
 from dscheck.traces.run_results import RunOutcome
 
 _FIRST_INTERVAL = 1.0  # seconds; it doubles, so that all checks together cost about twice as much as the last

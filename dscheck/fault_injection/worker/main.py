@@ -5,31 +5,27 @@ go on at once. `series` starts it from the main process, sends a `Job`, and rece
 
 This module sets up what the run needs, lets `phases.Run` perform it, and tears everything down in reverse order:
 
-    Guard           a shell that cleans up even if this process is killed
-    NodeNetworks    a network namespace for each node, if the run has network faults
-    Clocks          a wall clock for each node that the fault `clock` may hit
-    Cluster         the user's processes, and their log
+    Guard       a shell that cleans up even if this process is killed
+    Resource    what the listed kinds of fault need, such as a network namespace or a wall clock for each node
+    Cluster     the user's processes, and their log
 
 No process outlives the run. Only its folder, with the log, is left.
 """
 
 import os
 import traceback
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 
 from dscheck.fault_injection.channel import CommandChannel
-from dscheck.fault_injection.clocks import Clocks
-from dscheck.fault_injection.config import RunConfig
-from dscheck.fault_injection.injector import Injector
-from dscheck.fault_injection.kinds import Need, kind_that_needs
+from dscheck.fault_injection.faults.injector import Injector
+from dscheck.fault_injection.faults.kinds import resources_of
 from dscheck.fault_injection.messages import LOG_NAME, Finished, Job, RunEnded
 from dscheck.fault_injection.network.namespaces import enter_private_network
-from dscheck.fault_injection.network.node_networks import NodeNetworks
-from dscheck.fault_injection.phases import Run
+from dscheck.fault_injection.output.run_log import RunLog
 from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.fault_injection.processes.guard import Guard
 from dscheck.fault_injection.processes.sessions import end_orphans
-from dscheck.fault_injection.run_log import RunLog
+from dscheck.fault_injection.worker.phases import Run
 from dscheck.host.channel import Channel
 from dscheck.traces.run_results import RunOutcome, RunVerdict
 
@@ -60,22 +56,10 @@ def _perform(job: Job, channel: CommandChannel) -> Finished:
     with ExitStack() as cleanup:
         cleanup.callback(guard.dismiss)
         cleanup.callback(end_orphans)
-        networks = None
-        if kind_that_needs(config.faults, Need.NETWORK):
-            networks = NodeNetworks(config.nodes, job.seed)
-            cleanup.callback(networks.close)
-        clocks = clocks_of(config)
-        cleanup.callback(clocks.close)
-        guard.watch_folders(clocks.folders())
-        cluster = Cluster(job, channel, guard, RunLog(job.folder / LOG_NAME), networks, clocks)
+        resources = [cleanup.enter_context(closing(kind(job, guard))) for kind in resources_of(config.faults)]
+        cluster = Cluster(job, channel, guard, RunLog(job.folder / LOG_NAME), resources)
         cleanup.callback(cluster.close)
         injector = Injector(job, cluster)
         run = Run(job, channel, cluster, injector)
         verdict = run.perform()
         return Finished(verdict, injector.injected(), run.workload.summary() if run.workload else None)
-
-
-def clocks_of(config: RunConfig) -> Clocks:
-    """Return the clocks of a run. Only the nodes that the fault `clock` may hit get one that can be shifted."""
-    faults = config.faults
-    return Clocks(faults.victims if kind_that_needs(faults, Need.CLOCK) else (), faults.skew)

@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from dscheck.base.record import record
-from dscheck.fault_injection.run_log import Line
+from dscheck.fault_injection.output.run_log import Line
 from dscheck.traces.logs.syntax.service_logs.log_lines import TRACEBACK_START
 
 _MAX_FRAMES = 2

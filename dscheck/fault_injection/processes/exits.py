@@ -20,10 +20,10 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from dscheck.fault_injection.config import RunConfig
-from dscheck.fault_injection.judging.excerpts import last_lines, lines_up_to
-from dscheck.fault_injection.judging.observations import Observations
 from dscheck.fault_injection.messages import RunEnded
-from dscheck.fault_injection.run_log import Line, RunLog
+from dscheck.fault_injection.output.excerpts import last_lines, lines_up_to
+from dscheck.fault_injection.output.observations import Observations
+from dscheck.fault_injection.output.run_log import Line, RunLog
 from dscheck.traces.run_results import RunOutcome
 
 # as shells, Python, Node.js, Java and Go say it

@@ -15,8 +15,8 @@ from dataclasses import replace
 from operator import attrgetter
 
 from dscheck.fault_injection.config import RunConfig
-from dscheck.fault_injection.judging.stack_traces import StackTrace, stack_traces
-from dscheck.fault_injection.run_log import Line, RunLog
+from dscheck.fault_injection.output.run_log import Line, RunLog
+from dscheck.fault_injection.output.stack_traces import StackTrace, stack_traces
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.run_results import OutputLine
 from dscheck.traces.runner.excerpts.shapes import shape_of

@@ -15,16 +15,17 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from dscheck.fault_injection.config import RunConfig
-from dscheck.fault_injection.injector import Injector
+from dscheck.fault_injection.faults.injector import Injector
+from dscheck.fault_injection.faults.kinds import faults_using
 from dscheck.fault_injection.judging import advice
-from dscheck.fault_injection.judging.excerpts import first_exception, lines_before
 from dscheck.fault_injection.judging.signs import Signs
-from dscheck.fault_injection.judging.stack_traces import StackTrace
 from dscheck.fault_injection.judging.timing import Sign, timing_of
-from dscheck.fault_injection.log_checks import LogChecks
 from dscheck.fault_injection.messages import Violation
+from dscheck.fault_injection.output.excerpts import first_exception, lines_before
+from dscheck.fault_injection.output.run_log import MICROSECONDS, Line, RunLog
+from dscheck.fault_injection.output.stack_traces import StackTrace
 from dscheck.fault_injection.processes.cluster import Cluster
-from dscheck.fault_injection.run_log import MICROSECONDS, Line, RunLog
+from dscheck.fault_injection.worker.log_checks import LogChecks
 from dscheck.traces.run_results import InjectedFault, Position, ProblemKind, RunVerdict
 
 _SAME_MOMENT_SECONDS = 0.5  # A process may take this long from printing a stack trace to its exit.
@@ -65,9 +66,8 @@ def explained(
         notes += advice.notes_on_log(config, lines, violations)
         notes += _notes_on_order(config, lines, violations, checks)
     faults = injector.injected()[: verdict.faults_before]
-    notes += advice.notes_on_clocks(config, faults)
-    if violations:
-        notes += advice.warnings_on_trace_times(config, faults)
+    for resource in cluster.resources:
+        notes += resource.advice(verdict, faults_using(resource, faults))
     if violations or verdict.problem_kind is ProblemKind.STALLED:
         restarted = cluster.seen.restarted & advice.suspected_restarts(faults, verdict.timing)
         notes += advice.notes_on_restarts(list(map(cluster.folder_of, restarted)))

@@ -12,7 +12,8 @@ The phases are these. The names in backticks are keys of the run file; see `conf
 A wait for the program is limited by `patience`. With `[workload]`, dscheck's own clients do the work, and read all keys
 in place of step 4. With `trace`, a file that the program has written is verified instead of the log.
 
-This module only acts and gathers the evidence. The function `judge` in `judging.verdicts` weighs it.
+The function `judge` in `judging.verdicts` weighs the evidence of a run that gets as far as a verification. Whatever
+ends a run earlier, such as the exit of a node or a wait that runs out, raises `RunEnded` with a verdict of its own.
 """
 
 import time
@@ -20,23 +21,23 @@ from dataclasses import replace
 from math import inf
 
 from dscheck.fault_injection.channel import CommandChannel
-from dscheck.fault_injection.failures import explained
-from dscheck.fault_injection.injector import Injector
+from dscheck.fault_injection.faults.injector import Injector
+from dscheck.fault_injection.faults.kinds import faults_using
+from dscheck.fault_injection.faults.schedule import plan_faults
 from dscheck.fault_injection.judging.advice import (
     FLUSH,
     may_be_settled,
-    warnings_on_trace_times,
 )
-from dscheck.fault_injection.judging.excerpts import last_lines, last_lines_of_all
 from dscheck.fault_injection.judging.killed_clients import KilledClients
-from dscheck.fault_injection.judging.verdicts import Attempt, Evidence, after_lost_datagrams, attempt_of, judge
-from dscheck.fault_injection.log_checks import LogChecks
+from dscheck.fault_injection.judging.verdicts import Attempt, Evidence, attempt_of, judge
 from dscheck.fault_injection.messages import Job, RunEnded, Status, Verification
-from dscheck.fault_injection.own_lines import WORKLOAD_ENDS
+from dscheck.fault_injection.output.excerpts import last_lines, last_lines_of_all
+from dscheck.fault_injection.output.own_lines import WORKLOAD_ENDS
+from dscheck.fault_injection.output.run_log import Line
 from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.fault_injection.processes.reach import require_within_reach
-from dscheck.fault_injection.run_log import Line
-from dscheck.fault_injection.schedule import plan_faults
+from dscheck.fault_injection.worker.failures import explained
+from dscheck.fault_injection.worker.log_checks import LogChecks
 from dscheck.fault_injection.workload.control import WorkloadControl, with_remarks
 from dscheck.traces.run_results import ProblemKind, RunOutcome, RunVerdict
 
@@ -69,12 +70,9 @@ class Run:
         except RunEnded as end:
             verdict = end.verdict
             self._cluster.log.save()
-        verdict = self._unless_network_failed(verdict)
+        verdict = self._reviewed(verdict)
         if self.workload:
             verdict = with_remarks(verdict, self.workload.summary(), self.workload.unrecovered_nodes())
-        if verdict.outcome is RunOutcome.ACCEPTED:
-            warnings = warnings_on_trace_times(self._config, self._injector.injected())
-            return replace(verdict, warnings=(*verdict.warnings, *warnings))
         if verdict.outcome is not RunOutcome.FAILED:
             return verdict
         violations = () if verdict.verification is None else self._attempts[-1].verification.violations
@@ -93,6 +91,8 @@ class Run:
         has_built_in_fault = any(fault.kind.name not in config.faults.commands for fault in plan)
         hit_directly = config.faults.victims if has_built_in_fault else ()
         require_within_reach(cluster, hit_directly)
+        for resource in cluster.resources:
+            resource.before_faults()
         for number, fault in enumerate(plan, 1):
             self._report(f"fault {number} of {len(plan)}")
             self._injector.inject(fault)
@@ -101,8 +101,8 @@ class Run:
         require_within_reach(cluster, hit_directly)  # A script may call a relay only after it has printed `ready`.
         if self.workload and plan:
             self.workload.note_recovery()
-        if cluster.networks:  # A packet may be delayed by a fault of its sender, and by one of its receiver.
-            cluster.wait(cluster.networks.is_drained, 2 * config.faults.length + config.patience)
+        for resource in cluster.resources:  # A packet may be delayed by a fault of its sender and of its receiver.
+            cluster.wait(resource.is_drained, 2 * config.faults.length + config.patience)
         cluster.wait(lambda: False, _FAULTLESS_SECONDS if self.workload and not plan else config.faults.gap)
         without_progress = self._await_new_progress()
         if self.workload:
@@ -284,13 +284,12 @@ class Run:
             last_lines=() if work else last_lines_of_all(config, cluster.log),
         )
 
-    def _unless_network_failed(self, verdict: RunVerdict) -> RunVerdict:
-        """Do not blame the program for what the run's own network has done wrong."""
-        networks = self._cluster.networks
-        if networks is None:
-            return verdict
+    def _reviewed(self, verdict: RunVerdict) -> RunVerdict:
+        """Let each resource revise the verdict, as when the run's own network has lost packets."""
+        faults = self._injector.injected()
         try:
-            networks.require_working()
-            return after_lost_datagrams(verdict, networks.lost_datagrams())
+            for resource in self._cluster.resources:
+                verdict = resource.review(verdict, faults_using(resource, faults))
         except RunEnded as end:
             return end.verdict
+        return verdict

@@ -1,6 +1,6 @@
 """Applies the option `--set KEY=VALUE` of `dscheck run` and `dscheck sweep`, which overrides a value of the run file.
 
-It changes the parsed TOML before `config_file` validates that, so an override is checked like any other value:
+It changes the parsed TOML before `reading` validates that, so an override is checked like any other value:
 
     --set rest=5s                     rest = "5s"
     --set faults.kinds=pause,kill     kinds = ["pause", "kill"], in the table [faults]

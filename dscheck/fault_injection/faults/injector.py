@@ -19,12 +19,12 @@ from math import inf
 from random import Random
 
 from dscheck.base.record import mutable
-from dscheck.fault_injection.judging.excerpts import last_lines
-from dscheck.fault_injection.kinds import Hit
+from dscheck.fault_injection.fault import Hit
+from dscheck.fault_injection.faults.schedule import PlannedFault
 from dscheck.fault_injection.messages import Job, RunEnded
+from dscheck.fault_injection.output.excerpts import last_lines
+from dscheck.fault_injection.output.run_log import MICROSECONDS, Line
 from dscheck.fault_injection.processes.cluster import Cluster
-from dscheck.fault_injection.run_log import MICROSECONDS, Line
-from dscheck.fault_injection.schedule import PlannedFault
 from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome
 
 
@@ -33,7 +33,7 @@ class _Injection:
     """A fault that has begun.
 
     Attributes:
-        hit: its kind, its victim and its effect.
+        hit: its kind, its victims and its effect.
         trigger: the entry of `after` that has triggered it, if any.
         line: the line of the log that reports it.
         due: when it is to end, by `time.monotonic`; infinite if it is permanent.
@@ -82,6 +82,8 @@ class Injector:
             InjectedFault(
                 kind=one.hit.kind.name,
                 victim=one.hit.victim,
+                victims=one.hit.victims,
+                is_restart=one.hit.kind.restarts,
                 seconds=one.hit.seconds,
                 trigger=one.trigger,
                 line=numbers[id(one.line)],
@@ -116,14 +118,17 @@ class Injector:
     def inject(self, fault: PlannedFault) -> None:
         """Await the moment of a fault, and begin it. It is omitted if all the nodes that it may hit have exited."""
         longest_wait = self._settings.length + self._config.patience
-        if not self._wait(self._has_room, longest_wait):
+        if fault.kind.hits_all or not self._wait(self._has_room, longest_wait):
             self.recover()
         if fault.seconds is None:  # The plan fixes the victim of a permanent fault, so await its recovery.
             self._wait(lambda: not self._will_be_free(fault.victims[0]), longest_wait)
         self._wait(lambda: False, fault.delay)
         trigger, printer = self._await_trigger(fault)
-        if free := self._free(fault.victims):
-            self._begin(fault, printer if printer in free else free[0], trigger)
+        free = self._free(fault.victims)
+        if free and fault.kind.hits_all:
+            self._begin(fault, tuple(self._free(self._settings.victims)), trigger)
+        elif free:
+            self._begin(fault, (printer if printer in free else free[0],), trigger)
 
     def recover(self) -> None:
         """Let the temporary faults end, and wait until the restarted nodes are ready."""
@@ -136,20 +141,23 @@ class Injector:
             output = last_lines(self._cluster.log, node, config.commands)
             raise RunEnded(RunOutcome.FAILED, problem, remedy, output, ProblemKind.LATE)
 
-    def _begin(self, fault: PlannedFault, victim: str, trigger: str | None) -> None:
-        self._triggers.count_hit(victim)
-        hit = Hit(fault.kind, victim, fault.seconds, Random(fault.seed))  # noqa: S311 - it must be repeatable
+    def _begin(self, fault: PlannedFault, victims: tuple[str, ...], trigger: str | None) -> None:
+        for victim in victims:
+            self._triggers.count_hit(victim)
+        hit = Hit(fault.kind, victims, fault.seconds, Random(fault.seed))  # noqa: S311 - it must be repeatable
         earlier_size = self._trace_size()
         line = fault.kind.begin(self._cluster, hit)
         size = self._trace_size()
         due = inf if fault.seconds is None else time.monotonic() + fault.seconds
-        self._active[victim] = injection = _Injection(hit, trigger, line, due, (earlier_size, size))
+        injection = _Injection(hit, trigger, line, due, (earlier_size, size))
+        self._active |= dict.fromkeys(victims, injection)
         self._injections.append(injection)
 
     def _end(self, injection: _Injection) -> None:
         hit = injection.hit
         assert hit.kind.end is not None
-        del self._active[hit.victim]
+        for victim in hit.victims:
+            del self._active[victim]
         injection.end = self._cluster.log.now() / MICROSECONDS
         hit.kind.end(self._cluster, hit)
 
@@ -210,7 +218,7 @@ class Injector:
         deadline = time.monotonic() + seconds
         while True:
             for injection in list(self._active.values()):
-                if injection.due <= time.monotonic():
+                if injection.end is None and injection.due <= time.monotonic():
                     self._end(injection)
             next_time = min([deadline, *(one.due for one in self._active.values())])
             if self._cluster.wait(condition, next_time - time.monotonic()):

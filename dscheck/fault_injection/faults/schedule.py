@@ -19,7 +19,8 @@ from typing import TypeVar
 
 from dscheck.base.record import record
 from dscheck.fault_injection.config import FaultSettings
-from dscheck.fault_injection.kinds import Kind, listed_kinds
+from dscheck.fault_injection.fault import Kind
+from dscheck.fault_injection.faults.kinds import listed_kinds
 
 _TRIGGERED_SHARE = 0.75
 _Item = TypeVar("_Item")

@@ -19,10 +19,10 @@ from collections.abc import Callable, Iterator
 from functools import lru_cache
 
 from dscheck.fault_injection.config import LinePattern, RunConfig
-from dscheck.fault_injection.own_lines import DOWN, OWN_EVENTS, STARTED
-from dscheck.fault_injection.run_log import Line
-from dscheck.fault_injection.triggers import Triggers
-from dscheck.fault_injection.workload.settings import ACKNOWLEDGED, DRIVER
+from dscheck.fault_injection.config.workload import ACKNOWLEDGED, DRIVER
+from dscheck.fault_injection.output.own_lines import DOWN, OWN_EVENTS, STARTED
+from dscheck.fault_injection.output.run_log import Line
+from dscheck.fault_injection.output.triggers import Triggers
 from dscheck.language.rules.templates import Template
 from dscheck.traces.logs.meaning.entries import entry_of_text
 from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine

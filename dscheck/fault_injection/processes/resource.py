@@ -1,0 +1,90 @@
+"""The interface of a *resource*: what a kind of fault must set up around the nodes before they start.
+
+A pause needs only a signal. But a clock can be shifted only if the node was started with a library, and a link can be
+cut only if the node was started in a network of its own. So a kind names a subclass of `Resource`, and the rest of
+`dscheck run` calls its hooks without knowing which it is:
+
+    main process    problem_with, prepare
+    worker          __init__, launching (at each start), before_faults, watch (often), is_drained, review, advice, close
+
+A run opens each resource of its listed kinds once, even if it has no faults. A fault gets it from `Cluster.resource`.
+"""
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, NamedTuple
+
+from dscheck.base.record import mutable
+from dscheck.fault_injection.config import RunConfig
+from dscheck.fault_injection.messages import Job
+from dscheck.traces.run_results import InjectedFault, RunVerdict
+
+if TYPE_CHECKING:  # It needs Linux.
+    from dscheck.fault_injection.processes.guard import Guard
+
+
+class ConfigProblem(NamedTuple):
+    """Why a run file is refused. `problem` completes a sentence that begins with `key`."""
+
+    key: str
+    problem: str
+    remedy: str
+
+
+@mutable
+class Launch:
+    """How a process is about to be started. A resource may change both attributes.
+
+    Attributes:
+        command: the text for `sh -c`.
+        variables: these are added to the environment.
+    """
+
+    command: str
+    variables: dict[str, str]
+
+
+class Resource:
+    """The constructor opens the resource for one run. It, and each method of an instance, may raise `RunEnded`.
+
+    Args:
+        guard: takes what must be cleaned up even if the worker is killed.
+    """
+
+    def __init__(self, job: Job, guard: "Guard") -> None:
+        self.config = job.config
+
+    @classmethod
+    def problem_with(cls, config: RunConfig) -> ConfigProblem | None:
+        """Return what in a run file does not go together with this resource, or None."""
+        return None
+
+    @classmethod
+    def prepare(cls) -> None:
+        """Do what is needed once for all runs, such as compiling a library. Raise `UserError` if that fails."""
+
+    @contextmanager
+    def launching(self, name: str, launch: Launch) -> Iterator[None]:
+        """Enclose the start of a node, client or service."""
+        yield
+
+    def before_faults(self) -> None:
+        """Note that the processes are ready, and that the first fault is next."""
+
+    def watch(self) -> None:
+        """End the run if the resource no longer works. This is called many times a second."""
+
+    def is_drained(self) -> bool:
+        """Return whether the faults that have ended have no effect still to come, such as a delayed packet."""
+        return True
+
+    def review(self, verdict: RunVerdict, faults: Sequence[InjectedFault]) -> RunVerdict:
+        """Return the verdict of the run, revised by what only the resource knows. `faults` are those that used it."""
+        return verdict
+
+    def advice(self, verdict: RunVerdict, faults: Sequence[InjectedFault]) -> list[str]:
+        """Return notes for a failed run. `faults` are those that used the resource and may have caused the failure."""
+        return []
+
+    def close(self) -> None:
+        """Release everything. The processes of the run have ended."""
