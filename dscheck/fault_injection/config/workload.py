@@ -1,7 +1,6 @@
 """The table `[workload]` of a run file, after `run_file.workload_table` has validated it."""
 
-from collections.abc import Mapping, Sequence
-from enum import Enum
+from collections.abc import Mapping
 
 from dscheck.base.record import record
 
@@ -17,22 +16,13 @@ ADD = "add"
 SETUP = "setup"
 TRANSACTION = "transaction"
 
-_CHECK_OPTIONS = ("--model", "--workload", "--isolation", "--checks")
-
-
-class WorkloadKind(Enum):
-    """What the clients do. The value holds the options of `dscheck verify` that check it by default."""
-
-    REGISTERS = ("--model", "cas-register")
-    SET = ("--workload", "set")
-    TRANSACTIONS = ("--isolation", "serializable")
-
 
 @record
 class WorkloadSettings:
     """The table `[workload]`.
 
     Attributes:
+        kind: the name of its class in `workload.kinds`.
         operations: the names of its commands, or of the methods of its class.
         commands: the shell command of each operation; empty if there is a class.
         client_class: the absolute path of a Python file, and the name of a class in it.
@@ -41,18 +31,13 @@ class WorkloadSettings:
         timeout: the seconds after which an operation is given up, with an unknown outcome.
     """
 
-    kind: WorkloadKind
+    kind: str
     operations: tuple[str, ...]
     commands: Mapping[str, str]
     client_class: tuple[str, str] | None
     ports: Mapping[str, int]
     clients: int
     timeout: float
-
-    @property
-    def update(self) -> str:
-        """The operation that stores a value unconditionally."""
-        return ADD if self.kind is WorkloadKind.SET else WRITE
 
     def role_of_client(self, index: int) -> tuple[str, bool]:
         """Return the node of the client with this 0-based index, and whether that client only reads registers.
@@ -63,9 +48,3 @@ class WorkloadSettings:
         if self.clients < 2 * len(nodes):
             return nodes[index % len(nodes)], index >= len(nodes)
         return nodes[index // 2 % len(nodes)], index % 2 == 1
-
-    def with_default_check(self, options: Sequence[str]) -> tuple[str, ...]:
-        """Add the default check of this kind of workload to options of `dscheck verify`, unless they select a check."""
-        if any(word.partition("=")[0] in _CHECK_OPTIONS for word in options):
-            return tuple(options)
-        return (*self.kind.value, *options)

@@ -20,7 +20,7 @@ import inspect
 import os
 import shlex
 import sys
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -35,10 +35,10 @@ from dscheck.fault_injection.config.workload import (
     SETUP,
     TRANSACTION,
     WRITE,
-    WorkloadKind,
     WorkloadSettings,
 )
 from dscheck.fault_injection.run_file.toml_table import Table
+from dscheck.fault_injection.workload.kinds.catalogue import WORKLOADS
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.runner.python_models import classes_in
 
@@ -49,6 +49,7 @@ _EXAMPLES = {
     ADD: "redis-cli -p $PORT sadd $KEY $VALUE",
     SETUP: "$HERE/create_table.sh $PORT",
 }
+_CHECK_OPTIONS = ("--model", "--workload", "--isolation", "--checks")
 _REPLACED_KEYS = ("clients", "progress", "trace")  # `implied_keys` sets these, so the run file may not.
 # The driver finds its modules where this process has found them.
 _PROGRAM = "import sys; sys.path[:] = sys.argv[1:]; from dscheck.fault_injection.workload.driver import main; main()"
@@ -95,6 +96,13 @@ def read_workload(top: Table, folder: Path, ports: Mapping[str, int]) -> Workloa
     return WorkloadSettings(_kind_of(operations), operations, commands, client_class, ports, clients, timeout)
 
 
+def with_default_check(settings: WorkloadSettings, options: Sequence[str]) -> tuple[str, ...]:
+    """Add the default check of a workload to options of `dscheck verify`, unless they select a check."""
+    if any(word.partition("=")[0] in _CHECK_OPTIONS for word in options):
+        return tuple(options)
+    return (*WORKLOADS[settings.kind].check, *options)
+
+
 def implied_keys(top: Table) -> dict[str, Any]:
     """Return the keys of the run file that `[workload]` stands for, or completes."""
     driver = shlex.join([sys.executable, "-P", "-c", _PROGRAM, *map(os.path.abspath, sys.path)])
@@ -137,7 +145,5 @@ def _problem_of(operations: Collection[str]) -> str | None:
     return None
 
 
-def _kind_of(operations: Collection[str]) -> WorkloadKind:
-    if ADD in operations:
-        return WorkloadKind.SET
-    return WorkloadKind.TRANSACTIONS if TRANSACTION in operations else WorkloadKind.REGISTERS
+def _kind_of(operations: Collection[str]) -> str:
+    return next(name for name, kind in WORKLOADS.items() if set(kind.required).issubset(operations))

@@ -19,7 +19,7 @@ from queue import Empty, SimpleQueue
 from threading import Thread
 from typing import Any, TypeVar
 
-from dscheck.fault_injection.config.workload import CAS, READ, SETUP, WorkloadKind
+from dscheck.fault_injection.config.workload import CAS, READ, SETUP, TRANSACTION
 from dscheck.fault_injection.workload.replies import VALUE_MASK, Indeterminate, Reply, Request, shortened, timed_out
 
 MAX_ABANDONED_CALLS = 20  # of one client
@@ -48,9 +48,10 @@ class _InstanceThread(Thread):
 class ClassConnection:
     """Calls the methods of an instance, which is constructed with the port of one node."""
 
-    def __init__(self, client_class: type, port: int, kind: WorkloadKind) -> None:
+    def __init__(self, client_class: type, port: int, *, reads_collections: bool) -> None:
         self._construct = partial(client_class, port)
-        self._kind = kind
+        self._has_transactions = hasattr(client_class, TRANSACTION)
+        self._reads_collections = reads_collections
         self._thread: _InstanceThread | None = None
         self._abandoned: list[_InstanceThread] = []
 
@@ -60,7 +61,7 @@ class ClassConnection:
         Raises:
             Indeterminate: it has raised an exception or taken too long.
         """
-        if self._kind is WorkloadKind.TRANSACTIONS and request.operation != SETUP:
+        if self._has_transactions and request.operation != SETUP:
             return self.transact([request], seconds)[0]
         return self._call(lambda instance: self._reply(instance, request), seconds)
 
@@ -87,7 +88,7 @@ class ClassConnection:
             return Reply(None, "returns False" if result is False else "returns")
         if result is None:
             values: tuple[int, ...] = ()
-        elif self._kind is WorkloadKind.SET:
+        elif self._reads_collections:
             values = tuple(map(int, result))
         else:
             values = (int(result),)

@@ -14,7 +14,7 @@ from collections import Counter
 from collections.abc import Sequence
 from threading import Lock
 
-from dscheck.fault_injection.config.workload import CAS, READ, WorkloadKind, WorkloadSettings
+from dscheck.fault_injection.config.workload import CAS, READ, WorkloadSettings
 from dscheck.fault_injection.workload.classes import ClassConnection
 from dscheck.fault_injection.workload.other_replies import OtherReplies
 from dscheck.fault_injection.workload.replies import Connection, Indeterminate, LearnedReplies, Request, Result
@@ -87,8 +87,6 @@ class Client:
         Raises:
             Indeterminate: its outcome is not known.
         """
-        if self._settings.kind is WorkloadKind.TRANSACTIONS:
-            return self.transact([request])[0]
         argument = [request.old, request.value] if request.operation == CAS else request.value
         with self._recorder.call(self._name, request.operation, argument, key=request.key) as call:
             result = self.perform_unrecorded(request)

@@ -18,7 +18,7 @@ import time
 from collections.abc import Mapping
 from contextlib import suppress
 
-from dscheck.fault_injection.config.workload import ADD, READ, SETUP
+from dscheck.fault_injection.config.workload import READ, SETUP
 from dscheck.fault_injection.workload.replies import Indeterminate, Reply, Request, reply_of_command, timed_out
 from dscheck.host import linux
 
@@ -29,9 +29,10 @@ _MAX_POLL_MILLISECONDS = 2**31 - 1
 
 
 class CommandConnection:
-    """Runs the commands of a workload for one node."""
+    """Runs the commands of a workload for one node. With `reads_collections`, a read may print much."""
 
-    def __init__(self, commands: Mapping[str, str], node: str, port: int) -> None:
+    def __init__(self, commands: Mapping[str, str], node: str, port: int, *, reads_collections: bool) -> None:
+        self._reads_collections = reads_collections
         self._commands = commands
         self._environment = {**os.environ, "NAME": node, "PORT": str(port)}
 
@@ -42,7 +43,7 @@ class CommandConnection:
             Indeterminate: it has taken too long or printed too much, and has been killed; or it cannot be started.
         """
         arguments = {"KEY": request.key, "VALUE": str(request.value or ""), "OLD": str(request.old or "")}
-        is_long = request.operation == SETUP or (request.operation == READ and ADD in self._commands)
+        is_long = request.operation == SETUP or (request.operation == READ and self._reads_collections)
         try:
             process = subprocess.Popen(  # noqa: S603 - running the user's commands is the purpose
                 ["/bin/sh", "-c", self._commands[request.operation]],

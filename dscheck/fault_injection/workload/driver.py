@@ -24,12 +24,12 @@ from pathlib import Path
 from random import Random
 from threading import Event
 
-from dscheck.fault_injection.config.workload import ACKNOWLEDGED, FINAL_READER, WorkloadKind
+from dscheck.fault_injection.config.workload import ACKNOWLEDGED
 from dscheck.fault_injection.workload.classes import ClassConnection
 from dscheck.fault_injection.workload.clients import Client, Tally
 from dscheck.fault_injection.workload.commands import CommandConnection
-from dscheck.fault_injection.workload.final_reads import Unreadable, read_keys, read_set
-from dscheck.fault_injection.workload.generation import Generator
+from dscheck.fault_injection.workload.final_reads import Unreadable
+from dscheck.fault_injection.workload.kinds.catalogue import WORKLOADS
 from dscheck.fault_injection.workload.messages import (
     JOB_FILE,
     START_FILE,
@@ -43,7 +43,8 @@ from dscheck.fault_injection.workload.messages import (
     save,
 )
 from dscheck.fault_injection.workload.replies import FIRST_VALUE, LAST_VALUE, Connection, Indeterminate, LearnedReplies
-from dscheck.fault_injection.workload.trial import Refusal, Trial
+from dscheck.fault_injection.workload.rounds import Refusal
+from dscheck.fault_injection.workload.trial import Trial
 from dscheck.traces.recorder import TraceRecorder
 from dscheck.traces.runner.python_models import classes_in
 
@@ -51,7 +52,6 @@ TICK_SECONDS = 0.1  # All clients wake together, so that their operations overla
 
 _POLL_SECONDS = 0.02
 _SAVE_SECONDS = 0.2  # The state is saved this often, so that the counts can be reported even if the run ends early.
-_MAX_FINAL_READERS = 6
 
 
 def main() -> None:
@@ -71,14 +71,13 @@ class Driver:
         self._folder = folder
         self._job: DriverJob = load(folder / JOB_FILE)
         self._settings = settings = self._job.settings
-        self._nodes = list(settings.ports)
         self._class = None
         if settings.client_class:
             path, name = settings.client_class
             self._class = classes_in(path, "file")[name]
             sys.path.insert(0, str(Path(path).parent))  # for the imports in its methods
         self._values = iter(range(FIRST_VALUE, LAST_VALUE + 1))
-        self._generator = Generator(settings, self._values)
+        self._workload = WORKLOADS[settings.kind](settings, self._values)
         self._recorder = TraceRecorder(stream_to=self._job.history)
         self._tally = Tally()
         self._replies = LearnedReplies({}, is_set=False)
@@ -87,7 +86,7 @@ class Driver:
     def perform(self) -> None:
         """Go through the phases, and save the state after each."""
         job = self._job
-        trial = Trial(self._settings, self._connect, self._values, job.patience)
+        trial = Trial(self._settings, self._workload, self._connect, self._values, job.patience)
         trial.learn_errors()
         self._save(Phase.AWAITING_NODES)
         while not (self._folder / START_FILE).exists():
@@ -96,7 +95,7 @@ class Driver:
             self._replies = trial.learn_replies()
             self._in_parallel([partial(self._work, index) for index in range(self._settings.clients)])
             time.sleep(job.rest)
-            self._read_everything()
+            self._in_parallel(self._workload.final_reads(self._client, job.patience))
         except Refusal as refusal:
             self._save(Phase.REFUSED, Problem(refusal.problem, refusal.remedy, tuple(refusal.quotes)))
         except StopIteration:
@@ -117,26 +116,8 @@ class Driver:
         random = Random(f"{self._job.seed} {index}")  # noqa: S311 - it must be repeatable
         while not self._is_stopping.wait(TICK_SECONDS - time.monotonic() % TICK_SECONDS):
             with suppress(Indeterminate):
-                if self._generator.step(client, random, is_reader=is_reader):
+                if self._workload.step(client, random, is_reader=is_reader):
                     os.write(sys.stdout.fileno(), f"{ACKNOWLEDGED} by {client.node}\n".encode())
-
-    def _read_everything(self) -> None:
-        """Perform the final reads: of the set at every node, or of each updated key at some node."""
-        generator = self._generator
-        patience = self._job.patience
-        if self._settings.kind is WorkloadKind.SET:
-            clients = [self._client(FINAL_READER, node) for node in self._nodes]
-            self._in_parallel([partial(read_set, clients, generator.acknowledged, generator.attempted, patience)])
-            return
-        keys = list(generator.updated_keys)
-        readers = min(self._settings.clients, _MAX_FINAL_READERS)
-        tasks: list[Callable[[], None]] = []
-        for index in range(readers):
-            first = index % len(self._nodes)
-            nodes = self._nodes[first:] + self._nodes[:first]
-            clients = [self._client(f"{FINAL_READER}{index + 1}", node) for node in nodes]
-            tasks.append(partial(read_keys, clients, keys[index::readers], patience))
-        self._in_parallel(tasks)
 
     def _in_parallel(self, tasks: Sequence[Callable[[], None]]) -> None:
         """Give each task a thread, and raise the first exception. Meanwhile save the state, and await `STOP_FILE`."""
@@ -156,9 +137,11 @@ class Driver:
 
     def _connect(self, node: str) -> Connection:
         settings = self._settings
+        port = settings.ports[node]
+        reads_collections = self._workload.reads_collections
         if self._class is None:
-            return CommandConnection(settings.commands, node, settings.ports[node])
-        return ClassConnection(self._class, settings.ports[node], settings.kind)
+            return CommandConnection(settings.commands, node, port, reads_collections=reads_collections)
+        return ClassConnection(self._class, port, reads_collections=reads_collections)
 
     def _client(self, name: str, node: str) -> Client:
         return Client(

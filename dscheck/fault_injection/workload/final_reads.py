@@ -9,13 +9,14 @@ A node may still be down or recovering, so a read that is `Indeterminate`, with 
 
 import time
 from collections import deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from collections.abc import Set as AbstractSet
 
 from dscheck.fault_injection.config.workload import READ
 from dscheck.fault_injection.workload.clients import Client
-from dscheck.fault_injection.workload.generation import SET_KEY
-from dscheck.fault_injection.workload.replies import Indeterminate, Request
+from dscheck.fault_injection.workload.replies import Indeterminate, Request, work_key
+
+SET_KEY = work_key(1)
 
 _RETRY_SECONDS = 0.2
 
@@ -29,7 +30,9 @@ class Unreadable(Exception):
         self.errors = errors
 
 
-def read_keys(clients: Sequence[Client], keys: Iterable[str], patience: float) -> None:
+def read_keys(
+    clients: Sequence[Client], keys: Iterable[str], patience: float, read: Callable[[Client, str], None]
+) -> None:
     """Read each key successfully once. `clients` has one client for each node, and they take turns.
 
     A node that fails is skipped until all others have failed too, since it may cost a timeout each time.
@@ -44,7 +47,7 @@ def read_keys(clients: Sequence[Client], keys: Iterable[str], patience: float) -
         while True:
             client = rotation.popleft()
             try:
-                client.perform(Request(READ, key))
+                read(client, key)
             except Indeterminate as error:
                 errors[client.node] = str(error)
             else:

@@ -9,11 +9,12 @@ node and a new key, reads the key, and twice updates and reads it. The trial end
 
 import re
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from itertools import count, cycle
 
-from dscheck.fault_injection.config.workload import ADD, CAS, READ, SETUP, WRITE, WorkloadKind, WorkloadSettings
+from dscheck.fault_injection.config.workload import CAS, READ, SETUP, WRITE, WorkloadSettings
+from dscheck.fault_injection.workload.kinds.definition import Workload
 from dscheck.fault_injection.workload.replies import (
     MISMATCH,
     MISSING,
@@ -23,9 +24,9 @@ from dscheck.fault_injection.workload.replies import (
     LearnedReplies,
     Reply,
     Request,
-    elements_of,
     trial_key,
 )
+from dscheck.fault_injection.workload.rounds import FailedRound, Refusal, Replies, Round, VaryingRound
 
 _RETRY_SECONDS = 0.05
 # The pause between an update and its read. It doubles after each pass over the nodes, for stores that apply late.
@@ -35,26 +36,6 @@ _MAX_LAG_SECONDS = 1.0
 _MAX_VARYING_ROUNDS = 3
 _TIME_IN_SECONDS = re.compile(r"\d:\d\d:\d\d|\d{10}")  # as in the header `Date`, or since 1970
 _WITH_A_CLASS = "If no command can do that, write a class; see `dscheck docs stores`."
-
-Replies = Mapping[str, Reply]
-
-
-class Refusal(Exception):
-    """The workload cannot test the store. Each of `quotes` is a request with its reply."""
-
-    def __init__(self, problem: str, remedy: str, quotes: list[str]) -> None:
-        super().__init__(problem)
-        self.problem = problem
-        self.remedy = remedy
-        self.quotes = quotes
-
-
-class _FailedRound(Exception):
-    """A round in which the node did not work. The message says what it lacked."""
-
-
-class _VaryingRound(Exception):
-    """A round in which the second update or read got another reply than the first."""
 
 
 class Trial:
@@ -67,8 +48,14 @@ class Trial:
     """
 
     def __init__(
-        self, settings: WorkloadSettings, connect: Callable[[str], Connection], values: Iterator[int], patience: float
+        self,
+        settings: WorkloadSettings,
+        workload: Workload,
+        connect: Callable[[str], Connection],
+        values: Iterator[int],
+        patience: float,
     ) -> None:
+        self._workload = workload
         self._settings = settings
         self._connect = connect
         self._connections = {node: connect(node) for node in settings.ports}
@@ -82,8 +69,7 @@ class Trial:
         node = next(iter(self._settings.ports))
         requests = [
             Request(READ, trial_key(0)),
-            Request(WRITE, trial_key(0), next(self._values)),
-            Request(ADD, trial_key(0), next(self._values)),
+            Request(self._workload.update, trial_key(0), next(self._values)),
             Request(CAS, trial_key(0), next(self._values), next(self._values)),
         ]
 
@@ -108,17 +94,16 @@ class Trial:
         self._require_distinct(replies)
         if OVERWRITE in replies and replies[OVERWRITE] == replies[WRITE]:
             replies = {name: reply for name, reply in replies.items() if name != OVERWRITE}
-        return LearnedReplies(replies, self._settings.kind is WorkloadKind.SET)
+        return LearnedReplies(replies, self._workload.reads_collections)
 
     def _set_up(self) -> None:
         deadline = time.monotonic() + self._patience
         for node in cycle(self._connections):
-            self._quotes[node] = []
             try:
-                if not self._send(node, Request(SETUP), self._patience).code:
+                if not self._round(node, "", self._patience).send(SETUP).code:
                     self._quotes.clear()
                     return
-            except _FailedRound:
+            except FailedRound:
                 pass
             if time.monotonic() >= deadline:
                 problem = f"`setup` did not succeed within {self._patience:g} s"
@@ -136,11 +121,11 @@ class Trial:
         for number in count(1):
             node = nodes[(number - 1) % len(nodes)]
             try:
-                replies = self._round(node, trial_key(number), lag)
-            except _FailedRound as error:
+                replies = self._workload.try_out(self._round(node, trial_key(number), self._settings.timeout, lag))
+            except FailedRound as error:
                 failure = str(error)
                 time.sleep(_RETRY_SECONDS)
-            except _VaryingRound:
+            except VaryingRound:
                 variation, previous = self._quotes[node], {}
                 varying_rounds += 1
                 if varying_rounds == _MAX_VARYING_ROUNDS:
@@ -163,58 +148,10 @@ class Trial:
                 lag = min(2 * lag, _MAX_LAG_SECONDS)
         return previous
 
-    def _round(self, node: str, key: str, lag: float) -> Replies:
-        self._quotes[node] = []
-        replies = {MISSING: self._send(node, Request(READ, key))}
-        if replies[MISSING].values and not replies[MISSING].code:
-            remedy = "Let `read` print only the value of its key, and keep the store's data in each node's own folder."
-            raise Refusal("`read` finds a value under a new key", remedy, self._quotes[node])
-        update = self._settings.update
-        first = next(self._values)
-        replies[update] = self._send(node, Request(update, key, first))
-        if replies[update].code:
-            raise _FailedRound(f"`{update}` fails")
-        replies[READ] = self._read_back(node, key, [{first}], lag)
-        second = next(self._values)
-        again = self._send(node, Request(update, key, second))
-        if update == ADD:
-            # A count, as in psql's `(2 rows)` or the reply to RPUSH, would make all later replies unknown.
-            larger = self._read_back(node, key, [{first, second}], lag)
-            if again != replies[ADD] or not elements_of(larger, replies[READ]):
-                raise _VaryingRound
-            return replies
-        if again.code:
-            raise _FailedRound(f"a {OVERWRITE} fails")
-        replies[OVERWRITE] = again  # as 200 after 201, or with the previous value
-        # Only the read shows that a new reply is a success. After the known one, a stale read is for the check to find.
-        latest = self._read_back(node, key, [{first}, {second}] if again == replies[WRITE] else [{second}], lag)
-        if latest != replies[READ]:  # The key has a version, say.
-            raise _VaryingRound
-        if CAS in self._settings.operations:
-            third = next(self._values)
-            replies[CAS] = self._send(node, Request(CAS, key, third, second))
-            replies[MISMATCH] = self._send(node, Request(CAS, key, next(self._values), second))
-            self._read_back(node, key, [{third}], lag)
-        return replies
-
-    def _read_back(self, node: str, key: str, allowed: list[set[int]], lag: float) -> Reply:
-        time.sleep(lag)
-        reply = self._send(node, Request(READ, key))
-        if set(reply.values) not in allowed:
-            raise _FailedRound(f"`read` does not return exactly {' and '.join(map(str, sorted(allowed[-1])))}")
-        return reply
-
-    def _send(self, node: str, request: Request, seconds: float | None = None) -> Reply:
-        words = (request.operation, request.key, request.old, request.value)
-        asked = f"node {node}, {' '.join(str(word) for word in words if word)}"
-        try:
-            reply = self._connections[node].send(request, seconds or self._settings.timeout)
-        except Indeterminate as error:
-            self._quotes[node].append(f"{asked}: {error}")
-            raise _FailedRound(f"`{request.operation}` fails") from None
-        values = f" (with {', '.join(map(str, reply.values[:3]))})" if reply.values else ""
-        self._quotes[node].append(f"{asked}: {reply}{values}")
-        return reply
+    def _round(self, node: str, key: str, timeout: float, lag: float = 0) -> Round:
+        new = Round(self._connections[node], node, key, timeout, lag)
+        self._quotes[node] = new.quotes
+        return new
 
     def _latest_quotes(self) -> list[str]:
         return [quote for quotes in list(self._quotes.values())[:3] for quote in quotes]
@@ -224,7 +161,7 @@ class Trial:
             remedy = "Let the method raise an exception after an error."
         else:
             remedy = f"Let the command print its errors, as `curl -fsS` does; a pipe can hide them. {_WITH_A_CLASS}"
-        update = self._settings.update
+        update = self._workload.update
         for name, operation in ((update, update), (OVERWRITE, WRITE), (MISSING, READ), (CAS, CAS), (MISMATCH, CAS)):
             if name not in replies:
                 continue

@@ -7,7 +7,6 @@ from threading import Event, get_ident
 
 import pytest
 
-from dscheck.fault_injection.config.workload import WorkloadKind
 from dscheck.fault_injection.workload.classes import MAX_ABANDONED_CALLS, ClassConnection
 from dscheck.fault_injection.workload.commands import CommandConnection
 from dscheck.fault_injection.workload.replies import Indeterminate, Reply, Request
@@ -18,7 +17,7 @@ READ = Request("read", "key1")
 
 
 def command(text, request=READ, seconds=LONG):
-    return CommandConnection({request.operation: text}, "n1", 5001).send(request, seconds)
+    return CommandConnection({request.operation: text}, "n1", 5001, reads_collections=False).send(request, seconds)
 
 
 @needs_linux
@@ -54,28 +53,28 @@ def test_abandoned_command_is_killed_with_its_children(tmp_path):
     assert eventually(is_dead)
 
 
-def connection_to(kind=WorkloadKind.REGISTERS, **methods):
+def connection_to(reads_collections=False, **methods):
     instances = []
 
     def construct(self, _port):
         instances.append(get_ident())
 
     store = type("Store", (), {"__init__": construct, **methods})
-    return ClassConnection(store, 5001, kind), instances
+    return ClassConnection(store, 5001, reads_collections=reads_collections), instances
 
 
 @pytest.mark.parametrize(
-    ("kind", "result", "values"),
+    ("is_set", "result", "values"),
     [
-        (WorkloadKind.REGISTERS, b"7000001", (7000001,)),
-        (WorkloadKind.REGISTERS, 0, (0,)),
-        (WorkloadKind.REGISTERS, None, ()),
-        (WorkloadKind.SET, ["7000001", b"42"], (7000001, 42)),
-        (WorkloadKind.SET, set(), ()),
+        (False, b"7000001", (7000001,)),
+        (False, 0, (0,)),
+        (False, None, ()),
+        (True, ["7000001", b"42"], (7000001, 42)),
+        (True, set(), ()),
     ],
 )
-def test_read_passes_through_int(kind, result, values):
-    reply = connection_to(kind, read=lambda *_: result)[0].send(READ, LONG)
+def test_read_passes_through_int(is_set, result, values):
+    reply = connection_to(is_set, read=lambda *_: result)[0].send(READ, LONG)
     assert (reply.text, reply.values) == ("returns $VALUE" if values else "returns None", values)
 
 
@@ -120,9 +119,7 @@ def test_hanging_calls_are_limited():
 
 
 def test_transaction_that_suppresses_an_exception_is_indeterminate():
-    connection, _ = connection_to(
-        WorkloadKind.TRANSACTIONS, transaction=lambda _: suppress(KeyError), read=lambda _, key: {}[key]
-    )
+    connection, _ = connection_to(transaction=lambda _: suppress(KeyError), read=lambda _, key: {}[key])
     with pytest.raises(Indeterminate, match="suppressed"):
         connection.send(READ, LONG)
 

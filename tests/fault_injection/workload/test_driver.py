@@ -8,7 +8,7 @@ import pytest
 
 import dscheck
 from dscheck.fault_injection.config.workload import ACKNOWLEDGED
-from dscheck.fault_injection.workload import driver, final_reads, trial
+from dscheck.fault_injection.workload import driver, final_reads, rounds, trial
 from dscheck.fault_injection.workload.messages import (
     JOB_FILE,
     START_FILE,
@@ -51,7 +51,7 @@ class Store(MemoryStore):
 
 @pytest.fixture
 def perform(tmp_path, monkeypatch):
-    for module in (trial, final_reads):
+    for module in (trial, rounds, final_reads):
         monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=count().__next__, sleep=lambda _: None))
     monkeypatch.setattr(driver, "TICK_SECONDS", 0.001)
     monkeypatch.setattr(driver, "_SAVE_SECONDS", 0.001)
@@ -89,5 +89,5 @@ def test_store_whose_errors_look_like_successes_is_refused(perform):
 
 
 def test_workload_that_runs_out_of_values_is_refused(perform, monkeypatch):
-    monkeypatch.setattr(driver, "LAST_VALUE", FIRST_VALUE + 7)  # The trial takes eight.
+    monkeypatch.setattr(driver, "LAST_VALUE", FIRST_VALUE + 6)  # The trial takes seven.
     assert perform(WRITES) is Phase.REFUSED

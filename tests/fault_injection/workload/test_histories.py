@@ -10,8 +10,8 @@ import pytest
 import dscheck
 from dscheck.fault_injection.workload import final_reads
 from dscheck.fault_injection.workload.classes import ClassConnection
-from dscheck.fault_injection.workload.final_reads import Unreadable, read_keys, read_set
-from dscheck.fault_injection.workload.generation import SET_KEY, Generator
+from dscheck.fault_injection.workload.final_reads import SET_KEY, Unreadable, read_set
+from dscheck.fault_injection.workload.kinds.catalogue import WORKLOADS
 from dscheck.fault_injection.workload.replies import FIRST_VALUE, MISSING, Indeterminate, LearnedReplies, Reply, Request
 from tests.support.fixtures.workloads import REGISTERS, SET, TRANSACTIONS, MemoryStore, clients_of
 
@@ -35,8 +35,12 @@ class Flaky(MemoryStore):
         return "down" if self.random.random() < 0.15 else name
 
 
+def read_keys(clients, keys, patience):
+    final_reads.read_keys(clients, keys, patience, lambda client, key: client.perform(Request("read", key)))
+
+
 def work(settings, clients, seed, steps=40):
-    generator = Generator(settings, count(FIRST_VALUE))
+    generator = WORKLOADS[settings.kind](settings, count(FIRST_VALUE))
     random = Random(seed)
     for step in range(steps):
         with suppress(Indeterminate):
@@ -52,7 +56,7 @@ def test_registers_are_rejected_only_after_a_loss(seed, loses):
     generator = work(REGISTERS, clients, seed)
     if loses:
         store.data.clear()
-    read_keys(clients, generator.updated_keys, PATIENCE)
+    read_keys(clients, generator._keys.updated, PATIENCE)
     assert dscheck.verify(recorder, model="cas-register").outcome == ("rejected" if loses else "accepted")
     assert {event.kind for event in recorder.trace.events} == {"invoke", "ok", "info"}
 
@@ -60,7 +64,7 @@ def test_registers_are_rejected_only_after_a_loss(seed, loses):
 def test_neither_a_read_nor_a_cas_that_does_not_match_is_an_update():
     store = MemoryStore()
     (client,), _, _ = clients_of([store], REGISTERS)
-    generator, random = Generator(REGISTERS, count(FIRST_VALUE)), Random(1)
+    generator, random = WORKLOADS[REGISTERS.kind](REGISTERS, count(FIRST_VALUE)), Random(1)
     assert not any(generator.step(client, random, is_reader=True) for _ in range(5))
     for _ in range(20):
         store.data.clear()
@@ -85,7 +89,7 @@ def test_keys_retire_and_values_are_unique():
     updates = [request for request in store.requests if request.value]
     assert len({request.value for request in updates}) == len(updates)
     assert {request.operation for request in updates} == {"write", "cas"}
-    assert set(generator.updated_keys) == set(store.data)
+    assert set(generator._keys.updated) == set(store.data)
     assert max(sum(request.key == key for request in updates) for key in store.data) <= 8
 
 
@@ -172,9 +176,9 @@ def test_write_of_an_indeterminate_transaction_may_be_read():
 
     texts = {MISSING: "returns None", "read": "returns $VALUE", "write": "returns"}
     replies = LearnedReplies({name: Reply(None, text) for name, text in texts.items()}, is_set=False)
-    connections = [ClassConnection(Store, port, TRANSACTIONS.kind) for port in (1, 2)]
+    connections = [ClassConnection(Store, port, reads_collections=False) for port in (1, 2)]
     clients, recorder, _ = clients_of(connections, TRANSACTIONS, replies)
     work(TRANSACTIONS, clients, seed=1, steps=12)
-    assert clients[1].perform(Request("read", min(data))) == data[min(data)]
+    assert clients[1].transact([Request("read", min(data))]) == [data[min(data)]]
     assert {event.kind for event in recorder.trace.events} == {"invoke", "ok", "info"}
     assert dscheck.verify(recorder, isolation="serializable").outcome == "accepted"

@@ -6,20 +6,25 @@ from types import SimpleNamespace
 
 import pytest
 
+from dscheck.fault_injection.workload import rounds
 from dscheck.fault_injection.workload import trial as trial_module
+from dscheck.fault_injection.workload.kinds.catalogue import WORKLOADS
 from dscheck.fault_injection.workload.replies import FIRST_VALUE, OVERWRITE, Reply, trial_key, work_key
-from dscheck.fault_injection.workload.trial import Refusal, Trial
+from dscheck.fault_injection.workload.rounds import Refusal
+from dscheck.fault_injection.workload.trial import Trial
 from tests.support.fixtures.workloads import REGISTERS, SET, MemoryStore, learned
 
 
 @pytest.fixture(autouse=True)
 def _fake_time(monkeypatch):
     monkeypatch.setattr(trial_module, "time", SimpleNamespace(monotonic=count().__next__, sleep=lambda _: None))
+    monkeypatch.setattr(rounds, "time", trial_module.time)
 
 
 def replies_of(settings, first, second=None):
     stores = {"1": first, "2": second or first}
-    trial = Trial(settings, stores.get, count(FIRST_VALUE), patience=10)
+    values = count(FIRST_VALUE)
+    trial = Trial(settings, WORKLOADS[settings.kind](settings, values), stores.get, values, patience=10)
     first.is_down = True
     trial.learn_errors()
     first.is_down = False

@@ -1,0 +1,86 @@
+"""One round of the *trial*, in which `dscheck run` learns the replies of a healthy data store; see `trial`.
+
+A round uses one node and a new key. The kind of workload decides which operations it sends.
+"""
+
+import time
+from collections.abc import Mapping
+
+from dscheck.fault_injection.config.workload import READ
+from dscheck.fault_injection.workload.replies import MISSING, Connection, Indeterminate, Reply, Request
+
+Replies = Mapping[str, Reply]
+
+
+class Refusal(Exception):
+    """The workload cannot test the store. Each of `quotes` is a request with its reply."""
+
+    def __init__(self, problem: str, remedy: str, quotes: list[str]) -> None:
+        super().__init__(problem)
+        self.problem = problem
+        self.remedy = remedy
+        self.quotes = quotes
+
+
+class FailedRound(Exception):
+    """A round in which the node did not work. The message says what it lacked."""
+
+
+class VaryingRound(Exception):
+    """A round in which the second update or read got another reply than the first."""
+
+
+class Round:
+    """Sends operations on one key to one node. Each method may raise `FailedRound`.
+
+    Args:
+        timeout: of each operation, in seconds.
+        lag: the seconds between an update and its read, for stores that apply late.
+
+    Attributes:
+        quotes: each request so far, with its reply.
+    """
+
+    def __init__(self, connection: Connection, node: str, key: str, timeout: float, lag: float = 0) -> None:
+        self._connection = connection
+        self._node = node
+        self._key = key
+        self._timeout = timeout
+        self._lag = lag
+        self.quotes: list[str] = []
+
+    def send(self, operation: str, value: int | None = None, *, old: int | None = None) -> Reply:
+        """Perform an operation, and return its reply."""
+        words = (operation, self._key, old, value)
+        asked = f"node {self._node}, {' '.join(str(word) for word in words if word)}"
+        try:
+            reply = self._connection.send(Request(operation, self._key, value, old), self._timeout)
+        except Indeterminate as error:
+            self.quotes.append(f"{asked}: {error}")
+            raise FailedRound(f"`{operation}` fails") from None
+        values = f" (with {', '.join(map(str, reply.values[:3]))})" if reply.values else ""
+        self.quotes.append(f"{asked}: {reply}{values}")
+        return reply
+
+    def first_update(self, update: str, value: int) -> dict[str, Reply]:
+        """Read the new key, update it, and read it again. Return the three replies by their meaning.
+
+        Raises:
+            Refusal: the key has a value at the start.
+        """
+        missing = self.send(READ)
+        if missing.values and not missing.code:
+            remedy = "Let `read` print only the value of its key, and keep the store's data in each node's own folder."
+            raise Refusal("`read` finds a value under a new key", remedy, self.quotes)
+        success = self.send(update, value)
+        if success.code:
+            raise FailedRound(f"`{update}` fails")
+        return {MISSING: missing, update: success, READ: self.read_back([{value}])}
+
+    def read_back(self, allowed: list[set[int]]) -> Reply:
+        """Wait briefly, and read the key, which must show one of the `allowed` sets of values."""
+        time.sleep(self._lag)
+        reply = self.send(READ)
+        if set(reply.values) not in allowed:
+            raise FailedRound(f"`read` does not return exactly {' and '.join(map(str, sorted(allowed[-1])))}")
+        return reply
