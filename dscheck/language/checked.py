@@ -207,7 +207,9 @@ class Tables:
         ghost_updates: The assignments, branches, loops and helper calls that do nothing but change ghost variables.
         choices: For each `min` or `max` whose ties can go either way, the set of the best elements. Its statement
             must choose one, and bind it to the name of the binder, which is the `core` of the call.
-        in_any_order: The collections whose order is discarded. Such a list comprehension may range over unordered IDs.
+        in_any_order: The collections whose order is discarded. Such a list comprehension is never `types.Unordered`.
+        counted: The collections in which a repeated element counts, as in a sum. There `values(m)` is not a set.
+        discarded: The expansions that others have replaced. They stay alive, so that no node takes their identity.
         local_scope: For each `syntax.LocalVariable`, the rest of its block. Its type is in `type_of`.
         accumulators: For each `syntax.For` over unordered IDs, the variables and locals that it only accumulates in.
         skipped_at_first: For each `Accumulation.skipped_at_first` in such a loop, the types of the loops' elements.
@@ -224,6 +226,8 @@ class Tables:
     ghost_updates: set[int] = field(default_factory=set)
     choices: dict[int, syntax.Binder] = field(default_factory=dict)
     in_any_order: dict[int, syntax.Expression] = field(default_factory=dict)
+    counted: dict[int, syntax.Expression] = field(default_factory=dict)
+    discarded: list[syntax.Expression] = field(default_factory=list)
     local_scope: dict[int, syntax.Block] = field(default_factory=dict)
     accumulators: dict[int, frozenset[str]] = field(default_factory=dict)
     skipped_at_first: dict[int, set[types.Type]] = field(default_factory=dict)
@@ -231,6 +235,15 @@ class Tables:
     def discard_order(self, collection: syntax.Expression) -> None:
         """Record that nothing uses the order of a collection, or of the lists that it concatenates."""
         self.in_any_order.update((id(part), part) for part in operands_of("+", collection))
+
+    def discard_core(self, node: syntax.Expression) -> None:
+        """Forget the expansion of a node, if it has one."""
+        if id(node) in self.core:
+            self.discarded.append(self.core.pop(id(node)))
+
+    def count_repetitions(self, collection: syntax.Expression) -> None:
+        """Record, before a collection is typed, that it matters how often an element occurs in it."""
+        self.counted[id(collection)] = collection
 
 
 @record
@@ -244,6 +257,15 @@ class QueuedSend:
 def makes_choice(node: object, tables: Tables) -> bool:
     """Return whether a node is a `choose`, or a `min` or `max` that chooses among ties."""
     return isinstance(node, syntax.Choose) or id(node) in tables.choices
+
+
+def viewed_members(collection: syntax.Expression, tables: Tables) -> syntax.Expression | None:
+    """Return the map of `m.keys()` or the set of `list(s)`, and None for any other collection."""
+    while id(collection) in tables.core:
+        collection = tables.core[id(collection)]
+    if isinstance(collection, syntax.View) and collection.element == syntax.Name(collection.binder.name.name):
+        return collection.binder.over
+    return None
 
 
 def walk_with_callees(root: object, tables: Tables) -> Iterator[tuple[object, Tables]]:

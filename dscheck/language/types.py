@@ -48,6 +48,11 @@ class Set:
 
 
 @record
+class DistinctValues(Set):
+    """The set `values(m)`, or one computed from it. Counting its members gets a warning."""
+
+
+@record
 class Map:
     """A partial map."""
 
@@ -60,6 +65,11 @@ class List:
     """A bounded list."""
 
     element: "Type"
+
+
+@record
+class Unordered(List):
+    """A list whose order must not be used, such as `m.values()` or `[p.x for p in Node]`."""
 
 
 @record

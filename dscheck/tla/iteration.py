@@ -21,7 +21,7 @@ class Iteration:
         outer: the scope around the iteration.
         inner: the scope of its body.
         element: the static type of `name`.
-        order: `any` for IDs without an order, `ring` if it may start anywhere on a ring, and otherwise `fixed`.
+        order: `any` for IDs or a list without an order, `ring` if it may start anywhere on a ring, or else `fixed`.
     """
 
     outer: ExportScope
@@ -83,7 +83,8 @@ def iterate(scope: ExportScope, binder: syntax.Binder, collection: Value) -> Ite
         position = scope.fresh("i", collection.text)
         items = tla.group(collection.text)
         inner = scope.assuming().bind(binder.name.name, Value(f"{items}[{position}]", domain))
-        return Iteration(scope, inner, position, f"DOMAIN {items}", types.Int(), "fixed")
+        is_unordered = isinstance(static, types.Unordered)
+        return Iteration(scope, inner, position, f"DOMAIN {items}", types.Int(), "any" if is_unordered else "fixed")
     members = members_of(scope, binder.over, collection)
     name = scope.fresh(binder.name.name, members)
     inner = scope.assuming(tla.member(name, members)).bind(binder.name.name, Value(name, domain))

@@ -85,8 +85,6 @@ def test_the_oracle_and_the_formatter_agree(name):
         ("x = get(s, self, 0)", "needs a map"),
         ("x = get(m, self, true)", "DS0303"),
         ("x = m.get(self, 0)", "get(m, k, default)"),
-        ("x = sum(values(m))", "sum(m[k] for k in m)"),
-        ("x = count(v in values(m) if v > 0)", "count only once"),
         ("x = max(1, 2, default = 0)", "no named argument"),
         ("x = max(x, default = 0)", "DS0310"),
         ("x = sum(m[k] for k in m, default = 0)", "no named argument"),

@@ -143,7 +143,6 @@ REFUSED = [
     ("let l = sorted([now, now])", "clock vector", "DS0304"),
     ("let l = sorted([now, now])", "clock physical", "DS0304"),
     ("let l = min([1], key = lambda x: now - now)", "clock physical", "DS0304"),
-    ("let l = sorted(values(load))", "", "DS0310"),
     ("let l = sorted([1], default = 0)", "", "DS0309"),
     ("assert low < high", "", "DS0304"),
     ("let up = max(Up)\ndown = up", "", "DS0301"),

@@ -123,6 +123,16 @@ class ConstantUse(Call):
 
 
 @record
+class BuiltinCall(Call):
+    """A call that a rewrite has made. It means the built-in function, even if the spec defines one of that name"""
+
+
+def builtin_call(name: str, *arguments: "Expression", span: Span = NOWHERE) -> BuiltinCall:
+    """Return a call of a built-in function. No rewrite may use a plain `Call`, whose name the spec can capture."""
+    return BuiltinCall(Identifier(name, span=span), arguments, span=span)
+
+
+@record
 class NamedArgument(Node):
     """`term = 1` in a record or message, or an option of `sorted`, `min` or `max`, such as `default = 0`"""
 
@@ -205,6 +215,11 @@ class Comprehension(Node):
     binder: Binder
     condition: "Expression | None"
     more: tuple["Generator", ...] = ()
+
+
+@record
+class View(Comprehension):
+    """What the analysis makes of `m.values()` or `list(s)`: a list that has no order, whatever it ranges over"""
 
 
 @record

@@ -6,7 +6,18 @@ from functools import cache
 from typing import Any, TypeVar, cast
 
 from dscheck.base.source import Span
-from dscheck.language.syntax.expressions import Binary, Call, Expression, NamedArgument, Temporal
+from dscheck.language.syntax.expressions import (
+    Binary,
+    Binder,
+    Call,
+    Comprehension,
+    Expression,
+    MapComprehension,
+    Name,
+    NamedArgument,
+    Temporal,
+    generators_of,
+)
 from dscheck.language.syntax.statements import Assign, LocalVariable
 
 _Node = TypeVar("_Node")
@@ -94,3 +105,13 @@ def children(node: Any) -> Iterator[object]:
 def has_key(node: Call) -> bool:
     """Return whether a call has the argument `key`."""
     return any(isinstance(one, NamedArgument) and one.name.name == "key" for one in node.arguments)
+
+
+def ignores_order(node: Comprehension | MapComprehension, binder: Binder) -> bool:
+    """Return whether a comprehension is certain to give the same result for every order of one of its binders."""
+    if isinstance(node, Comprehension):
+        return node.kind == "set"
+    # The last of several equal keys wins, so the keys must be distinct or the values equal.
+    variables = [Name(generator.binder.name.name) for generator in generators_of(node)]
+    value_follows_key = all(variable == node.key or variable not in walk(node.value) for variable in variables)
+    return value_follows_key or node.key == Name(binder.name.name)

@@ -17,13 +17,18 @@ from dscheck.language.typechecking.derived_forms import (
     infer_map_function,
     infer_on_keys,
     infer_with_default,
-    refuse_counting_values,
 )
-from dscheck.language.typechecking.expectations import check, infer_unwrapped, report_wrong_type
+from dscheck.language.typechecking.expectations import (
+    check,
+    infer_unwrapped,
+    refuse_order,
+    report_wrong_type,
+    warn_about_merged_values,
+)
 from dscheck.language.typechecking.sorting import infer_best, infer_sorted
 from dscheck.language.typechecking.temporal import check_enabled
 from dscheck.language.typechecking.type_rules import element_of, join, phrase
-from dscheck.language.types import Bool, Difference, Id, Int, List, Map, Set, Type, Unknown
+from dscheck.language.types import Bool, Difference, DistinctValues, Id, Int, List, Map, Set, Type, Unknown, Unordered
 
 WHERE = {
     "state": "bodies and properties",
@@ -157,6 +162,8 @@ def _of_collection(ctx: Context, node: syntax.Call) -> Type:
     (collection,) = node.arguments
     if node.function.name != "tail":
         ctx.tables.discard_order(collection)
+    if node.function.name == "sum":
+        ctx.tables.count_repetitions(collection)
     actual = infer_unwrapped(ctx, collection)
     element = element_of(actual)
     text = ctx.text(collection)
@@ -165,11 +172,14 @@ def _of_collection(ctx: Context, node: syntax.Call) -> Type:
             message = f"`{text}` has no size"
             advice = "`len` takes a set, a map or a list"
             fits = element is not None
+            if isinstance(actual, DistinctValues) and not isinstance(node, syntax.BuiltinCall):
+                warn_about_merged_values(ctx, collection)
         case "sum":
-            refuse_counting_values(ctx, collection)
             message = "`sum` needs a set or list of numbers"
             advice = "write `sum(e for x in s)`"
             fits = isinstance(actual, Set | List) and isinstance(element, Int | Unknown)
+        case _ if isinstance(actual, Unordered):
+            return refuse_order(ctx, collection, "`tail`")
         case _:
             message = f"`{text}` has no first element"
             advice = "`tail` takes a list"

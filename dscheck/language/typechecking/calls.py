@@ -61,6 +61,8 @@ def infer_call(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
     """Resolve `f(a, b)` and return its type."""
     name = node.function.name
     known = ctx.declarations
+    if isinstance(node, syntax.BuiltinCall):
+        return infer_builtin(ctx, node, expected)
     if name in known.compound_constants:
         if not isinstance(node, syntax.ConstantUse):
             _report_unknown(ctx, node)

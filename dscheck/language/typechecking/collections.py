@@ -4,19 +4,36 @@ from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessSetMeaning
 from dscheck.language.scopes import Context
+from dscheck.language.syntax.traversal import ignores_order
 from dscheck.language.typechecking.comparisons import check_ordered, whole_enum
-from dscheck.language.typechecking.derived_forms import check_position, refuse_counting_values
+from dscheck.language.typechecking.derived_forms import check_position
 from dscheck.language.typechecking.expectations import (
     bind_all,
     check,
+    check_comparable,
     check_condition,
     check_inferred,
     infer_unwrapped,
+    refuse_order,
     takes_hint,
 )
 from dscheck.language.typechecking.literal_widening import widen
 from dscheck.language.typechecking.type_rules import is_open, join, phrase, plain, process_within
-from dscheck.language.types import Bool, Empty, Enumeration, Id, Int, List, Map, Record, Set, Type, Unknown, Vector
+from dscheck.language.types import (
+    Bool,
+    Empty,
+    Enumeration,
+    Id,
+    Int,
+    List,
+    Map,
+    Record,
+    Set,
+    Type,
+    Unknown,
+    Unordered,
+    Vector,
+)
 
 
 def infer_items(ctx: Context, node: syntax.SetOf | syntax.ListOf, expected: Type | None) -> Type:
@@ -28,7 +45,8 @@ def infer_items(ctx: Context, node: syntax.SetOf | syntax.ListOf, expected: Type
         return List(_common_type(ctx, node.items, wanted.element if isinstance(wanted, List) else None))
     if not node.items:
         return wanted if isinstance(wanted, Set | Map) else Empty()
-    return Set(_common_type(ctx, node.items, wanted.element if isinstance(wanted, Set) else None))
+    element = _common_type(ctx, node.items, wanted.element if isinstance(wanted, Set) else None)
+    return Set(check_comparable(ctx, node, element))
 
 
 def infer_interval(ctx: Context, node: syntax.Interval, expected: Type | None) -> Type:
@@ -54,9 +72,12 @@ def infer_map(ctx: Context, node: syntax.MapOf | syntax.MapComprehension, expect
     key, value = (wanted.key, wanted.value) if isinstance(wanted, Map) else (None, None)
     if isinstance(node, syntax.MapComprehension):
         ctx = _bind_generators(ctx, syntax.generators_of(node))
+        for generator in syntax.generators_of(node):
+            if _is_unordered(ctx, generator.binder.over) and not ignores_order(node, generator.binder):
+                refuse_order(ctx, generator.binder.over, "the value of a repeated key")
     pairs = node.items if isinstance(node, syntax.MapOf) else ((node.key, node.value),)
     keys = _common_type(ctx, tuple(item for item, _ in pairs), key)
-    return Map(keys, _common_type(ctx, tuple(item for _, item in pairs), value))
+    return Map(check_comparable(ctx, node, keys), _common_type(ctx, tuple(item for _, item in pairs), value))
 
 
 def _bind_generators(ctx: Context, generators: tuple[syntax.Generator, ...]) -> Context:
@@ -98,44 +119,50 @@ def _hint_from_earlier(ctx: Context, item: syntax.Expression, earlier: Type) -> 
 
 def infer_comprehension(ctx: Context, node: syntax.Comprehension, expected: Type | None) -> Type:
     """The type of `{e for q in S if c}` and `[e for q in S if c]`."""
-    inner = _bind_generators(ctx, syntax.generators_of(node))
+    generators = syntax.generators_of(node)
+    if node.kind == "list":
+        _count_repetitions(ctx, generators)
+    inner = _bind_generators(ctx, generators)
     wanted = _plain(expected)
     if node.kind == "set":
         hint = wanted.element if isinstance(wanted, Set) else None
-        return Set(_common_type(inner, (node.element,), hint))
-    for generator in syntax.generators_of(node):
-        _check_list_order(inner, node, generator.binder)
-    hint = wanted.element if isinstance(wanted, List) else None
-    return List(_common_type(inner, (node.element,), hint))
+        return Set(check_comparable(ctx, node.element, _common_type(inner, (node.element,), hint)))
+    element = _common_type(inner, (node.element,), wanted.element if isinstance(wanted, List) else None)
+    if id(node) in ctx.tables.in_any_order:
+        return List(element)
+    if isinstance(node, syntax.View) or any(_lacks_order(inner, generator.binder) for generator in generators):
+        return Unordered(element)
+    return List(element)
 
 
-def _check_list_order(ctx: Context, node: syntax.Comprehension, binder: syntax.Binder) -> None:
-    refuse_counting_values(ctx, binder.over)
-    if id(node) in ctx.tables.in_any_order or isinstance(plain(ctx.tables.type_of[id(binder.over)]), List):
-        return
-    process = process_within(ctx.locals[binder.name.name].type, ctx.declarations.unordered, ctx.types.records)
-    if process is not None:
-        ctx.findings.error(
-            "DS0412",
-            f"this list would depend on the order of `{process}` IDs, which have no order",
-            node.span,
-            f"`{ctx.text(binder.over)}` is unordered",
-            advice=f"write `sorted([…])`, or a set, `{{… for {binder.name.name} in …}}`, which has equal values only "
-            f"once; or declare `{process}` as `ordered`",
-            note="unordered process IDs must be interchangeable, which symmetry reduction relies on",
-        )
+def _count_repetitions(ctx: Context, generators: tuple[syntax.Generator, ...]) -> None:
+    for generator in generators:
+        ctx.tables.count_repetitions(generator.binder.over)
+
+
+def _is_unordered(ctx: Context, collection: syntax.Expression) -> bool:
+    return isinstance(plain(ctx.tables.type_of[id(collection)]), Unordered)
+
+
+def _lacks_order(ctx: Context, binder: syntax.Binder) -> bool:
+    """Return whether a binder ranges over a list without an order, or over a set or map of unordered IDs."""
+    over = plain(ctx.tables.type_of[id(binder.over)])
+    if isinstance(over, List):
+        return isinstance(over, Unordered)
+    element = ctx.locals[binder.name.name].type
+    return process_within(element, ctx.declarations.unordered, ctx.types.records) is not None
 
 
 def infer_aggregate(ctx: Context, node: syntax.Aggregate) -> Type:
     """The type of an aggregate such as `sum(e for p in S)`."""
+    if node.kind == "sum":
+        _count_repetitions(ctx, node.generators)
     inner = _bind_generators(ctx, node.generators)
     match node.kind:
         case "all" | "any":
             check_condition(inner, node.element)
             return Bool()
         case "sum":
-            for generator in node.generators:
-                refuse_counting_values(ctx, generator.binder.over)
             check(inner, node.element, Int())
             return Int()
         case "min" | "max":
@@ -165,6 +192,9 @@ def entry_type(ctx: Context, node: syntax.Index, base: Type) -> Type:
         case Map(key, value):
             check(ctx, node.index, key)
             return value
+        case Unordered():
+            ctx.infer(node.index)
+            return refuse_order(ctx, node.base, "an index")
         case List(element):
             check_position(ctx, node.base, node.index)
             return element
@@ -179,6 +209,8 @@ def infer_slice(ctx: Context, node: syntax.Slice) -> Type:
     for end in (node.low, node.high):
         if end is not None:
             check_position(ctx, node.base, end)
+    if isinstance(base, Unordered):
+        return refuse_order(ctx, node.base, "a slice")
     return base if isinstance(base, List) else _report_not_indexable(ctx, node, base)
 
 

@@ -42,6 +42,7 @@ from dscheck.language.checked import (
     SharedVariableMeaning,
     Tables,
     ValuesMeaning,
+    viewed_members,
     walk_with_callees,
 )
 from dscheck.language.scopes import Context
@@ -57,7 +58,7 @@ from dscheck.language.typechecking.accumulations import (
     path_of,
 )
 from dscheck.language.typechecking.type_rules import NO_ORDER, has_order, plain, process_within
-from dscheck.language.types import Difference, Int, List, Map, Set, Time, Type, Unknown
+from dscheck.language.types import Difference, Int, List, Map, Set, Time, Type, Unknown, Unordered
 
 _EFFECTS = syntax.Assign | syntax.Send | syntax.StartTimer | syntax.StopTimer | syntax.EmitEvent
 _MAX_INLINED_CALLS = 1_000  # The lowering rejects a body with fewer calls than this as too long.
@@ -256,10 +257,12 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
     process = process_within(element, ctx.declarations.unordered, ctx.types.records)
     values = isinstance(ctx.tables.name.get(id(loop.binder.over)), ValuesMeaning)
     values = values and not has_order(element, NO_ORDER)
-    if (process is None and not values) or isinstance(plain(over), List):
+    is_view = isinstance(plain(over), Unordered)
+    if not is_view and ((process is None and not values) or isinstance(plain(over), List)):
         return
     name = loop.binder.name.name
-    effects = effects_of(loop, ctx.tables, _all_branches)
+    may_repeat = is_view and viewed_members(loop.binder.over, ctx.tables) is None
+    effects = effects_of(loop, ctx.tables, _all_branches, is_distinct=not may_repeat)
     ctx.usage.queued_sends.extend(QueuedSend(send, loop.binder.span) for send in effects.queued)
     for operand, tables in effects.skipped_at_first:
         tables.skipped_at_first.setdefault(id(operand), set()).add(element)
@@ -273,6 +276,8 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
     whose = "its values"
     advice = "use a list to fix the order: `[…, …]`; no other order is then checked"
     note = ""
+    if is_view:
+        advice = f"write `sorted({ctx.text(loop.binder.over)})` for ascending order; no other order is then checked"
     if process is not None:
         declared = ctx.declarations.processes[process].declaration.name.span
         related.append(Label(declared, f"`{process}` is not declared `ordered`"))
@@ -290,7 +295,7 @@ def check_commutes(ctx: Context, loop: syntax.For, element: Type) -> None:
             )
         note = "unordered process IDs must be interchangeable, which symmetry reduction relies on"
     message = f"this loop depends on the order of `{ctx.text(loop.binder.over)}`, but {whose} have no order"
-    if error:
+    if error or is_view:
         ctx.findings.error("DS0411", message, span, why, related=tuple(related), advice=advice, note=note)
     else:
         note = "only one iteration order is explored, so behaviours of the other orders are not checked"

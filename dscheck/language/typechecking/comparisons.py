@@ -7,6 +7,7 @@ from dscheck.language import syntax
 from dscheck.language.checked import LiteralMeaning
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.expectations import (
+    check_comparable,
     infer_unwrapped,
     report_mismatch,
     report_unordered,
@@ -49,7 +50,7 @@ _UNSET_STAMP = "for a timestamp that is not set yet, use the type `stamp?` and t
 
 def infer_comparison(ctx: Context, node: syntax.Comparison) -> Type:
     """The type of `a < b <= c`, which is bool."""
-    operand_types = [_operand(ctx, operand) for operand in node.operands]
+    operand_types = [check_comparable(ctx, operand, _operand(ctx, operand)) for operand in node.operands]
     widest: Type | None = operand_types[0]
     for operand_type in operand_types[1:]:
         widest = None if widest is None else join(widest, operand_type, ctx.declarations.ordered)
@@ -282,7 +283,8 @@ def infer_membership(ctx: Context, node: syntax.Binary) -> Type:
         advice = "`in` needs a set, map or list; compare single values with `==`"
         report_wrong_type(ctx, "DS0310", f"`{ctx.text(node.right)}` is not a collection", node.right, whole, advice)
         return Bool()
-    left = ctx.infer(node.left, element)
+    left = check_comparable(ctx, node.left, ctx.infer(node.left, element))
+    element = check_comparable(ctx, node.right, element)
     if isinstance(whole, Map):
         element = whole_enum(ctx, element)
     ordered = ctx.declarations.ordered

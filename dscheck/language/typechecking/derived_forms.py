@@ -3,7 +3,7 @@
     abs(x)                 x if x >= 0 else -x
     get(m, k, d)           m[k] if k in m else d
     keys(m)                {k for k in m}
-    values(m)              {m[k] for k in m}
+    values(m)              {m[k] for k in m}, or the list [m[k] for k in m] without an order where repetitions count
     max(m)                 max(keys(m)), given a map
     log[-1]                log[len(log) - 1]
     max(s, default = d)    max(s) if len(s) > 0 else d
@@ -11,7 +11,8 @@
     Epoch                  0..EPOCHS, given `type Epoch = 0..EPOCHS`
 
 Each expansion is recorded in `Tables.core`, so that later stages need no rules for the derived form. An operand
-that occurs twice is copied, because its type and whether it may be `none` depend on its context.
+that occurs twice is copied, because its type and whether it may be `none` depend on its context. An expansion calls
+functions only through `syntax.builtin_call` and binds only fresh names, so no definition of the spec can change it.
 """
 
 from dataclasses import replace
@@ -22,7 +23,7 @@ from dscheck.language.named_fields import in_field_order
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import copied
 from dscheck.language.typechecking.expectations import check, infer_unwrapped, report_wrong_type
-from dscheck.language.types import Difference, Int, List, Map, Record, Type, Unknown
+from dscheck.language.types import Difference, DistinctValues, Int, List, Map, Record, Set, Type, Unknown
 
 _FOR_A_LIST = {
     "get": "for a list, write `l[i] if i < len(l) else …`",
@@ -38,7 +39,7 @@ def infer_as(ctx: Context, node: syntax.Expression, core: syntax.Expression, exp
 
 
 def _length(collection: syntax.Expression) -> syntax.Call:
-    return syntax.Call(syntax.Identifier("len"), (copied(collection),))
+    return syntax.builtin_call("len", copied(collection))
 
 
 def infer_absolute_value(ctx: Context, node: syntax.Call) -> Type:
@@ -72,27 +73,22 @@ def infer_map_function(ctx: Context, node: syntax.Call, expected: Type | None) -
     name = ctx.fresh_name("key", node)
     element = syntax.Name(name) if function == "keys" else syntax.Index(mapping, syntax.Name(name), span=node.span)
     binder = syntax.Binder(syntax.Identifier(name), mapping)
-    return infer_as(ctx, node, syntax.Comprehension("set", element, binder, None, span=node.span))
+    if function == "values" and id(node) in ctx.tables.counted:
+        return infer_as(ctx, node, syntax.View("list", element, binder, None, span=node.span))
+    members = infer_as(ctx, node, syntax.Comprehension("set", element, binder, None, span=node.span))
+    return DistinctValues(members.element) if function == "values" and isinstance(members, Set) else members
 
 
 def infer_on_keys(ctx: Context, node: syntax.Call) -> Type:
     """The type of `min(m)` or `max(m)`. The expansion shows that no value is compared, which may be a process ID."""
     [mapping] = node.arguments
-    keys = syntax.Call(syntax.Identifier("keys"), (copied(mapping),))
+    keys = syntax.builtin_call("keys", copied(mapping), span=mapping.span)
     return infer_as(ctx, node, replace(node, arguments=(keys,)))
 
 
-def refuse_counting_values(ctx: Context, collection: syntax.Expression) -> None:
-    """Reject `values(m)` where a reader used to Python would expect one element per key."""
-    if isinstance(collection, syntax.Call) and ctx.tables.call.get(id(collection)) == BuiltinMeaning("values"):
-        mapping = ctx.text(collection.arguments[0])
-        ctx.findings.error(
-            "DS0310",
-            f"`{ctx.text(collection)}` is a set, so equal values would count only once",
-            collection.span,
-            "the distinct values",
-            advice=f"iterate over the keys: `sum({mapping}[k] for k in {mapping})`, `count(k in {mapping} if …)`",
-        )
+def is_values_call(ctx: Context, node: syntax.Expression) -> bool:
+    """Return whether an expression that is typed already is the built-in `values(m)`."""
+    return ctx.tables.call.get(id(node)) == BuiltinMeaning("values")
 
 
 def check_position(ctx: Context, items: syntax.Expression, position: syntax.Expression) -> None:

@@ -8,10 +8,11 @@ from dscheck.language import syntax
 from dscheck.language.checked import Tables
 from dscheck.language.findings import Findings
 from dscheck.language.scopes import Context
-from dscheck.language.typechecking.type_rules import element_of, fits, phrase, plain
+from dscheck.language.typechecking.type_rules import element_of, fits, holds_unordered, phrase, plain
 from dscheck.language.types import (
     Bool,
     Difference,
+    DistinctValues,
     Empty,
     Enumeration,
     Id,
@@ -23,6 +24,7 @@ from dscheck.language.types import (
     Set,
     Stamp,
     Time,
+    Tuple,
     Type,
     Unknown,
     describe,
@@ -62,7 +64,40 @@ def takes_hint(ctx: Context, node: syntax.Expression, hint: Type) -> bool:
 
 def infer_unwrapped(ctx: Context, node: syntax.Expression) -> Type:
     """Infer the type of `node` and unwrap an optional, so that `none` becomes a run-time violation."""
-    return unwrapped(ctx, node, ctx.infer(node))
+    actual = unwrapped(ctx, node, ctx.infer(node))
+    if isinstance(actual, DistinctValues) and id(node) in ctx.tables.counted:
+        warn_about_merged_values(ctx, node)
+    return actual
+
+
+def warn_about_merged_values(ctx: Context, node: syntax.Expression) -> None:
+    """Warn where the members of a set that comes from `values(m)` are counted."""
+    ctx.findings.warning(
+        "DS0340",
+        f"`{ctx.text(node)}` is a set, so equal values count only once",
+        node.span,
+        "the distinct values of a map",
+        advice="write `m.values()` for one value per key, or `set(m.values())` if you mean the distinct ones",
+    )
+
+
+def refuse_order(ctx: Context, node: syntax.Expression, use: str) -> Type:
+    """Report that `use`, such as "an index", depends on the order of a list in `node` that has none."""
+    ctx.findings.error(
+        "DS0412",
+        f"{use} would depend on the order of `{ctx.text(node)}`, which has none",
+        node.span,
+        "its elements come from a set or a map",
+        advice="write `sorted(…)`, which needs process IDs to be declared `ordered`; `len`, `sum`, `min`, `max`, `in` "
+        "and `choose` need no order, nor does a set, which has equal values only once",
+        note="Python's order follows the history of insertions, which is not part of the state",
+    )
+    return Unknown()
+
+
+def check_comparable(ctx: Context, node: syntax.Expression, actual: Type) -> Type:
+    """Return the type of a value that is tested for equality, or `Unknown` if it holds a list without an order."""
+    return refuse_order(ctx, node, "a comparison") if holds_unordered(actual) else actual
 
 
 def unwrapped(ctx: Context, node: syntax.Expression, actual: Type) -> Type:
@@ -140,6 +175,9 @@ def report_mismatch(
     label = f"this is {have}"
     note = ""
     match plain(actual), target:
+        case _, List() | Map() | Tuple() if holds_unordered(actual):
+            refuse_order(ctx, node, "this value")
+            return
         case (Int(), Id(process)) | (Id(process), Int()):
             report_unordered(ctx, node, process, f"`{text}` mixes a number with a `{process}` ID", related)
             return

@@ -19,7 +19,6 @@ from dscheck.language.typechecking.collections import (
 from dscheck.language.typechecking.comparisons import infer_comparison, record_for_tuple
 from dscheck.language.typechecking.derived_forms import (
     infer_with_default,
-    refuse_counting_values,
     refuse_named_argument,
 )
 from dscheck.language.typechecking.exact import infer_scaled, refuse_decimal
@@ -68,8 +67,8 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
             bind_all(ctx, binders, condition)
             return Bool()
         case syntax.Count(binders, condition):
+            ctx.tables.count_repetitions(binders[0].over)
             bind_all(ctx, binders, condition)
-            refuse_counting_values(ctx, binders[0].over)
             return Int()
         case syntax.NamedArgument():
             return refuse_named_argument(ctx, node)

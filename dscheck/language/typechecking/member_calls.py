@@ -70,6 +70,8 @@ def _qualified(ctx: Context, process: ProcessInfo, function: syntax.Function) ->
                 )
             case syntax.Name(name) if name in process.variables or (name == "now" and process.physical_clock):
                 return member(name, node)
+            case syntax.BuiltinCall():
+                pass
             case syntax.Call(syntax.Identifier("running"), (argument,)):
                 timer, index = syntax.timer_and_index(argument)
                 if isinstance(timer, syntax.Name):

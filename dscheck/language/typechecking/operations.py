@@ -4,7 +4,7 @@ from dscheck.language import syntax
 from dscheck.language.findings import quoted_names
 from dscheck.language.scopes import Context, Scope
 from dscheck.language.typechecking.calls import check_count
-from dscheck.language.typechecking.expectations import check, report_mismatch
+from dscheck.language.typechecking.expectations import check, check_comparable, report_mismatch
 from dscheck.language.typechecking.referenced_specs import imported_type, with_enum_values_of
 from dscheck.language.typechecking.sequential_objects import (
     BUILT_IN_OBJECTS,
@@ -84,7 +84,7 @@ def _infer_type_argument(ctx: Context, node: syntax.Expression, slot: str) -> No
     if slot == "set[value]":
         actual = element_of(check(ctx, node, Set(Unknown()))) or Unknown()
     else:
-        actual = plain(ctx.infer(node))
+        actual = plain(check_comparable(ctx, node, ctx.infer(node)))
     if isinstance(actual, Nothing) and slot != "value?":
         ctx.findings.error("DS0426", "`none` cannot be a key or an element", node.span, advice="pass another value")
     if isinstance(actual, Nothing | Unknown):

@@ -4,6 +4,7 @@ from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.comparisons import infer_membership, whole_enum
+from dscheck.language.typechecking.derived_forms import is_values_call
 from dscheck.language.typechecking.expectations import check_condition, check_inferred, report_unordered, takes_hint
 from dscheck.language.typechecking.literal_widening import widen
 from dscheck.language.typechecking.type_rules import fits, join, phrase, plain
@@ -91,6 +92,10 @@ def combine(
     other = plain(ctx.infer(right, hint))
     if isinstance(one, Unknown) or isinstance(other, Unknown):
         return one if isinstance(one, Set | List | Map) else Unknown()
+    if operator == "+" and isinstance(one, List) and is_values_call(ctx, right):
+        other = _with_repetitions(ctx, right)
+    elif operator == "+" and isinstance(other, List) and is_values_call(ctx, left):
+        one = _with_repetitions(ctx, left)
     result = _arithmetic_type(operator, one, other, ctx.declarations.ordered)
     if result is None:
         _report_arithmetic(ctx, operator, left, one, right, other, whole)
@@ -103,6 +108,13 @@ def combine(
         if isinstance(actual, Empty) and (isinstance(result, Set | List) or operator == "+"):
             ctx.tables.type_of[id(side)] = result
     return result
+
+
+def _with_repetitions(ctx: Context, values: syntax.Expression) -> Type:
+    """Type `values(m)` again, as a list, since it turns out to be concatenated with one."""
+    ctx.tables.count_repetitions(values)
+    ctx.tables.discard_core(values)
+    return ctx.infer(values)
 
 
 def _collection(expected: Type | None) -> Type | None:
@@ -193,7 +205,10 @@ def _report_arithmetic(
         case List(), _ if operator == "-":
             advice = "to remove every `x`, filter the list: `[y for y in l if y != x]`"
         case Set(), List():
-            advice = f"make the list a set: `{{x for x in {ctx.text(right)}}}`"
+            advice = (
+                f"for a union, in which equal values count only once, write `{{x for x in {ctx.text(right)}}}`; "
+                f"to keep them, as a sum needs, write `[x for x in {ctx.text(left)}]`"
+            )
         case List(), Set():
             advice = f"make the set a list: `[x for x in {ctx.text(right)}]`; only one order is then checked"
         case (Set() | Map() | List(), Int()):

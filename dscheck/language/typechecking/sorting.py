@@ -14,10 +14,10 @@ from dscheck.language.builtins import BUILTINS
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import substituted, walk
 from dscheck.language.typechecking.comparisons import check_ordered
-from dscheck.language.typechecking.derived_forms import infer_as, refuse_counting_values, refuse_named_argument
+from dscheck.language.typechecking.derived_forms import infer_as, refuse_named_argument
 from dscheck.language.typechecking.expectations import check_condition, check_iterable, unwrapped
-from dscheck.language.typechecking.type_rules import element_of, has_order, parts_of, phrase, plain
-from dscheck.language.types import Bool, Difference, Empty, List, Time, Tuple, Type, Unknown, Vector
+from dscheck.language.typechecking.type_rules import element_of, has_order, parts_of, phrase, plain, process_within
+from dscheck.language.types import Bool, Difference, Empty, List, Time, Tuple, Type, Unknown, Unordered, Vector
 
 KEY = Tuple(())
 """The expected type under which an expression may be a tuple."""
@@ -75,6 +75,11 @@ def infer_sorted(ctx: Context, node: syntax.Call) -> Type:
             "drop `key` and sort what decides: `sorted([f(x) for x in s])`, or records that are declared `ordered`; "
             "to take one best element, write `let best = min(s, key = …)` in a body"
         )
+        element = element_of(ctx.tables.type_of[id(unordered)]) or Unknown()
+        if process := process_within(element, ctx.declarations.unordered, ctx.types.records):
+            advice = f"declare `{process}` as `ordered`, so that a tie goes to the lower ID; or {advice}"
+        elif has_order(element, ctx.declarations.ordered_types):
+            advice = f"let the values decide a tie: `sorted(sorted({ctx.text(unordered)}), key = …)`"
         _refuse_ties(ctx, node, unordered, advice)
         return Unknown()
     return infer_as(ctx, node, form.sorted(options.get("reverse")))
@@ -178,9 +183,8 @@ class _Expansion:
             ctx.tables.discard_order(self._source)
         else:  # Of equal keys, the one in the earlier part of a concatenation would come first.
             ctx.tables.in_any_order[id(self._source)] = self._source
+        ctx.tables.count_repetitions(self._source)
         element = check_iterable(ctx, self._source)
-        if self._call.function.name == "sorted":
-            refuse_counting_values(ctx, self._source)
         if isinstance(ctx.tables.type_of[id(self._source)], Empty):
             message = f"`{ctx.text(self._source)}` has no type of elements"
             ctx.findings.error("DS0310", message, self._source.span, advice="declare the type of this collection")
@@ -252,7 +256,8 @@ class _Expansion:
 
     def _items_and_keys(self) -> list[syntax.LocalValue]:
         items = self._source
-        if not isinstance(plain(self._ctx.tables.type_of[id(items)]), List):
+        listed = plain(self._ctx.tables.type_of[id(items)])
+        if not isinstance(listed, List) or isinstance(listed, Unordered):
             members = syntax.Binder(self._identifier("item"), items)
             items = syntax.Comprehension("list", self._name("item"), members, None, span=items.span)
             self._ctx.tables.in_any_order[id(items)] = items
@@ -276,7 +281,7 @@ class _Expansion:
         return syntax.Binder(self._identifier(stem), syntax.Positions(syntax.Number(0), last, self._name("items")))
 
     def _length(self) -> syntax.Expression:
-        return syntax.Call(syntax.Identifier("len"), (self._name("items"),))
+        return syntax.builtin_call("len", self._name("items"))
 
     def _at(self, collection: str, index: str) -> syntax.Expression:
         return syntax.Index(self._name(collection), self._name(index), span=self._call.span)
@@ -316,5 +321,7 @@ def _without_order(ctx: Context, collection: syntax.Expression) -> syntax.Expres
             if unordered := _without_order(ctx, generator.binder.over):
                 return unordered
     actual = plain(ctx.tables.type_of[id(collection)])
+    if isinstance(actual, Unordered):
+        return collection
     element = element_of(actual) or Unknown()
     return None if isinstance(actual, List) or has_order(element, ctx.declarations.ordered_types) else collection

@@ -11,7 +11,6 @@ from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.assignments import assigns_ghost, check_assign, is_ghost, refuse_in_crash
 from dscheck.language.typechecking.builtin_calls import check_timer_index, report_no_timer
 from dscheck.language.typechecking.calls import check_arguments, expand, infer_arguments, report_omitted_feature
-from dscheck.language.typechecking.derived_forms import refuse_counting_values
 from dscheck.language.typechecking.durations import check_start_duration
 from dscheck.language.typechecking.expectations import (
     bind_all,
@@ -137,8 +136,8 @@ def check_statement(ctx: Context, node: syntax.Statement) -> None:
             if otherwise is not None:
                 check_block(ctx, otherwise)
         case syntax.For(binder, body):
+            ctx.tables.count_repetitions(binder.over)
             element = check_iterable(ctx, binder.over)
-            refuse_counting_values(ctx, binder.over)
             check_block(replace(ctx, loop=binder.span).bind(binder.name, element, "bound by `for`"), body)
             from dscheck.language.typechecking.commuting import check_commutes
 

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from dscheck.language.types import (
     Bool,
     Difference,
+    DistinctValues,
     Empty,
     Enumeration,
     Id,
@@ -23,6 +24,7 @@ from dscheck.language.types import (
     Tuple,
     Type,
     Unknown,
+    Unordered,
     Vector,
     describe,
 )
@@ -46,6 +48,8 @@ def fits(have: Type, want: Type, ordered: frozenset[str]) -> bool:
             return fits(inner, wanted, ordered)
         case _, Optional(wanted):
             return fits(have, wanted, ordered)
+        case Unordered(), List() if not isinstance(want, Unordered):
+            return False
         case (Set(one), Set(other)) | (List(one), List(other)):
             return fits(one, other, NO_ORDER)
         case Map(key, value), Map(other_key, other_value):
@@ -82,7 +86,8 @@ def join(left: Type, right: Type, ordered: frozenset[str]) -> Type | None:
             return left
         case (Set(one), Set(other)) | (List(one), List(other)):
             element = join(one, other, NO_ORDER)
-            return None if element is None else Set(element) if isinstance(left, Set) else List(element)
+            kind = type(right) if isinstance(right, Unordered | DistinctValues) else type(left)
+            return None if element is None else kind(element)
         case Map(key, value), Map(other_key, other_value):
             keys = join(key, other_key, NO_ORDER)
             values = join(value, other_value, NO_ORDER)
@@ -169,6 +174,11 @@ def process_within(a_type: Type, processes: frozenset[str], records: Mapping[str
     return next((process for process in ids if process in processes), None)
 
 
+def holds_unordered(a_type: Type) -> bool:
+    """Return whether lists without an order occur in values of this type. No record can hold one."""
+    return any(isinstance(part, Unordered) for part in parts_of(a_type, {}))
+
+
 def holds_ordered_enum(a_type: Type, records: Mapping[str, tuple[Type, ...]]) -> bool:
     """Return whether values of an `ordered` enum occur in values of this type."""
     return any(isinstance(part, Enumeration) and part.ordered for part in parts_of(a_type, records))
@@ -228,6 +238,8 @@ def phrase(a_type: Type) -> str:
             return f"a `{process}` ID"
         case Tuple():
             return "a tuple"
+        case Unordered():
+            return f"a `{describe(a_type)}` without an order"
         case Unknown():
             return "unknown"
         case _:

@@ -12,7 +12,7 @@ from dscheck.base.source import Span
 from dscheck.language import checked, syntax, types
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.model import domains
-from dscheck.model.analysis.failures import strictly
+from dscheck.model.analysis.failures import can_fail, strictly
 from dscheck.model.analysis.intervals import MANY, arithmetic, as_interval, join, max_elements
 from dscheck.model.analysis.rewriting import before_step
 from dscheck.model.constants import DecimalValue, EnumValue, NotConstantError, evaluate_exact
@@ -44,7 +44,7 @@ from dscheck.model.lowering.happens_before import Event, compare
 from dscheck.model.lowering.repeated_calls import repeated_calls, should_hoist
 from dscheck.model.lowering.scope import LoweringScope, internal
 from dscheck.model.lowering.sets import all_records, in_interval, included, intersection, lower_range, lower_slice
-from dscheck.model.lowering.symmetry_whitelist import audit_expression, audit_skipped_operand
+from dscheck.model.lowering.symmetry_whitelist import audit_expression, audit_skipped_operand, audit_unordered_loop
 from dscheck.model.lowering.time_arithmetic import compare_difference, either_difference, negated, time_sum
 from dscheck.model.physical_time import DIFFERENCE, START, TIME, reading_variable
 from dscheck.model.range_checks import as_member, fit, unified, unwrap, with_typed_elements, with_typed_empties
@@ -183,8 +183,29 @@ def _lower(lowering: Lowering, expression: syntax.Expression, scope: LoweringSco
 
 def lower_iterated(lowering: Lowering, collection: syntax.Expression, scope: LoweringScope) -> Expression:
     """Lower a collection whose members are visited in order."""
+    collection = checked.viewed_members(collection, scope.tables) or collection
     static = scope.tables.type_of.get(id(collection), types.Unknown())
     return in_declared_order(lowering, lower_expression(lowering, collection, scope), static)
+
+
+def lower_looped(lowering: Lowering, binder: syntax.Binder, scope: LoweringScope) -> Expression:
+    """Lower the collection of a `for` statement."""
+    if _is_unordered(binder, scope) and checked.viewed_members(binder.over, scope.tables) is None:
+        audit_unordered_loop(lowering, binder.span)
+    return lower_iterated(lowering, binder.over, scope)
+
+
+def _is_unordered(binder: syntax.Binder, scope: LoweringScope) -> bool:
+    return isinstance(plain(scope.tables.type_of.get(id(binder.over), types.Unknown())), types.Unordered)
+
+
+def _failing_in_any_order(quantified: Quantified, binder: syntax.Binder, scope: LoweringScope) -> Expression:
+    """Evaluate the body for all elements of a list without an order, since one that fails may come first."""
+    if not (_is_unordered(binder, scope) and can_fail(quantified.body)):
+        return quantified
+    size = Int(0, max_elements(quantified.over.domain))
+    every = Collected("count", quantified.name, quantified.over, quantified.body, None, size)
+    return Let("every·", every, quantified, BOOL, quantified.span)
 
 
 def bind(lowering: Lowering, binder: syntax.Binder, scope: LoweringScope) -> tuple[str, Expression, LoweringScope]:
@@ -465,7 +486,7 @@ def _quantifier(
         return lower_expression(lowering, body, scope)
     name, over, inner = bind(lowering, binders[0], scope)
     rest = _quantifier(lowering, kind, binders[1:], body, inner, expression)
-    return Quantified(kind, name, over, rest, BOOL, expression.span)
+    return _failing_in_any_order(Quantified(kind, name, over, rest, BOOL, expression.span), binders[0], scope)
 
 
 def _aggregate(lowering: Lowering, expression: syntax.Aggregate, scope: LoweringScope) -> Expression:
@@ -482,10 +503,14 @@ def _aggregate(lowering: Lowering, expression: syntax.Aggregate, scope: Lowering
         match expression.kind:
             case "all":
                 body = rest if test is None else Connective("implies", test, rest, BOOL, span)
-                return Quantified("forall", name, over, body, BOOL, span)
+                return _failing_in_any_order(
+                    Quantified("forall", name, over, body, BOOL, span), generator.binder, scope
+                )
             case "any":
                 body = rest if test is None else Connective("and", test, rest, BOOL, span)
-                return Quantified("exists", name, over, body, BOOL, span)
+                return _failing_in_any_order(
+                    Quantified("exists", name, over, body, BOOL, span), generator.binder, scope
+                )
             case "sum":
                 return total(name, over, test, rest, span)
             case "min" | "max" as kind:

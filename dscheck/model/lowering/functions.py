@@ -23,7 +23,7 @@ from dscheck.model import domains
 from dscheck.model.expressions import Expression
 from dscheck.model.lowering.assignments import local_binding
 from dscheck.model.lowering.context import Lowering
-from dscheck.model.lowering.expressions import lower_expression, lower_iterated
+from dscheck.model.lowering.expressions import lower_expression, lower_looped
 from dscheck.model.lowering.function_frames import NO_RESULT, Frame, FrameFields, if_else, let
 from dscheck.model.lowering.function_loop_order import with_failures_of_any_order
 from dscheck.model.lowering.function_loops import Loop, unroll
@@ -125,7 +125,7 @@ class _Function:
 
     def _loop(self, node: syntax.For, frame: Frame) -> Expression:
         """Return the frame after a loop."""
-        over = lower_iterated(self._lowering, node.binder.over, frame.scope)
+        over = lower_looped(self._lowering, node.binder, frame.scope)
         lower_body = partial(self.block, syntax.single_statements(node.body), exits=_exits_into(frame))
         loop = Loop(node, frame, over, lower_body)
         unrolled = unroll(self._lowering, loop)

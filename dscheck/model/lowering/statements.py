@@ -16,7 +16,7 @@ from dscheck.model.expressions import Bound, Expression, Failure, Read
 from dscheck.model.lowering.assignments import assigned, local_binding
 from dscheck.model.lowering.cell_elimination import without_cell
 from dscheck.model.lowering.context import FALSE, Lowering
-from dscheck.model.lowering.expressions import inside, lower_expression, lower_iterated
+from dscheck.model.lowering.expressions import inside, lower_expression, lower_looped
 from dscheck.model.lowering.locals import blank_of, cell_for, cells_in, needs_cell, value_in
 from dscheck.model.lowering.probabilistic_choice import validate_probabilistic_choices, weighted_choice, with_key_checks
 from dscheck.model.lowering.scope import LoweringScope
@@ -240,7 +240,7 @@ class _Body:
             case syntax.If():
                 return self.branch(statement, scope, ())
             case syntax.For(binder, body):
-                over = lower_iterated(lowering, binder.over, scope)
+                over = lower_looped(lowering, binder, scope)
                 inner, name = scope.bind_statement(binder.name.name, element_of(over.domain))
                 before = scope.notes.sends
                 effects = self.block(body, inner)

@@ -14,7 +14,7 @@ from typing import NamedTuple
 from dscheck.base.source import Span
 from dscheck.language import syntax, types
 from dscheck.language.checked import BuiltinMeaning, EndMeaning, Tables
-from dscheck.language.syntax.traversal import walk
+from dscheck.language.syntax.traversal import ignores_order, walk
 from dscheck.language.typechecking.type_rules import breaks_tie, plain
 from dscheck.model.analysis.failures import can_fail
 from dscheck.model.analysis.read_sets import reads_in, writes_in
@@ -126,7 +126,9 @@ def _order_sensitive_operands(node: syntax.Expression, tables: Tables) -> Iterab
     match node:
         case _ if isinstance(node, _SYMMETRIC_NODES):
             return ()
-        case syntax.Comprehension("list") if id(node) in tables.in_any_order:
+        case syntax.Comprehension("list") if id(node) in tables.in_any_order or isinstance(
+            type_of(node), types.Unordered
+        ):
             return ()
         case syntax.Attribute() if not isinstance(tables.attribute[id(node)], EndMeaning):
             return ()
@@ -145,19 +147,16 @@ def _order_sensitive_operands(node: syntax.Expression, tables: Tables) -> Iterab
             return arguments if isinstance(meaning, BuiltinMeaning) and meaning.name not in _SYMMETRIC_BUILTINS else ()
         case syntax.Comprehension() | syntax.MapComprehension():
             binders = [generator.binder for generator in syntax.generators_of(node)]
-            sensitive = [binder.over for binder in binders if not _ignores_order(node, binder)]
+            sensitive = [binder.over for binder in binders if not ignores_order(node, binder)]
             return [over for over in sensitive if not isinstance(type_of(over), types.List)]
         case _:
             return walk(node)
 
 
-def _ignores_order(node: syntax.Comprehension | syntax.MapComprehension, binder: syntax.Binder) -> bool:
-    if isinstance(node, syntax.Comprehension):
-        return node.kind == "set"
-    # The last of several equal keys wins, so the keys must be distinct or the values equal.
-    variables = [syntax.Name(generator.binder.name.name) for generator in syntax.generators_of(node)]
-    value_follows_key = all(variable == node.key or variable not in walk(node.value) for variable in variables)
-    return value_follows_key or node.key == syntax.Name(binder.name.name)
+def audit_unordered_loop(lowering: Lowering, span: Span) -> None:
+    """Disable symmetry for a loop over a list without an order. Any process set may have decided its order here."""
+    for process in lowering.unordered:
+        lowering.asymmetric.setdefault(process, span)
 
 
 def audit_loop(

@@ -132,6 +132,8 @@ class _Finder:
         return None
 
     def _of_list(self, node: syntax.Comprehension, tables: Tables) -> Iterator[Caution]:
+        if isinstance(tables.type_of.get(id(node)), types.Unordered):
+            return
         for binder in _varying_binders(node, node.element):
             if element := self._unordered_element(binder, tables):
                 yield self._warning("list", binder, element, "")
