@@ -146,6 +146,18 @@ def test_wall_clock_shifts_and_waits_keep_their_length(language, start, built):
         assert node.unshifted_program() is None
 
 
+def test_rare_functions_read_the_shifted_clock(start):
+    code = (
+        "import ctypes; result = (ctypes.c_long * 32)()\n"
+        "for name in ('ftime', 'ntp_gettime', 'ntp_gettimex'):\n"
+        "    if getattr(ctypes.CDLL(None), name)(result) >= 0: print(result[0])"
+    )
+    node = start(SHELL)
+    node.shift()
+    readings = node.ask(shlex.join([sys.executable, "-S", "-c", code]))
+    assert min(map(int, readings)) > time.time() + OFFSET / 2
+
+
 def test_children_share_the_clock_and_its_count(start):
     node = start(SHELL)
     node.shift()

@@ -4,9 +4,6 @@
 #include "wall_clock.h"
 
 #include <errno.h>
-#include <linux/futex.h>
-#include <stdarg.h>
-#include <sys/syscall.h>
 #include <sys/timerfd.h>
 
 /* The clock of a condition variable or a timer cannot be queried, but the value reveals it. Monotonic clocks count
@@ -14,8 +11,7 @@
 #define FIRST_DATE INT64_C(1000000000)
 #define LAST_DATE INT64_C(8000000000)
 
-/* Returns `deadline` itself, or its translation in `buffer`. */
-static const struct timespec *translated(const struct timespec *deadline, struct timespec *buffer)
+const struct timespec *translated(const struct timespec *deadline, struct timespec *buffer)
 {
     if (!deadline || deadline->tv_sec < FIRST_DATE || deadline->tv_sec > LAST_DATE) return deadline;
     if (deadline->tv_nsec < 0 || deadline->tv_nsec >= NANOSECONDS_PER_SECOND) return deadline; /* It stays invalid. */
@@ -64,7 +60,7 @@ WRAP(int, clock_nanosleep, (clockid_t clock, int flags, deadline until, struct t
     return ORIGINAL(clock_nanosleep)(clock, flags, flags & TIMER_ABSTIME ? TRANSLATED(until) : until, remaining);
 }
 
-static const struct itimerspec *translated_timer(const struct itimerspec *setting, struct itimerspec *buffer)
+const struct itimerspec *translated_timer(const struct itimerspec *setting, struct itimerspec *buffer)
 {
     if (!setting) return NULL;
     *buffer = (struct itimerspec){setting->it_interval, *TRANSLATED(&setting->it_value)};
@@ -86,49 +82,4 @@ WRAP(int, timer_settime, (void *timer, int flags, const struct itimerspec *setti
     struct itimerspec buffer;
     if (flags & TIMER_ABSTIME) setting = translated_timer(setting, &buffer);
     return ORIGINAL(timer_settime)(timer, flags, setting, previous);
-}
-
-/* --- System calls by number --- */
-
-/* Allocators call `syscall` while they initialise, when looking up the original could deadlock. See syscall(2) for
- * the registers. */
-long raw_system_call(long number, long a, long b, long c, long d, long e, long f)
-{
-#ifdef __x86_64__
-    register long r10 __asm__("r10") = d, r8 __asm__("r8") = e, r9 __asm__("r9") = f;
-    __asm__ volatile("syscall"
-                     : "+a"(number)
-                     : "D"(a), "S"(b), "d"(c), "r"(r10), "r"(r8), "r"(r9)
-                     : "rcx", "r11", "memory");
-    return number;
-#else
-    register long x8 __asm__("x8") = number, x0 __asm__("x0") = a, x1 __asm__("x1") = b, x2 __asm__("x2") = c;
-    register long x3 __asm__("x3") = d, x4 __asm__("x4") = e, x5 __asm__("x5") = f;
-    __asm__ volatile("svc 0" : "+r"(x0) : "r"(x8), "r"(x1), "r"(x2), "r"(x3), "r"(x4), "r"(x5) : "memory");
-    return x0;
-#endif
-}
-
-#define MAX_ERROR_NUMBER 4095
-
-/* The futures of libstdc++ and the mutexes of Abseil wait for a futex in this way. */
-REPLACE(long, syscall, (long number, ...))
-{
-    long a[6];
-    va_list arguments;
-    va_start(arguments, number);
-    for (int i = 0; i < 6; i++) a[i] = va_arg(arguments, long);
-    va_end(arguments);
-
-    if (number == SYS_clock_gettime && (clockid_t)a[0] == CLOCK_REALTIME && a[1])
-        return read_clock(CLOCK_REALTIME, (struct timespec *)a[1]);
-    if (number == SYS_gettimeofday) return read_time_of_day((struct timeval *)a[0], (void *)a[1]);
-    struct timespec buffer;
-    if (number == SYS_futex && (int)a[1] & FUTEX_CLOCK_REALTIME && ((int)a[1] & FUTEX_CMD_MASK) == FUTEX_WAIT_BITSET)
-        a[3] = (long)translated((deadline)a[3], &buffer);
-
-    long result = raw_system_call(number, a[0], a[1], a[2], a[3], a[4], a[5]);
-    if (result >= 0 || result < -MAX_ERROR_NUMBER) return result;
-    errno = (int)-result;
-    return -1;
 }

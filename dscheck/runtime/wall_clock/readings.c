@@ -1,15 +1,12 @@
 /* Shifts and counts the readings of the wall clock. Monotonic clocks stay as they are. */
 #include "wall_clock.h"
 
-#include <errno.h>
 #include <sys/syscall.h>
+#include <sys/timex.h>
 
 static int gettime_by_system_call(clockid_t clock, struct timespec *time)
 {
-    long result = raw_system_call(SYS_clock_gettime, clock, (long)time, 0, 0, 0, 0);
-    if (result == 0) return 0;
-    errno = (int)-result;
-    return -1;
+    return (int)with_errno(raw_system_call(SYS_clock_gettime, clock, (long)time, 0, 0, 0, 0));
 }
 
 /* An allocator may read the clock before the constructor has run, and dlsym may allocate. */
@@ -72,7 +69,7 @@ REPLACE(int, timespec_get, (struct timespec *time, int base))
     return base == TIME_UTC && read_clock(CLOCK_REALTIME, time) == 0 ? base : 0;
 }
 
-REPLACE(time_t, time, (time_t *result))
+time_t read_seconds(time_t *result)
 {
     if (current_offset() == 0 && original_time) return original_time(result);
     struct timespec now;
@@ -80,4 +77,79 @@ REPLACE(time_t, time, (time_t *result))
     shift_reading(&now);
     if (result) *result = now.tv_sec;
     return now.tv_sec;
+}
+
+REPLACE(time_t, time, (time_t *result))
+{
+    return read_seconds(result);
+}
+
+/* The `struct timeb` of ftime(3), whose header newer C libraries lack. */
+struct time_in_milliseconds {
+    time_t seconds;
+    unsigned short milliseconds;
+    short zone, is_summer;
+};
+
+REPLACE(int, ftime, (struct time_in_milliseconds *result))
+{
+    struct timespec now;
+    read_clock(CLOCK_REALTIME, &now);
+    *result = (struct time_in_milliseconds){now.tv_sec, (unsigned short)(now.tv_nsec / 1000000), 0, 0};
+    return 0;
+}
+
+/* --- The interface of NTP, which reports the time together with its estimated error --- */
+
+int read_clock_status(clockid_t clock, struct timex *status)
+{
+    int state = (int)with_errno(raw_system_call(SYS_clock_adjtime, clock, (long)status, 0, 0, 0, 0));
+    if (state < 0 || !is_wall_clock(clock)) return state;
+    long unit = status->status & STA_NANO ? 1 : 1000;
+    struct timespec now = {status->time.tv_sec, status->time.tv_usec * unit};
+    shift_reading(&now);
+    status->time = (struct timeval){now.tv_sec, now.tv_nsec / unit};
+    return state;
+}
+
+REPLACE(int, clock_adjtime, (clockid_t clock, struct timex *status))
+{
+    return read_clock_status(clock, status);
+}
+
+REPLACE(int, adjtimex, (struct timex *status))
+{
+    return read_clock_status(CLOCK_REALTIME, status);
+}
+
+REPLACE(int, ntp_adjtime, (struct timex *status))
+{
+    return read_clock_status(CLOCK_REALTIME, status);
+}
+
+/* The `struct ntptimeval` of ntp_gettime(3). Only `ntp_gettimex` may assume that it has the last field. */
+struct time_with_error {
+    struct timeval time;
+    long max_error, estimated_error, tai_offset;
+};
+
+static int read_time_with_error(struct time_with_error *result, bool has_tai_offset)
+{
+    struct timex status = {.modes = 0};
+    int state = read_clock_status(CLOCK_REALTIME, &status);
+    result->time = status.time;
+    result->max_error = status.maxerror;
+    result->estimated_error = status.esterror;
+    if (has_tai_offset) result->tai_offset = status.tai;
+    return state;
+}
+
+REPLACE(int, ntp_gettime, (struct time_with_error *result))
+{
+    return read_time_with_error(result, false);
+}
+
+REPLACE(int, ntp_gettimex, (struct time_with_error *result))
+{
+    return read_time_with_error(result, true);
 }

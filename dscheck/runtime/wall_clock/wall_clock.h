@@ -2,10 +2,11 @@
  *
  * A time namespace shifts only the monotonic clocks, so this library replaces functions of the C library instead:
  *
- *   readings.c   adds an offset to each reading of the wall clock
- *   deadlines.c  subtracts it from absolute deadlines, so that a wait keeps its length
- *   go.c         reaches Go, which bypasses the C library
- *   processes.c  finds the node's files, and records which programs the node starts
+ *   readings.c      adds an offset to each reading of the wall clock
+ *   deadlines.c     subtracts it from absolute deadlines, so that a wait keeps its length
+ *   system_calls.c  does both for calls by number
+ *   go.c            reaches Go, which bypasses the C library
+ *   processes.c     finds the node's files, and records which programs the node starts
  *
  * The other side is fault_injection/clocks.py. A reading must neither allocate nor lock: allocators and signal
  * handlers read clocks. */
@@ -55,11 +56,25 @@ static inline struct timespec shifted(struct timespec time, int64_t offset)
 /* Like syscall(2), which this library replaces, but an error is the negated result. */
 long raw_system_call(long number, long a, long b, long c, long d, long e, long f);
 
+/* Converts a result of `raw_system_call` to that of syscall(2). */
+long with_errno(long result);
+
+/* Older headers lack these. The numbers are the same on both processors. */
+#define CALL_FUTEX_WAITV 449
+#define COMMAND_FUTEX_LOCK_PI2 13
+
 /* Returns the definition that a function of this library hides, or NULL. */
 void *hidden_definition(const char *name);
 
 int read_clock(clockid_t clock, struct timespec *time);
 int read_time_of_day(struct timeval *time, void *zone);
+time_t read_seconds(time_t *result);
+struct timex;
+int read_clock_status(clockid_t clock, struct timex *status);
+
+/* These return their first argument, or its translation to the kernel's clock in `buffer`. */
+const struct timespec *translated(const struct timespec *deadline, struct timespec *buffer);
+const struct itimerspec *translated_timer(const struct itimerspec *setting, struct itimerspec *buffer);
 
 bool is_go_program(void);
 

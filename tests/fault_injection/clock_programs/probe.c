@@ -9,6 +9,7 @@
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
+#include <sys/timex.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -44,6 +45,15 @@ static void print_clocks(void)
     printf("clock timespec_get %ld\n", (long)now.tv_sec);
     syscall(SYS_clock_gettime, CLOCK_REALTIME, &now);
     printf("clock syscall %ld\n", (long)now.tv_sec);
+    syscall(SYS_clock_gettime, CLOCK_REALTIME_COARSE, &now);
+    printf("clock coarse_syscall %ld\n", (long)now.tv_sec);
+#ifdef SYS_time
+    printf("clock time_syscall %ld\n", syscall(SYS_time, NULL));
+#endif
+    struct timex status = {.modes = 0}; /* This only reads. A container may forbid even that. */
+    if (adjtimex(&status) >= 0) printf("clock adjtimex %ld\n", (long)status.time.tv_sec);
+    if (clock_adjtime(CLOCK_REALTIME, &status) >= 0) printf("clock clock_adjtime %ld\n", (long)status.time.tv_sec);
+    if (syscall(SYS_adjtimex, &status) >= 0) printf("clock adjtimex_syscall %ld\n", (long)status.time.tv_sec);
 }
 
 static void wait_for_condition(clockid_t clock, struct timespec *until)
@@ -88,6 +98,7 @@ static void print_waits(void)
     MEASURE("usleep", CLOCK_REALTIME, usleep(WAIT / 1000));
     MEASURE("sleep_until", CLOCK_REALTIME, clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &until, NULL));
     MEASURE("monotonic_sleep", CLOCK_MONOTONIC, clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL));
+    MEASURE("sleep_syscall", CLOCK_REALTIME, syscall(SYS_clock_nanosleep, CLOCK_REALTIME, TIMER_ABSTIME, &until, NULL));
     MEASURE("condition", CLOCK_REALTIME, wait_for_condition(CLOCK_REALTIME, &until));
     MEASURE("monotonic_condition", CLOCK_MONOTONIC, wait_for_condition(CLOCK_MONOTONIC, &until));
     MEASURE("mutex", CLOCK_REALTIME, pthread_mutex_timedlock(&held, &until));
