@@ -23,7 +23,7 @@ from dscheck.language.parser import parse
 from dscheck.language.restrictions import check_timers
 from dscheck.language.rounded_factors import warn_about_rounded_factors
 from dscheck.language.scopes import CONSTANT, Context, DeclaredTypes, Usage
-from dscheck.language.shorthands import without_shorthands
+from dscheck.language.shorthands import without_declaration_shorthands, without_shorthands
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.syntax_errors.edits import with_validated_fixes
 from dscheck.language.typechecking.declared_types import constants_used, type_constants, type_declarations
@@ -88,6 +88,7 @@ def analyse(
     time_unit = "" if is_rule_file(source.text) else resolution_of(spec)
     if time_unit:
         spec = in_resolution(spec, time_unit, findings)
+    spec = without_declaration_shorthands(spec, source, findings)
     decimals: set[str] = set()
     if any(isinstance(node, syntax.Decimal) for node in walk(spec)):
         decimals = decimal_constants(spec)

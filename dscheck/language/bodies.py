@@ -2,13 +2,13 @@
 
 from dataclasses import replace
 
-from dscheck.base.diagnostics import Label
+from dscheck.base.diagnostics import Fix, Label
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo, Tables
 from dscheck.language.message_flow import Sends, sender_type
 from dscheck.language.omitted_features import FIELD_IN_GUARD
 from dscheck.language.restrictions import check_guards_first
-from dscheck.language.scopes import PROPERTY, Context, Scope
+from dscheck.language.scopes import COMPOUND_CONSTANT, PROPERTY, Context, Scope
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.bounds import check_bound, check_mean
 from dscheck.language.typechecking.builtin_calls import timer_index_type
@@ -28,6 +28,7 @@ def check_bodies(ctx: Context, sends: Sends, *, last: bool) -> None:
         sends: The sends found so far, which determine the types of senders.
         last: Whether `sends` is complete.
     """
+    _check_defaults(ctx.at(COMPOUND_CONSTANT))
     for name, variable in ctx.declarations.shared.items():
         _check_initial(ctx.at(Scope("initial")), variable, "", name)
     for process in ctx.declarations.processes.values():
@@ -48,6 +49,16 @@ def check_bodies(ctx: Context, sends: Sends, *, last: bool) -> None:
             _check_step(scope, timeout.when, timeout.body)
         for hook in process.hooks.values():
             _check_step(ctx.at(Scope("body", process.name, body=hook.event)), None, hook.body)
+
+
+def _check_defaults(ctx: Context) -> None:
+    """Check that the default of each field is a constant of the field's type."""
+    declared = [(node.fields, ctx.types.records[name]) for name, node in ctx.declarations.records.items()]
+    declared += [(node.fields, ctx.types.messages[name]) for name, node in ctx.declarations.messages.items()]
+    for fields, types in declared:
+        for field, wanted in zip(fields, types, strict=True):
+            if field.default is not None:
+                check(ctx, field.default, wanted, Label(field.name.span, f"`{field.name.name}` is declared here"))
 
 
 def _check_initial(ctx: Context, variable: syntax.Variable, process: str, name: str) -> None:
@@ -124,7 +135,8 @@ def _warn_about_python_value(ctx: Context, handler: syntax.Handler, field: synta
             f"`{field.name}` is a new name here, so it matches every value",
             field.span,
             "this does not test the field",
-            advice=f"name the field, say `v`, and add the guard `when v == {field.name.lower()}`",
+            advice=f"write `{field.name.lower()}`",
+            fix=Fix(field.span, field.name.lower(), f"write `{field.name.lower()}`"),
         )
 
 

@@ -66,6 +66,7 @@ STATEMENTS = frozenset(
         "let",
         "invoke",
         "respond",
+        "del",
     }
 )
 
@@ -118,7 +119,7 @@ _EXPECTATION_WORDS = frozenset(
 CONTEXTUAL_KEYWORDS = {
     "process": frozenset({"ordered", "ring"}),
     "clock": frozenset({"lamport", "vector", "physical", "monotonic", "drift", "offset"}),
-    "start": frozenset({"until"}),
+    "start": frozenset({"until", "after"}),
     "timer": frozenset({"anytime", "after"}),
     "on": frozenset({"start", "recover", "crash", "in", "each"}),
     "choose": frozenset({"by", "chance"}),
@@ -149,6 +150,8 @@ CONTEXTUAL_KEYWORDS = {
 
 OPERATORS = frozenset({"and", "or", "not", "implies", "iff", "in"})
 VALUES = frozenset({"true", "false", "none", "self", "others", "now", "quiet", "silence"})
+FIELD_VALUES = frozenset({"true", "false", "none", "self"})
+"""The built-in values that a handler can require of a field, as in `on Vote(true)`."""
 FUNCTIONS = frozenset(BUILTINS) | {"all", "any"}
 TYPES = frozenset({"bool", "int", "stamp", "set", "map", "list", "vector"})
 
@@ -205,9 +208,11 @@ def _declared(declaration: syntax.Declaration) -> Iterator[tuple[syntax.Identifi
                 yield from ((literal, free) for literal in node.literals)
             case syntax.InlineEnum():
                 yield from ((literal, free) for literal in node.literals)
-            case syntax.Handler():
-                yield from ((name, free) for name in node.parameters)
-                if node.sender:
-                    yield node.sender, free
+            case syntax.Handler() | syntax.MessagePattern():
+                yield from ((name, free) for name in node.parameters if name.name not in FIELD_VALUES)
+                if isinstance(node, syntax.Handler):
+                    yield from ((name, free) for name in node.varying if name.name in FIELD_VALUES)
+                    if node.sender:
+                        yield node.sender, free
             case _:
                 pass

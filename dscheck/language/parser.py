@@ -21,7 +21,7 @@ from dscheck.language.grammar.layout import (
 from dscheck.language.grammar.shift_reduce import read
 from dscheck.language.grammar.table_file import tables
 from dscheck.language.grammar.tokens import ParseError
-from dscheck.language.grammar.tree_to_syntax import declaration
+from dscheck.language.grammar.tree_to_syntax import declarations_of
 from dscheck.language.grammar.trees import EMPTY, RejectedError, Tree
 from dscheck.language.keywords import reserved_names
 from dscheck.language.syntax_errors import text_errors
@@ -55,8 +55,8 @@ def parse(source: SourceFile, *, expects_rules: bool = False) -> syntax.Spec:
             problems.append(result)
             problems.extend(_further_problems(text, chunk, result))
         else:
-            declarations.append(result)
-            problems.extend(text_errors.reserved(name, result) for name in reserved_names(result))
+            declarations.extend(result)
+            problems.extend(text_errors.reserved(name) for node in result for name in reserved_names(node))
         if len(problems) >= MAX_DIAGNOSTICS:
             break
     if expects_rules and all(word != "protocol" for word, _ in words) and not RULE_DECLARATION.search(text):
@@ -80,8 +80,8 @@ def is_spec(head: str) -> bool:
     return word is not None and word.group() == "protocol"
 
 
-def _parse_declaration(text: str, chunk: Chunk) -> syntax.Declaration | Diagnostic:
-    """Parse `chunk` and return its declaration or its first error."""
+def _parse_declaration(text: str, chunk: Chunk) -> tuple[syntax.Declaration, ...] | Diagnostic:
+    """Parse `chunk` and return what it declares, or its first error."""
     if chunk.bracket and chunk.bracket.kind == "deep":
         return text_errors.too_deep(
             Span(chunk.bracket.offset, chunk.bracket.offset + 1), MAX_BRACKETS, "brackets", chunk.word
@@ -94,7 +94,7 @@ def _parse_declaration(text: str, chunk: Chunk) -> syntax.Declaration | Diagnost
         deep = _too_deep(tree)
         if deep is not None:
             return text_errors.too_deep(deep, MAX_LEVELS, "operators, brackets and blocks", chunk.word)
-        return declaration(tree)
+        return declarations_of(tree)
     except ParseError:
         from dscheck.language.syntax_errors.diagnosis import diagnose
 
@@ -109,7 +109,7 @@ def _parse_declaration(text: str, chunk: Chunk) -> syntax.Declaration | Diagnost
 
 def _further_problems(text: str, chunk: Chunk, first: Diagnostic) -> Iterator[Diagnostic]:
     """Yield further errors in a process by blanking out each faulty member and parsing again."""
-    result: Diagnostic | syntax.Declaration = first
+    result: Diagnostic | tuple[syntax.Declaration, ...] = first
     if chunk.word != "process" or chunk.span.end - chunk.span.start > MAX_REPARSE_LENGTH:
         return
     for _ in range(MAX_DIAGNOSTICS - 1):

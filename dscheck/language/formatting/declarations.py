@@ -97,7 +97,10 @@ def _property(declaration: Property) -> Iterator[Line]:
 # --- members and statements --------------------------------------------------------------------
 
 
-def _member(member: syntax.Member, *, first: bool) -> Iterator[Line]:
+def _member(member: syntax.Member | Property, *, first: bool) -> Iterator[Line]:
+    if isinstance(member, Property):
+        yield from (replace(line, level=line.level + 1) for line in _property(member))
+        return
     statements: syntax.Block = ()
     match member:
         case syntax.Function(body=syntax.FunctionBody() as body):

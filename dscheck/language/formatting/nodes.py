@@ -116,7 +116,7 @@ def _handler(node: syntax.Handler) -> str:
         threshold = f"{threshold} " if _is_plain(node.threshold) else f"({threshold}) "
     fields = ", ".join(("each " if parameter in node.varying else "") + parameter.name for parameter in node.parameters)
     message = node.message.name + (f"({fields})" if fields else "")
-    rest = fill("{sender: from ·}{sender_process: in ·}{when: when ·}:", node)
+    rest = fill("{alternatives:, ·}{sender: from ·}{sender_process: in ·}{when: when ·}:", node)
     return fill("{fairness:· }on ", node) + threshold + message + rest
 
 
@@ -133,8 +133,9 @@ def _enum(node: syntax.EnumType) -> str:
 
 def _function(node: syntax.Function) -> str:
     if isinstance(node.body, syntax.FunctionBody):
-        return fill("def {name}({parameters}):", node)
-    return fill("def {name}({parameters}) =" + ("" if isinstance(node.body, syntax.LetBlock) else " {body}"), node)
+        return fill("def {name}({parameters}){result: -> ·}:", node)
+    value = "" if isinstance(node.body, syntax.LetBlock) else " {body}"
+    return fill("def {name}({parameters}){result: -> ·} =" + value, node)
 
 
 def _param(node: syntax.Param) -> str:
@@ -152,7 +153,7 @@ HEADS: Mapping[type, str] = {
     syntax.Progress: "progress {name}{binders: for ·}:",
     syntax.TemporalProperty: "progress {name}{binders: for ·}:",
     syntax.Eventually: "{form} {name}{binders: for ·}:",
-    syntax.Final: "final:",
+    syntax.Final: "final{name: ·}:",
     syntax.Rule: "rule {name}:",
 }
 """Templates for the part of a property before its condition."""
@@ -170,7 +171,7 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.Message: _either("kept", "{name}{fields:(·)} kept", "{name}{fields:(·)}"),
     syntax.Function: _function,
     syntax.CompoundConstant: "const {name} = {body}",
-    syntax.Parameter: "{name}{type:: ·}",
+    syntax.Parameter: "{name}{type:: ·}{default: = ·}",
     syntax.SharedVariable: _shared,
     syntax.Process: "process {name}{size:[·]}{modifiers: ·}:",
     syntax.Network: "network:",
@@ -201,14 +202,18 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.Variable: _variable,
     syntax.Action: "{fairness:· }action {name}{parameters:(·)}{when: when ·}:",
     syntax.Handler: _handler,
+    syntax.MessagePattern: "{message}{parameters:(·)}",
     syntax.Hook: "on {event}:",
     syntax.Timeout: "{fairness:· }on timeout {timer}{index:[·]}{when: when ·}:",
-    syntax.Helper: "def {name}({parameters}):",
+    syntax.Helper: "def {name}({parameters}){result: -> ·}:",
     # statements
     syntax.Assignments: "{items}",
     syntax.Assign: "{target} {operator} {value}",
     syntax.ParallelAssignment: "{targets} = {values}",
     syntax.Send: "send {message}{arguments:(·)} to {target}",
+    syntax.ConditionalSend: "send ({message}) to {target}",
+    syntax.CallMethod: "{call}",
+    syntax.Delete: "del {targets}",
     syntax.StartTimer: "start {timer}{index:[·]}{duration: for ·}{until: until ·}",
     syntax.StopTimer: "stop {timer}{index:[·]}",
     syntax.EmitEvent: "event {label}",
@@ -217,6 +222,7 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.Defer: "defer",
     syntax.CallHelper: "{helper}({arguments})",
     syntax.LocalValue: "let {name} = {value}",
+    syntax.PlainValue: "{name} = {value}",
     syntax.LocalVariable: "var {name}{type:: ·} = {value}",
     syntax.InvokeOperation: "invoke {operation}{arguments:(·)}",
     syntax.Respond: _either("failed", "respond {operation} failed", "respond {operation}{result: with ·}"),

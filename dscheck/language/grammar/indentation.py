@@ -10,6 +10,7 @@ from dscheck.language.grammar.trees import Token
 
 MAX_BLOCKS = 40
 NEWLINE = "_NL"
+NEWLINE_BEFORE_OPERATOR = "_NL before an operator"  # The parser never sees it.
 INDENT = "_INDENT"
 DEDENT = "_DEDENT"
 OPENING = frozenset({"LPAR", "LSQB", "LBRACE"})
@@ -54,8 +55,8 @@ class Indenter:
     def process(self, stream: Iterator[Token]) -> Iterator[Token]:
         """Insert INDENT and DEDENT tokens into `stream`, and drop newlines inside brackets.
 
-        A newline is also dropped after a binary operator or the colon of a quantifier, if the next line is indented,
-        and at least as far as the current block.
+        A newline is also dropped after a binary operator or the colon of a quantifier, and before a word such as `and`,
+        if the next line is indented, and at least as far as the current block.
 
         Raises:
             DedentError: A dedent does not match any enclosing block.
@@ -67,6 +68,9 @@ class Indenter:
         continues = False
         token: Token | None = None
         for token in stream:
+            if token.type == NEWLINE_BEFORE_OPERATOR:
+                continues = True
+                token.type = NEWLINE
             if token.type == NEWLINE:
                 is_continued = continues and _indent_after(token) >= max(1, indents[-1])
                 if brackets == 0 and not is_continued:

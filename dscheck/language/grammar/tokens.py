@@ -6,8 +6,8 @@ from functools import lru_cache
 from typing import Protocol
 
 from dscheck.base.time_units import UNITS
-from dscheck.language.grammar.indentation import NEWLINE
-from dscheck.language.grammar.layout import is_rule_file
+from dscheck.language.grammar.indentation import NEWLINE, NEWLINE_BEFORE_OPERATOR
+from dscheck.language.grammar.layout import PIECE, is_rule_file
 from dscheck.language.grammar.trees import Token
 from dscheck.language.keywords import HARD_KEYWORDS
 
@@ -15,13 +15,18 @@ from dscheck.language.keywords import HARD_KEYWORDS
 LEXEME = re.compile(
     r"[ \t]*(?:(?P<line_end>(?:\n[ \t]*|#[^\n]*)+)|(?P<word>[A-Za-z_][A-Za-z0-9_]*)"
     r'|(?P<DECIMAL>[0-9]+\.[0-9]+)|(?P<NUMBER>[0-9]+)|(?P<STRING>"[^"\n]*")'
-    r"|(?P<sign>\.\.|->|~>|\|\||[=!<>]=|[-+]=|[^ \t\n]))"
+    r"|(?P<sign>\.\.|->|~>|\|\||[=!<>]=|[-+*%|&]=|//=|[^ \t\n]))"
 )
-TERMINAL_SPELLINGS = {"ASSIGN": ("=", "+=", "-="), "COMPARE": ("==", "!=", "<=", ">=", "<", ">")}
+TERMINAL_SPELLINGS = {
+    "ASSIGN": ("=", "+=", "-=", "*=", "//=", "%=", "|=", "&="),
+    "COMPARE": ("==", "!=", "<=", ">=", "<", ">"),
+}
 """The terminals that have more than one spelling."""
 
 _LINE_TEXT = re.compile(r"[ \t]*(?!(?:expect|refused|given)\b)([^\s#](?:[^\n#]*[^\s#])?)")
 _FAIR_TIMEOUT = re.compile(r"[ \t]*(?:strong[ \t]+)?fair[ \t]+on[ \t]+(?P<word>timeout)[ \t]+(?P<name>\w+)")
+_CONTINUATION = re.compile(r"(?:and|or|implies|iff|when)\b")
+_TO = re.compile(r"[ \t]*to\b")
 _UNIT = re.compile(r"[A-Za-z]\w*", re.ASCII)
 _LOOKAHEAD = 80  # characters
 _TEMPORAL_WORDS = ("always", "eventually")
@@ -71,7 +76,7 @@ def tokens(
         ParseError: The text contains an invalid character.
     """
     is_scenario = text.startswith("scenario", start)
-    is_progress = text.startswith("progress", start)
+    is_progress = text.startswith(("progress", "always"), start)
     is_in_rules = text.startswith(("rule", "const", "def"), start) and is_rule_file(text)
     while start < end:
         if is_scenario and "LINE_TEXT" in parser.accepted() and (line := _LINE_TEXT.match(text, start, end)):
@@ -85,7 +90,7 @@ def tokens(
         lexeme = match[kind]
         start = match.end()
         if kind == "line_end":
-            kind = NEWLINE
+            kind = NEWLINE_BEFORE_OPERATOR if _CONTINUATION.match(text, start, end) else NEWLINE
         elif kind == "word":
             kind = terminals.get(lexeme, "NAME")
             if kind != "NAME" and start - len(lexeme) != keyword_at and lexeme not in HARD_KEYWORDS:
@@ -105,6 +110,7 @@ def tokens(
                         and (not is_progress or lexeme in _declared_temporal_words(text))
                     )
                     or (lexeme == "return" and "NAME" in accepted and _is_named_return(text, start))
+                    or (lexeme == "send" and "NAME" in accepted and _is_call(text, start, end))
                     or (lexeme == "timeout" and _is_quorum_size(text, start - len(lexeme)))
                 ):
                     kind = "NAME"
@@ -126,6 +132,18 @@ def _is_quorum_size(text: str, offset: int) -> bool:
     if handler is None or handler.start("word") != offset or not re.search(r"(?m)^const\s+timeout\b", text):
         return False
     return not re.search(rf"(?m)^\s+timer\s+{handler['name']}\b", text)
+
+
+def _is_call(text: str, start: int, end: int) -> bool:
+    """Return whether the `send` that ends at `start` names a helper: parentheses follow it, but then no `to`."""
+    if not text[start : start + _LOOKAHEAD].lstrip(" \t").startswith("("):
+        return False
+    depth = 0
+    for piece in PIECE.finditer(text, start, end):
+        depth += {"(": 1, ")": -1}.get(piece.group(), 0)
+        if depth == 0:
+            return not _TO.match(text, piece.end())
+    return True
 
 
 def _is_named_return(text: str, end: int) -> bool:

@@ -5,7 +5,7 @@ Later stages never see parse trees, so the parser can be replaced.
 
 from collections.abc import Callable, Iterator
 from dataclasses import replace
-from typing import Any, Literal, cast
+from typing import Any, Literal
 
 from dscheck.base.source import Span
 from dscheck.language import syntax
@@ -28,18 +28,22 @@ from dscheck.language.grammar.trees import RejectedError, Token, Tree
 from dscheck.language.syntax.traversal import is_temporal, walk
 
 
-def declaration(tree: Tree) -> syntax.Declaration:
-    """Convert the parse tree of a declaration.
+def declarations_of(tree: Tree) -> tuple[syntax.Declaration, ...]:
+    """Convert the parse tree of a declaration. Only `shared var a, b` and `ghost var a, b` yield several.
 
     Raises:
-        RejectedError: A number is too long, a budget lacks `up to`, a `for` binds several names, the scope in a
-            temporal formula is unclear, a helper is outside a process, or targets and values do not pair up.
+        RejectedError: The language is stricter than the grammar, for one of the reasons that this class lists.
         DepthError: A `for` has too many binders.
     """
     node = _node(tree)
     if isinstance(node, syntax.Helper):
         raise RejectedError("helper", node.name.span)
-    return cast(syntax.Declaration, node)
+    return _flattened([node])
+
+
+def _flattened(parts: list[Any]) -> tuple[Any, ...]:
+    """Join nodes and tuples of nodes."""
+    return tuple(node for part in parts for node in (part if isinstance(part, tuple) else (part,)))
 
 
 def _node(tree: Tree | None) -> Any:
@@ -103,12 +107,78 @@ def _aggregate(tree: Tree) -> syntax.Aggregate | syntax.Call:
 
 def _helper(tree: Tree) -> syntax.Helper | syntax.Function:
     """Convert a `def` with statements, which is a function if it returns a value."""
-    name, parameters, block = children_of(tree)
+    name, parameters, result, block = children_of(tree)
     head, statements = (identifier(name), _node(parameters)), _node(block)
     if not any(isinstance(node, syntax.Return) and node.value is not None for node in walk(statements)):
-        return syntax.Helper(*head, statements, span=span_of(tree))
+        return syntax.Helper(*head, statements, _node(result), span=span_of(tree))
     body = syntax.FunctionBody(statements, span=statements[0].span.to(statements[-1].span))
-    return syntax.Function(*head, body, span=span_of(tree))
+    return syntax.Function(*head, body, _node(result), span=span_of(tree))
+
+
+def _function(tree: Tree) -> syntax.Function:
+    name, parameters, result, body = children_of(tree)
+    return syntax.Function(identifier(name), _node(parameters), _node(body), _node(result), span=span_of(tree))
+
+
+def _body(tree: Tree) -> syntax.Block:
+    """Convert a block. The statements after a `choose` without a colon become the block of that `choose`."""
+    choices = [child for child in children_of(tree) if child.data == "open_choose"]
+    if len(choices) > MAX_BLOCKS:
+        raise DepthError(choices[MAX_BLOCKS].start_pos)
+    backwards: list[syntax.Statement] = []
+    for child in reversed(children_of(tree)):
+        if child.data != "open_choose":
+            backwards.append(_node(child))
+            continue
+        binder, by_chance = children_of(child)
+        rest = tuple(reversed(backwards)) or (syntax.Pass(span=Span(child.end_pos, child.end_pos)),)
+        span = span_of(child).to(rest[-1].span)
+        backwards = [syntax.Choose(_binder(binder), rest, by_chance is not None, span=span)]
+    return tuple(reversed(backwards))
+
+
+def _conditional_send(tree: Tree) -> syntax.ConditionalSend:
+    message, target = map(_node, children_of(tree))
+    alternatives = [message]
+    for alternative in alternatives:
+        if isinstance(alternative, syntax.IfElse):
+            alternatives += [alternative.then, alternative.otherwise]
+        elif not isinstance(alternative, syntax.Name | syntax.Call):
+            raise RejectedError("message", alternative.span)
+    return syntax.ConditionalSend(message, target, span=span_of(tree))
+
+
+def _quantified(instances: Tree, condition: Tree) -> Any:
+    """Convert the end of `invariant i for p in Node: e`, which stands for `forall p in Node: e`."""
+    binders, body = _node(instances), _node(condition)
+    if not binders:
+        return body
+    return syntax.Quantifier("forall", binders, body, span=Span(instances.start_pos, condition.end_pos))
+
+
+def _safety_property(kind: Callable[..., Any]) -> Builder:
+    def make(tree: Tree) -> Any:
+        name, instances, condition = children_of(tree)
+        return kind(identifier(name), _quantified(instances, condition), span=span_of(tree))
+
+    return make
+
+
+def _final(tree: Tree) -> syntax.Final:
+    name, instances, condition = children_of(tree)
+    return syntax.Final(_quantified(instances, condition), identifier(name), span=span_of(tree))
+
+
+def _always(tree: Tree) -> syntax.Progress | syntax.TemporalProperty:
+    """Convert `always NAME: P`, which stands for `progress NAME: always (P)`."""
+    name, _, formula, _ = children_of(tree)
+    if name in ("eventually", "reachable", "possible", "possibly"):
+        raise RejectedError("unnamed", span_of(name))
+    node = _progress(tree)
+    if isinstance(node, syntax.Progress):  # `A ~> B` already speaks of every state.
+        return node
+    span = Span(tree.start_pos, formula.end_pos)
+    return replace(node, condition=syntax.Temporal("always", (node.condition,), span=span))
 
 
 def _for(tree: Tree) -> syntax.For:
@@ -123,12 +193,11 @@ def _for(tree: Tree) -> syntax.For:
 
 
 def _parallel_assignment(tree: Tree) -> syntax.ParallelAssignment:
-    parts = children_of(tree)
-    middle = next(position for position, part in enumerate(parts) if not isinstance(part, Tree))
-    targets, values = parts[:middle], parts[middle + 1 :]
-    if str(parts[middle]) != "=" or len(targets) != len(values):
+    pattern, sign, *values = children_of(tree)
+    targets = _node(pattern).items
+    if sign != "=" or len(values) not in (1, len(targets)):
         raise RejectedError("targets", span_of(tree))
-    return syntax.ParallelAssignment(tuple(map(_node, targets)), tuple(map(_node, values)), span=span_of(tree))
+    return syntax.ParallelAssignment(targets, tuple(map(_node, values)), span=span_of(tree))
 
 
 def _let_block(tree: Tree) -> syntax.LetBlock:
@@ -169,13 +238,23 @@ def _if(tree: Tree) -> syntax.If:
 
 
 def _variable(kind: Literal["", "durable", "ghost"]) -> Builder:
-    def make(tree: Tree) -> syntax.Variable:
-        name, declared, initial = children_of(tree)
-        of = _node(declared) or syntax.OmittedType("bool", span=Span(name.end_pos, name.end_pos))
+    def make(tree: Tree) -> tuple[syntax.Variable, ...]:
+        names, declared, initial = children_of(tree)
         several = initial.data == "initial_choice"
-        return syntax.Variable(kind, identifier(name), of, _node(initial), several, span=span_of(tree))
+        variables: list[syntax.Variable] = []
+        for name in _node(names):  # Each gets nodes of its own for the type and the value.
+            of = _node(declared) or syntax.OmittedType("bool", span=Span(name.span.end, name.span.end))
+            span = Span(name.span.start if variables else tree.start_pos, tree.end_pos)
+            variables.append(syntax.Variable(kind, name, of, _node(initial), several, span=span))
+        return tuple(variables)
 
     return make
+
+
+def _shared(tree: Tree) -> tuple[syntax.SharedVariable, ...]:
+    first, *more = _node(children_of(tree)[0])
+    further = (syntax.SharedVariable(variable, span=variable.span) for variable in more)
+    return syntax.SharedVariable(first, span=span_of(tree)), *further
 
 
 def _one(tree: Tree) -> syntax.SharedVariable:
@@ -186,11 +265,14 @@ def _one(tree: Tree) -> syntax.SharedVariable:
 
 
 def _handler(tree: Tree) -> syntax.Handler:
-    fairness, threshold, message, names, sender, process, when, body = children_of(tree)
+    fairness, threshold, message, names, more, sender, process, when, body = children_of(tree)
+    if threshold is not None and more.children:
+        raise RejectedError("quorum", span_of(children_of(more)[0]))
     fields = _optional_list(names)
     varying = [_node(one) for one in (children_of(names) if names else ()) if one.data == "each"]
     head = fairness_of(fairness), identifier(message), fields, identifier(sender), identifier(process)
-    return syntax.Handler(*head, _node(when), _node(body), _node(threshold), tuple(varying), span=span_of(tree))
+    quorum = _node(threshold), tuple(varying)
+    return syntax.Handler(*head, _node(when), _node(body), *quorum, _node(more), span=span_of(tree))
 
 
 def _timeout(tree: Tree) -> syntax.Timeout:
@@ -251,9 +333,9 @@ def _constant(tree: Tree) -> syntax.Constant:
 
 def _process(tree: Tree) -> syntax.Process:
     name, size, *rest = children_of(tree)
-    parts = list(map(_node, rest))
+    parts = _flattened(list(map(_node, rest)))
     first = sum(node.data == "modifier" for node in rest)  # index of the first member
-    return syntax.Process(identifier(name), _node(size), tuple(parts[:first]), tuple(parts[first:]), span=span_of(tree))
+    return syntax.Process(identifier(name), _node(size), parts[:first], parts[first:], span=span_of(tree))
 
 
 def _timer(tree: Tree) -> syntax.Timer:
@@ -366,11 +448,11 @@ OPERATORS = {
 
 BUILDERS: dict[str, Builder] = {
     # parts that have no node of their own
-    **dict.fromkeys(("guard", "initial", "initial_choice", "else", "filter"), only_child(_node)),
+    **dict.fromkeys(("guard", "initial", "initial_choice", "else", "filter", "result_type"), only_child(_node)),
     **dict.fromkeys(("modifier", "clock_kind", "hook_event", "query_kind"), only_child(str)),
-    **dict.fromkeys(("parameters", "body", "schedules_body", "interval", "arguments", "pair"), every_child(_node)),
+    **dict.fromkeys(("parameters", "schedules_body", "interval", "arguments", "pair"), every_child(_node)),
     **dict.fromkeys(("key", "names_bound", "enum_values"), every_child(identifier)),
-    **dict.fromkeys(("when_full", "policy", "field_name", "each"), only_child(identifier)),
+    **dict.fromkeys(("when_full", "policy", "field_name", "field_number", "each"), only_child(identifier)),
     **dict.fromkeys(("names", "fields", "record_fields", "call_arguments", "with_settings"), every_child(_node)),
     # declarations
     "protocol": build(syntax.Protocol, identifier, quoted),
@@ -380,10 +462,10 @@ BUILDERS: dict[str, Builder] = {
     "alias": build(syntax.TypeAlias, identifier, _node),
     "messages": build(syntax.Messages, [_node]),
     "message": build(syntax.Message, identifier, _optional_list, bool),
-    "function": build(syntax.Function, identifier, _node, _node),
+    "function": _function,
     "parameter": build(syntax.Parameter, identifier, _node),
-    "field": build(syntax.Parameter, identifier, _node),
-    "shared": build(syntax.SharedVariable, _node),
+    "field": build(syntax.Parameter, identifier, _node, _node),
+    "shared": _shared,
     "one": _one,
     "process": _process,
     "network": build(syntax.Network, [_node]),
@@ -391,13 +473,14 @@ BUILDERS: dict[str, Builder] = {
     "option": _option,
     "clock_back": _clock_back,
     "option_up_to": _option_up_to,
-    "invariant": build(syntax.Invariant, identifier, _node),
-    "step": build(syntax.StepProperty, identifier, _node),
+    "invariant": _safety_property(syntax.Invariant),
+    "step": _safety_property(syntax.StepProperty),
     "reachable": build(syntax.Reachable, identifier, _node),
     "chance": build(syntax.Chance, identifier, _node),
     "mean": build(syntax.Mean, identifier, _node, _node),
     "bound": build(syntax.Bound, identifier, _node),
     "progress": _progress,
+    "always": _always,
     "eventually": build(syntax.Eventually, identifier, _node, "eventually", _node),
     "always_eventually": build(syntax.Eventually, identifier, _node, "always eventually", _node),
     "eventually_always": build(syntax.Eventually, identifier, _node, "eventually always", _node),
@@ -408,7 +491,7 @@ BUILDERS: dict[str, Builder] = {
     "linearizable": build(syntax.Linearizable, identifier, _node, _optional_list),
     "instances": only_child(_optional_list),
     "tight": build(syntax.Tight, identifier),
-    "final": build(syntax.Final, _node),
+    "final": _final,
     "assume": _assume,
     "check": _check,
     "constraint": build(syntax.Constraint, _node),
@@ -441,10 +524,16 @@ BUILDERS: dict[str, Builder] = {
     "ghost_variable": _variable("ghost"),
     "action": build(syntax.Action, fairness_of, identifier, _optional_list, _node, _node),
     "handler": _handler,
+    "more_messages": every_child(_node),
+    "message_pattern": build(syntax.MessagePattern, identifier, _optional_list),
     "hook": build(syntax.Hook, _node, _node),
     "timeout": _timeout,
     "helper": _helper,
     # statements
+    "body": _body,
+    "call_method": build(syntax.CallMethod, _node),
+    "delete": build(syntax.Delete, [_node]),
+    "conditional_send": _conditional_send,
     "assignments": build(syntax.Assignments, [_node]),
     "assignment": build(syntax.Assign, _node, str, _node),
     "parallel_assignment": _parallel_assignment,

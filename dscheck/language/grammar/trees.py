@@ -50,6 +50,7 @@ class Tree:
 
 
 Node: TypeAlias = Tree | Token | None
+Reason = Literal["digits", "amount", "helper", "names", "scope", "targets", "within", "unnamed", "quorum", "message"]
 
 
 class RejectedError(Exception):
@@ -58,14 +59,13 @@ class RejectedError(Exception):
     Attributes:
         reason: `digits` for an overlong number, `amount` for a budget without `up to`, `helper` for a helper
             outside a process, `names` for a `for` that binds several names, `scope` for a temporal operator whose
-            operand is unclear, `targets` for several targets without `=` and a value for each, or `within` for a time
-            limit on a general temporal formula.
+            operand is unclear, `targets` for several targets without `=` and a value for each, `within` for a time
+            limit on a general temporal formula, `unnamed` for `always eventually:`, `quorum` for a quorum of several
+            messages, or `message` for a `send` of something else.
         span: The offending text.
     """
 
-    def __init__(
-        self, reason: Literal["digits", "amount", "helper", "names", "scope", "targets", "within"], span: Span
-    ) -> None:
+    def __init__(self, reason: Reason, span: Span) -> None:
         super().__init__(f"{reason} at offset {span.start}")
         self.reason = reason
         self.span = span

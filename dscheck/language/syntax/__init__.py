@@ -8,7 +8,7 @@
     member      = Clock | Timer | Variable | Action | Handler | Hook | Timeout | Helper | Function
     statement   = Assignments | Send | StartTimer | StopTimer | EmitEvent | Assert | Require | Defer | CallHelper
                 | Pass | Return | If | For | Choose | LocalValue | LocalVariable | InvokeOperation | Respond
-                | ParallelAssignment | Break | Continue
+                | ParallelAssignment | Break | Continue | CallMethod | Delete | ConditionalSend
     expression  = Number | Decimal | Placeholder | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf
                 | Interval | MapOf | ListOf | Comprehension | MapComprehension | Quantifier | EventQuantifier | Count
                 | Aggregate | Binary | Comparison | EventOrder | Unary | IfElse | NamedArgument | Temporal
@@ -106,7 +106,10 @@ class Messages(Node):
 
 @record
 class Process(Node):
-    """`process Node[N] ordered ring:`; `size` is None for a singleton."""
+    """`process Node[N] ordered ring:`; `size` is None for a singleton.
+
+    Until `language.shorthands` has moved them to the top level, the members include invariants and step properties.
+    """
 
     name: Identifier
     size: Expression | None
@@ -275,9 +278,10 @@ class Tight(Node):
 
 @record
 class Final(Node):
-    """`final: …`: the valid end states; any other terminal state is a deadlock"""
+    """`final: …`: the valid end states; any other terminal state is a deadlock, or a violation of its `name`"""
 
     condition: Expression
+    name: Identifier | None = None
 
 
 @record

@@ -17,6 +17,7 @@ from dscheck.language.syntax.expressions import (
     Identifier,
     Index,
     LocalValue,
+    MemberCall,
     Name,
     NamedType,
     Node,
@@ -27,11 +28,19 @@ from dscheck.language.syntax.expressions import (
 
 @record
 class Assign(Node):
-    """`left -= 1`; the target is a name, or a chain of indices and fields on one."""
+    """`left -= 1`; the target is a name, or a chain of indices and fields on one.
+
+    Attributes:
+        operator: `=`, `+=` or `-=`. The others, such as `|=`, are shorthands.
+        method: If it stands for a change in place, such as `log.append(e)`, the name of the method, or the operator.
+        receiver: The kind of collection for which that change was rewritten: `list`, `set` or `map`.
+    """
 
     target: Expression
-    operator: Literal["=", "+=", "-="]
+    operator: str
     value: Expression
+    method: str = field(default="", repr=False)
+    receiver: str = field(default="", repr=False)
 
     @property
     def root(self) -> Name:
@@ -54,7 +63,10 @@ class Assignments(Node):
 
 @record
 class ParallelAssignment(Node):
-    """`a, b = b, a`: all values are evaluated, and then assigned from left to right."""
+    """`a, b = b, a`: all values are evaluated, and then assigned from left to right.
+
+    A single value is a tuple that is unpacked. A target may be a tuple of targets.
+    """
 
     targets: tuple[Expression, ...]
     values: tuple[Expression, ...]
@@ -73,6 +85,28 @@ class Send(Node):
     message: Identifier
     arguments: tuple[Expression, ...]
     target: Expression
+
+
+@record
+class ConditionalSend(Node):
+    """`send (Commit if agreed else Abort(why)) to q`"""
+
+    message: Expression
+    target: Expression
+
+
+@record
+class CallMethod(Node):
+    """`log.append(e)` or `self.campaign()`, as a statement"""
+
+    call: MemberCall
+
+
+@record
+class Delete(Node):
+    """`del held[key], log[0]`"""
+
+    targets: tuple[Expression, ...]
 
 
 @record
@@ -162,18 +196,31 @@ class Continue(Node):
 
 @record
 class Return(Node):
-    """`return` leaves a helper or body, and `return e` a function."""
+    """`return` leaves a helper or body, and `return e` a function. An implicit one ends a function with `none`."""
 
     value: Expression | None = None
+    is_implicit: bool = field(default=False, repr=False)
+
+
+@record
+class PlainValue(LocalValue):
+    """What the analysis makes of `x = e` for a new name that is assigned only once"""
 
 
 @record
 class LocalVariable(Node):
-    """`var total = 0` in a body: a name that can be assigned until the end of its block, and is not state."""
+    """`var total = 0` in a body: a name that can be assigned until the end of its block, and is not state.
+
+    Attributes:
+        is_plain: It was written without `var`. Its type then holds all the values that it is assigned.
+        is_deferred: It is declared before the branches that assign it. No statement reads its first value, `none`.
+    """
 
     name: Identifier
     type: Type | None
     value: Expression
+    is_plain: bool = field(default=False, repr=False)
+    is_deferred: bool = field(default=False, repr=False)
 
     @property
     def grows(self) -> bool:
@@ -185,7 +232,7 @@ class LocalVariable(Node):
 class If(Node):
     """`if … elif … else`, with a condition and a block for each branch but the `else`.
 
-    `language.jumps` also generates two kinds, when it removes `break` and `continue` from a loop.
+    `language.shorthands.jumps` also generates two kinds, when it removes `break` and `continue` from a loop.
 
     Attributes:
         tests_flag: It skips the statements after a jump, which has been replaced by setting a Boolean local.
@@ -205,7 +252,7 @@ class For(Node):
     Attributes:
         binder: The part `q in S`.
         joined: It is the inner loop of `for p in R, q in S:`, and thus the whole body of the outer one.
-        flags: The names of the Boolean locals that have replaced its `break` and `continue`; see `language.jumps`.
+        flags: The names of the Boolean locals that have replaced its `break` and `continue`.
     """
 
     binder: Binder
@@ -229,7 +276,7 @@ Statement = (
 )  # fmt: skip
 Block = tuple[Statement, ...]
 Jump = Break | Continue
-Shorthand = Jump | ParallelAssignment
+Shorthand = Jump | ParallelAssignment | CallMethod | Delete | ConditionalSend
 """The statements that a block holds only until `language.shorthands` has rewritten it."""
 
 
@@ -266,10 +313,11 @@ Fairness = Literal["", "fair", "strong fair"]
 
 @record
 class Parameter(Node):
-    """A parameter of a message, record, function or helper, with an optional type."""
+    """A parameter of a message, record, function or helper, with an optional type. A field may have a default."""
 
     name: Identifier
     type: Type | None
+    default: Expression | None = None
 
 
 @record
@@ -324,11 +372,22 @@ class Action(Node):
 
 
 @record
+class MessagePattern(Node):
+    """The `Abort(why)` of `on Commit, Abort(why):`"""
+
+    message: Identifier
+    parameters: tuple[Identifier, ...]
+
+
+@record
 class Handler(Node):
     """`on Request(ts) from q in Node when e: …`
 
     A *quorum handler* runs once it has the message from `threshold` senders. Their messages must agree, except in the
     `varying` fields, which the spec marks with `each`.
+
+    Until `language.shorthands` has rewritten it, a parameter may spell a value that the field must have, such as `true`
+    or `1`, and `alternatives` has the further messages for the same body.
     """
 
     fairness: Fairness
@@ -340,6 +399,7 @@ class Handler(Node):
     body: Block
     threshold: Expression | None = None
     varying: tuple[Identifier, ...] = ()
+    alternatives: tuple[MessagePattern, ...] = ()
 
 
 @record
@@ -363,11 +423,12 @@ class Timeout(Node):
 
 @record
 class Helper(Node):
-    """`def campaign(): …` inside a process"""
+    """`def campaign(): …` inside a process. As in Python, a `result` type after `->` is only a comment."""
 
     name: Identifier
     parameters: tuple[Parameter, ...]
     body: Block
+    result: Type | None = None
 
 
 @record
@@ -377,6 +438,7 @@ class Function(Node):
     name: Identifier
     parameters: tuple[Parameter, ...]
     body: Expression
+    result: Type | None = None
 
 
 @record

@@ -74,22 +74,8 @@ _FORMS = (
         VALUES_AS_TYPE, member=None,
     ),
     _form(
-        r"(?:record|message) .*[(,] *(?P<it>\w+) *:[^=:]*$", r"=(?!=)", "a field takes no default value",
-        "remove the value of this field",
-        "give every field where you build the value, or let a function supply one: `def entry(k) = Entry(k, 0)`",
-        member=False,
-    ),
-    _form(
         r"\s*(?:\w+ )?var (?P<it>\w+) *:[^=]*[\w\]?] *$", r"[\n#]", "a variable needs an initial value",
         "its value is missing", "write `var n: 0..3 = 0`, or `var n: 0..3 in {0, 1}` for several", member=None,
-    ),
-    _form(
-        r"final +(?P<it>)$", r"\w+ *:", "`final` takes no name", "a violation of `final:` is reported as a deadlock",
-        "remove the name, or write `invariant NAME: quiet implies …` for a property with a name", member=False,
-    ),
-    _form(
-        r"(?:(?:invariant|step) \w+|final) +(?P<it>)$", r"for\b", "this kind of property takes no `for`",
-        "quantify after the colon", "begin the formula with `forall p in Node:`", member=False,
     ),
     _form(
         r"reachable \w+ +(?P<it>)$", r"for\b", "this kind of property takes no `for`", "quantify after the colon",
@@ -110,40 +96,21 @@ _FORMS = (
         "write `enum Colour = red | green`", member=False,
     ),
     _form(
-        r"\s*def (?P<it>\w+)\(.*\) *$", r"->", "a function takes no result type", "its type is inferred",
-        "write `def ready(t):` above statements that end in `return e`, or `def ready(t) = …`", member=None,
-    ),
-    _form(
-        rf"{_ACTION} ?\((?:.*, *)?(?P<it>\w+) *$", r"[:)]", "a parameter of an action ranges over a set",
+        rf"{_ACTION} ?\((?:.*, *)?(?P<it>\w+) *$", r"\)", "a parameter of an action ranges over a set",
         "`in` must follow", "write `action pay(peer in Node, amount in 1..2)`",
     ),
     _form(
-        rf"{_ACTION} (?P<it>)$", r"for\b", "the parameters of an action need parentheses", "not allowed here",
-        "write `action pay(peer in Node) when …:`",
-    ),
-    _form(
-        r"\s+(?:\w+ )*on (?:\w+ )?(?P<it>[A-Z]\w*)\([^()]*$", r"[\d=({\[.-]",
-        "a handler binds fields by position, and matches no values", "its fields must be names", FIELD_IN_GUARD,
+        r"\s+(?:\w+ )*on (?:\w+ )?(?P<it>[A-Z]\w*)\([^()]*$", r"[=({\[.-]",
+        "a handler binds fields by position, and matches only simple values", "its fields must be names or numbers",
+        FIELD_IN_GUARD,
     ),
     _form(
         r"\s+(?:\w+ )*on (?:\w+ )?\w+\((?:\w+, *)*(?P<it>\w+) *$", r": *\w", "the fields of a handler take no types",
         "the message declares its type", "write `on Vote(yes):`",
     ),
     _form(
-        r"\s+(?P<it>choose) \w+ in [^:]*$", r"[\n#]", "`choose` begins a block", "the block is missing",
-        "write `choose x in s:`, and indent the statements that use `x`",
-    ),
-    _form(
-        r"\s+(?:.*: *)?(?P<it>del|delete) $", r"\w", "there is no statement to delete an entry", "use an assignment",
-        "write `m -= {k}` for a map, or `l = l[..i] + l[i + 1..]` for a list",
-    ),
-    _form(
-        r"\s+(?:.*: *)?send .* to (?P<it>all|every|each) $", r"\w", "a set of recipients needs no quantifier",
+        r"\s+(?:.*: *)?send .* to (?P<it>every|each) $", r"\w", "a set of recipients needs no quantifier",
         "remove this", "write `send M to Node` for all of a process set, or `send M to others`",
-    ),
-    _form(
-        r"\s+send (?P<it>\(.*\)) *$", r"to\b", "a message is not a value", "`send` needs the name of a message",
-        "write a `send` in each branch of an `if`",
     ),
     _form(
         rf".*\b{FOLD_NAMES.pattern}\((?:.*, *)?(?P<it>lambda) *$", r"\w", "there is no fold",
@@ -265,8 +232,8 @@ _FORMS = (
         member=False,
     ),
     _form(
-        r"(?P<it>always|globally) $", r"(?!ev|reach)\w|\(", "use `invariant` for a condition that always holds",
-        "not a kind of property",
+        r"(?P<it>always|globally) (?:(?!ev|reach)\w+ *)?$", r"(?!ev|reach)[^:\n]",
+        "use `invariant` for a condition that always holds", "not a kind of property",
         "write `invariant small: …`", member=False,
     ),
     _form(
@@ -301,7 +268,7 @@ _FORMS = (
         member=None,
     ),
     _form(
-        r"\s+start \w+(?:\[.*\])? *(?P<it>)$", r"(in|after|with)\b|[=(\d]", "the duration of a `start` follows `for`",
+        r"\s+start \w+(?:\[.*\])? *(?P<it>)$", r"(in|with)\b|[(\d]", "the duration of a `start` follows `for`",
         "write `for`", "write `start retry for 100`",
     ),
     _form(

@@ -12,8 +12,7 @@ from dscheck.language.grammar.layout import RULE_DECLARATION, WORD, Chunk, is_ru
 from dscheck.language.grammar.node_builders import MAX_DIGITS
 from dscheck.language.grammar.trees import RejectedError
 from dscheck.language.keywords import DECLARATIONS, MEMBERS, RESERVED_MESSAGES, STATEMENTS
-from dscheck.language.omitted_features import AS_DECLARATIONS, FIELD_IN_GUARD, located
-from dscheck.language.syntax.traversal import walk
+from dscheck.language.omitted_features import AS_DECLARATIONS, located
 from dscheck.language.syntax_errors.edits import insertion, replacement
 
 MAX_WORD_LENGTH = 40
@@ -71,13 +70,11 @@ def mixed_indentation(text: str, indent: Span) -> Diagnostic:
     )
 
 
-def reserved(name: syntax.Identifier, declaration: syntax.Declaration | None = None) -> Diagnostic:
-    """Return the error for declaring a reserved name somewhere in `declaration`."""
+def reserved(name: syntax.Identifier) -> Diagnostic:
+    """Return the error for declaring a reserved name."""
     why = "the name of a hook" if name.name in RESERVED_MESSAGES else "a reserved word"
-    handlers = (node for node in walk(declaration) if isinstance(node, syntax.Handler))
-    is_field = any(field is name for handler in handlers for field in handler.parameters)
-    advice = FIELD_IN_GUARD if is_field else "choose another name"
-    return Diagnostic("DS0115", f"`{name.name}` cannot be a name", name.span, f"this is {why}", help=advice)
+    message = f"`{name.name}` cannot be a name"
+    return Diagnostic("DS0115", message, name.span, f"this is {why}", help="choose another name")
 
 
 _NESTING_ADVICE = {
@@ -128,10 +125,17 @@ def rejected(text: str, problem: RejectedError) -> Diagnostic:
             )
             return Diagnostic("DS0129", message, span, label, help=advice)
         case "targets":
-            advice = (
-                "write `a, b = x, y`, or `a += x, b += y`; read the fields of a record one by one: `a, b = r.a, r.b`"
-            )
+            advice = "write `a, b = x, y`, `a, b = pair` or `a += x, b += y`"
             return Diagnostic("DS0127", "several targets need `=` and a value for each", span, "", help=advice)
+        case "unnamed":
+            advice = "write `always eventually NAME: …` or `always reachable NAME: …`; checks refer to it by that name"
+            return Diagnostic("DS0127", "a property needs a name", span, "the name must follow this", help=advice)
+        case "quorum":
+            advice = "write a handler for each message, or one message with a field that tells the cases apart"
+            return Diagnostic("DS0127", "a quorum counts one kind of message", span, "a further kind", help=advice)
+        case "message":
+            advice = "write `send Ping to q`, or `send (Commit if agreed else Abort) to q`"
+            return Diagnostic("DS0127", "`send` needs the name of a message", span, "not a message", help=advice)
         case "scope":
             word = re.split(r"\W", text[span.start : span.end], maxsplit=1)[0]
             advice = f"write `({word} a) and b` or `{word} (a and b)`, and likewise for `or`, `implies` and `iff`"

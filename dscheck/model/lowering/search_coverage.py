@@ -1,6 +1,6 @@
 """Lets the user be warned of a branch that never runs, in a spec's loop that has been rewritten to a quantifier.
 
-A loop that only *searches* for an element, and then breaks, is replaced by `if exists …` in `language.jumps`. That
+A loop that only *searches* for an element, and then breaks, is replaced by `if exists …` in `shorthands.jumps`. That
 loses its branches. So each branch gets a *probe*, an `if` without effect whose coverage stands for that of the branch:
 
     for x in xs:                    the probe of the second branch:

@@ -21,11 +21,41 @@ from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
 from dscheck.language.findings import Findings
+from dscheck.language.keywords import FIELD_VALUES
+from dscheck.language.omitted_features import method_call
 from dscheck.language.syntax.traversal import walk
 
 MAX_JUMPS = 40  # in one body. Each nests the statements after it, and later passes recurse through them.
 _STATELESS_FUNCTIONS = frozenset({"min", "max", "len"})  # No spec can redefine these.
 _BUILT_IN_CHECKS = {"assert": "assertion", "final": "deadlock", "deadlock": "deadlock"}
+
+
+def without_declaration_shorthands(spec: syntax.Spec, source: SourceFile, findings: Findings) -> syntax.Spec:
+    """Return `spec` without the forms that `declarations` lists. That module is loaded only if there is one."""
+    values = set(FIELD_VALUES)
+    bound: set[str] = set()
+    is_needed = False
+    for node in walk(spec):
+        match node:
+            case syntax.Name() | syntax.Identifier():
+                pass  # These are most of the nodes.
+            case syntax.Constant(name):
+                values.add(name.name)
+            case syntax.EnumType(literals=literals) | syntax.InlineEnum(literals):
+                values.update(literal.name for literal in literals)
+            case syntax.Handler(parameters=parameters, alternatives=()):
+                bound.update(parameter.name for parameter in parameters)
+            case syntax.Process(members=members):
+                is_needed |= any(isinstance(member, syntax.Property) for member in members)
+            case syntax.Parameter(default=default):
+                is_needed |= default is not None
+            case syntax.Handler() | syntax.ConditionalSend() | syntax.Choose(by_chance=True):
+                is_needed = True
+    if not (is_needed or bound & values or any(map(str.isdigit, bound))):
+        return spec
+    from dscheck.language.shorthands.declarations import expand_declarations
+
+    return expand_declarations(spec, values, source, findings)
 
 
 def without_shorthands(spec: syntax.Spec, source: SourceFile, findings: Findings) -> syntax.Spec:
@@ -38,7 +68,8 @@ def without_shorthands(spec: syntax.Spec, source: SourceFile, findings: Findings
     """
     declared = {node.name.name for node in spec.declarations if isinstance(node, syntax.Property)}
     declared |= {assumption_name(node) for node in spec.declarations if isinstance(node, syntax.Assume)}
-    checks = {word: name for word, name in _BUILT_IN_CHECKS.items() if word not in declared}
+    finals = {node.name.name: "deadlock" for node in spec.declarations if isinstance(node, syntax.Final) and node.name}
+    checks = {word: name for word, name in (_BUILT_IN_CHECKS | finals).items() if word not in declared}
     statements = _Statements(source, findings)
 
     def rewritten(node: syntax.Declaration) -> syntax.Declaration:
@@ -64,7 +95,10 @@ def without_shorthands(spec: syntax.Spec, source: SourceFile, findings: Findings
 
 
 def _has_shorthand(node: syntax.Node) -> bool:
-    return any(isinstance(part, syntax.Shorthand) for part in walk(node))
+    return any(
+        isinstance(part, syntax.Shorthand) or (isinstance(part, syntax.Assign) and part.operator[0] in "*/%|&")
+        for part in walk(node)
+    )
 
 
 class _Statements:
@@ -102,6 +136,15 @@ class _Statements:
 
     def _statement(self, node: syntax.Statement | syntax.Shorthand, *, in_loop: bool) -> syntax.Block:
         match node:
+            case syntax.CallMethod(call):
+                self._findings.add(method_call(call.member.name.name, call.member.name.span))
+                return (syntax.Pass(span=node.span),)
+            case syntax.Delete() | syntax.ParallelAssignment(_, (_,)):
+                self._findings.error("DS0127", "this statement is not supported", node.span)
+                return (syntax.Pass(span=node.span),)
+            case syntax.Assignments(items) if any(item.operator not in ("=", "+=", "-=") for item in items):
+                self._findings.error("DS0109", "only `+=` and `-=` exist", node.span)
+                return (syntax.Pass(span=node.span),)
             case syntax.ParallelAssignment() if in_loop and _are_independent(node.items):
                 # Temporaries would hide from the type checker that `n, total = n + 1, total + x[q]` only adds up,
                 # and so is the same in any order of the loop.
@@ -121,7 +164,7 @@ class _Statements:
             case syntax.Choose(_, body):
                 return (replace(node, body=self._block(body, in_loop=in_loop)),)
             case syntax.For(_, body, joined):
-                from dscheck.language.jumps import without_jumps
+                from dscheck.language.shorthands.jumps import without_jumps
 
                 loop = replace(node, body=self._block(body, in_loop=True))
                 # The inner loop of `for a in S, b in T:` is `joined`, and is rewritten together with the outer one.
