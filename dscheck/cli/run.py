@@ -26,9 +26,9 @@ from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.series import Series, SeriesOptions
 from dscheck.report.runs.as_junit import runs_as_junit
 from dscheck.report.serialization.reports import report_as_json
-from dscheck.report.text.runs_as_text import ending_as_text, run_as_text, runs_as_text, summary_of_runs
+from dscheck.report.text.runs_as_text import details_of, ending_as_text, run_as_text, runs_as_text, summary_of_runs
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.run_results import RunReport, RunResult
+from dscheck.traces.run_results import RunOutcome, RunReport, RunResult
 
 _POSITIVE = click.IntRange(min=1)
 _RENDERERS: dict[str, Callable[[RunReport], str]] = {
@@ -99,6 +99,11 @@ def run(file: str, verify_options: tuple[str, ...], *, form: str, output: str | 
         report, text = _rendered(options, target, form)
         write_output(text, target, document=form != "text")
     if target is not None:
+        worst = report.worst_run
+        if (
+            worst and worst.verdict.outcome is RunOutcome.INVALID
+        ):  # The user must mend the test before any report helps.
+            write_stderr("\n".join(details_of(worst, report, style_for(sys.stderr))))
         write_stderr(f"{summary_of_runs(report)}; {describe_output(text, output)}")
     if opens and output is not None:
         from dscheck.cli.browser import open_file

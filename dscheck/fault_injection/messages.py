@@ -85,6 +85,7 @@ class VerifyRequest:
     Attributes:
         is_at_rest: the program has ceased to print events, so all its work must be finished.
         is_ongoing: the run has not ended, so only violations that no further line can repair count.
+        is_interim: further faults follow, so only violations that blame particular lines count.
         prefix: the part to verify of a log that is still being written.
         fault_times: for each fault, when it began in nanoseconds since 1970, and the size of the trace file in bytes by
             then. One more pair says when the last fault was fully in force, since a user's command may take a while.
@@ -93,6 +94,7 @@ class VerifyRequest:
     file: str = LOG_NAME
     is_at_rest: bool = False
     is_ongoing: bool = False
+    is_interim: bool = False
     prefix: LogPrefix | None = None
     fault_times: tuple[tuple[int, int], ...] = ()
 

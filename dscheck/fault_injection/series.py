@@ -154,7 +154,7 @@ class Series:
     def report(self, *, is_interrupted: bool = False) -> RunReport:
         """Return the results so far."""
         options = self.options
-        coverage = coverage_of(self.config.faults, self.finished)
+        coverage = coverage_of(self.config, self.finished)
         runs, abandoned = tuple(self.finished), tuple(self._abandoned)
         report = RunReport(VERSION, options.file, options.runs, runs, coverage, abandoned, interrupted=is_interrupted)
         worst = report.worst_run

@@ -133,6 +133,8 @@ class InjectedFault:
         trace_line: if a `trace` is verified, the number of the last line of that file before the fault.
         victims: the nodes that it hit. Older reports have only `victim`; see `nodes`.
         is_restart: it killed them, and ended by starting them again.
+        verified_before: whether the interim verification before it was done, or skipped since the events did not
+            cease; None if none was planned.
     """
 
     kind: str
@@ -148,6 +150,7 @@ class InjectedFault:
     trace_line: int = 0
     victims: tuple[str, ...] = ()
     is_restart: bool = False
+    verified_before: bool | None = None
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -265,12 +268,14 @@ class Coverage:
         never_killed: if the fault `kill` was injected, the nodes that it could have hit, but never did.
         warnings: one for each injected kind that has never had an effect.
         is_tested: false if faults were injected, but none has reached the program.
+        unverified: the states between faults that were not verified, so that a later fault may have hidden a violation.
     """
 
     untried: tuple[str, ...] = ()
     never_killed: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()
     is_tested: bool = True
+    unverified: tuple[str, ...] = ()
 
 
 @record

@@ -9,7 +9,7 @@ import pytest
 
 from dscheck.fault_injection.fault import Hit
 from dscheck.fault_injection.faults.kinds import RESTART
-from dscheck.fault_injection.judging.advice import may_be_settled, suspected_restarts
+from dscheck.fault_injection.judging.advice import may_be_settled, notes_on_restarts, suspected_restarts
 from dscheck.fault_injection.judging.signs import Signs
 from dscheck.fault_injection.messages import VerifyRequest, Violation
 from dscheck.fault_injection.output.excerpts import first_exception, last_lines, last_lines_of_all, lines_up_to
@@ -276,4 +276,17 @@ def test_buffered_line_of_a_trace_is_placed_by_its_time(tmp_path, second, positi
 @pytest.mark.parametrize(("active", "suspected"), [((), {"1"}), ((3,), {"1"}), ((7,), set())])
 def test_restart_is_not_suspected_of_a_failure_during_another_fault(active, suspected):
     faults = [InjectedFault("restart", "1", 1, None, 3, is_restart=True), InjectedFault("pause", "2", 1, None, 7)]
-    assert suspected_restarts(faults, SimpleNamespace(active_faults=active)) == suspected
+    assert suspected_restarts(faults, SimpleNamespace(active_faults=active, latest_fault=3)) == suspected
+
+
+@pytest.mark.parametrize(("latest", "verified", "suspected"), [(3, None, {"1"}), (7, None, set()), (3, True, set())])
+def test_restart_that_was_survived_is_not_suspected(latest, verified, suspected):
+    restart = InjectedFault("restart", "1", 1, None, 3, is_restart=True)
+    partition = InjectedFault("partition", "2", 1, None, 7, verified_before=verified)
+    assert suspected_restarts([restart, partition], SimpleNamespace(active_faults=(), latest_fault=latest)) == suspected
+
+
+def test_advice_on_restarts_keeps_the_other_kinds(tmp_path):
+    faults = replace(ScriptedRun(tmp_path).config.faults, kinds=("restart", "partition"))
+    (note,) = notes_on_restarts(faults, [tmp_path / "empty"])
+    assert 'kinds = ["partition"]' in note

@@ -239,7 +239,7 @@ def test_faults_after_a_violation_are_not_blamed(violation, before):
 def report_of(config, *runs, planned=2):
     """Return the report of some runs, each an outcome followed by its faults."""
     results = tuple(RunResult(1, 1, RunVerdict(outcome), tuple(faults)) for outcome, *faults in runs)
-    return RunReport("", "", planned, results, coverage_of(config.faults, results))
+    return RunReport("", "", planned, results, coverage_of(config, results))
 
 
 IDLE_CUT, EFFECTIVE_CUT = fault("partition", effect=0), fault("partition", effect=3)

@@ -118,12 +118,12 @@ def test_undelivered_message_does_not_end_a_run_early(tmp_path):
     assert [violation.is_irreparable for violation in run.verify(VerifyRequest()).violations] == [False]
 
 
-@pytest.mark.parametrize(("name", "second", "is_noted"), [("c", 9, True), ("c", 1, False), ("1", 9, False)])
-def test_last_request_of_a_killed_client_is_explained(tmp_path, name, second, is_noted):
+@pytest.mark.parametrize(("name", "second", "advice"), [("c", 9, [WORKLOAD_ENDS]), ("c", 1, []), ("1", 9, ["finally"])])
+def test_last_request_of_a_killed_client_is_explained(tmp_path, name, second, advice):
     run = ScriptedRun(tmp_path, clients={"c": "c"}, progress="works", rest="2s")
     run.add(f"{second} {name} asks for 1", f"10 dscheck {WORKLOAD_ENDS}")
     notes = notes_on_log(run.config, run.log.lines(), [Violation("served", 2, lacks_line=True)])
-    assert [WORKLOAD_ENDS in note for note in notes] == [True] * is_noted
+    assert all(word in note for word, note in zip(advice, notes, strict=True))
 
 
 @pytest.mark.parametrize(("later", "number"), [("0.001 c works", 3), ("1 c works", None), ("0.001 py works", None)])

@@ -72,6 +72,12 @@ RUNS = {
     "fault does not end": (own_fault("exit 0", "sleep 9"), INVALID),
     "restarted after all work": ({"node": "works; ready | ready", "faults": RESTARTS, "rules": SURVIVOR}, UNKNOWN),
     "no survivor": ({"node": "works; ready", "faults": {"kinds": ["kill"]}, "rules": SURVIVOR}, FAILED),
+    "work starts late": ({"node": "ready; sleep 0.25; works", "faults": {"count": 0}}, ACCEPTED),
+    "final command fails": ({"finally": "exit 1"}, FAILED),
+    "final command hangs": ({"finally": "sleep 9"}, FAILED),
+    "final command is missing": ({"finally": "exit 127"}, INVALID),
+    "final command goes wrong": ({"finally": "goes wrong; exit 0"}, FAILED),
+    "final command completes the work": ({"node": f"asks for 1; {NODE}", "finally": "gets 1; exit 0"}, ACCEPTED),
 }
 
 
@@ -94,9 +100,19 @@ def test_unreliable_output_is_unknown(simulation, doubt):
     assert run.perform()[0].outcome is UNKNOWN
 
 
+def test_output_that_was_shut_down_is_an_error(simulation):
+    run = simulation()
+    run.output.is_shut_down = lambda: True
+    assert run.perform()[0].outcome is INVALID
+
+
 @pytest.mark.parametrize(
     ("node", "warning"),
-    [("works; ready", "tested nothing"), ("asks for 1; ready; sleep 0.3; gets 1", "longer wait")],
+    [
+        ("works; ready", "tested nothing"),
+        ("asks for 1; ready; sleep 0.3; gets 1", "longer wait"),
+        ("ready; sleep 0.3; works", "before the first event"),
+    ],
 )
 def test_weak_acceptance_has_a_warning(simulation, node, warning):
     verdict, _ = simulation(node, **own_fault("exit 0", "exit 0")).perform()

@@ -127,7 +127,7 @@ def sweep(run_file, verifier, kinds, **options):
 SWEEPS = {
     "healthy": ({}, {}, "accepted accepted accepted"),
     "fails without faults": ({NO_FAULTS: [EXITED, EXITED]}, {}, "failed"),
-    "violated only beside others": ({NO_FAULTS: [VIOLATED]}, {}, "unknown"),
+    "violated only beside others": ({NO_FAULTS: [VIOLATED]}, {}, "unknown accepted not_run"),
     "needs this network": ({NO_FAULTS: [EXITED]}, {}, "accepted accepted not_run"),
     "was only slow": ({NO_FAULTS: [STALLED]}, {}, "accepted accepted accepted"),
     "given jobs": ({NO_FAULTS: [EXITED]}, {"jobs": 2}, "failed"),

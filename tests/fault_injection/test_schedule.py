@@ -34,6 +34,22 @@ def test_each_kind_occurs_as_far_as_count_allows_and_kill_is_last(settings):
         assert all(0.005 <= fault.seconds <= 0.01 for fault in earlier if fault.kind.name != "restart")
 
 
+def test_run_is_verified_before_its_kill_and_at_one_other_point(settings):
+    plans = [plan_faults(replace(settings, count=4), seed) for seed in range(12)]
+    positions = {tuple(at for at, fault in enumerate(plan) if fault.verifies_before) for plan in plans}
+    assert positions == {(1, 3), (2, 3)}
+
+
+def test_first_kill_of_each_victim_may_hit_the_start_of_the_work(settings):
+    plans = [plan_faults(replace(settings, count=1), seed) for seed in range(1, 7)]
+    assert [kill.verifies_before for (kill,) in plans] == [False] * 3 + [True] * 3
+
+
+def test_every_fourth_seed_omits_the_kill_of_a_system_that_never_rests(settings):
+    last_faults = [plan_faults(settings, seed, can_rest=False)[-1] for seed in range(1, 10)]
+    assert "".join(fault.victims[0] if fault.seconds is None else "-" for fault in last_faults) == "123-123-1"
+
+
 def test_consecutive_seeds_try_the_kinds_that_one_run_has_no_room_for(settings):
     for seed in range(8):
         first, second = (kinds_of(settings, one, kinds=TEMPORARY, count=2) for one in (seed, seed + 1))

@@ -1,6 +1,7 @@
 """The socket that all processes write to."""
 
 import os
+import socket
 from contextlib import suppress
 from types import SimpleNamespace
 
@@ -69,3 +70,10 @@ def test_backlog_that_the_reader_cuts_is_no_block(output, monkeypatch):
     monkeypatch.setattr("dscheck.fault_injection.processes.shared_output._READ_SIZE", len(BLOCK))
     texts_after(output, BLOCK)
     assert output.buffering_processes() == []
+
+
+def test_shutdown_by_one_writer_is_noticed(output):
+    output.writer.send(b"line\n")
+    assert not output.is_shut_down()
+    output.writer.shutdown(socket.SHUT_WR)
+    assert output.is_shut_down()

@@ -117,7 +117,19 @@ VIOLATED = RunVerdict(RunOutcome.FAILED, verification=SimpleNamespace(traces=[RE
 )
 def test_violation_beside_other_runs_is_never_accepted(earlier, alone, outcome):
     first = SurvivalRow("", RowOutcome.FAILED, report=report_of([earlier]))
-    assert after_repeating(first, SurvivalRow("", RowOutcome(alone))).outcome == outcome
+    assert (
+        after_repeating(first, SurvivalRow("", RowOutcome(alone)), is_made_for_private_network=False).outcome == outcome
+    )
+
+
+@pytest.mark.parametrize(
+    ("earlier", "outcome"),
+    [(VIOLATED, "failed"), (RunVerdict(RunOutcome.FAILED, "exited"), "failed"), (STALLED, "accepted")],
+)
+def test_rare_failure_in_a_private_network_stands_unless_a_wait_ran_out(earlier, outcome):
+    first = SurvivalRow("", RowOutcome.FAILED, report=report_of([earlier]))
+    alone = SurvivalRow("", RowOutcome.ACCEPTED)
+    assert after_repeating(first, alone, is_made_for_private_network=True).outcome == outcome
 
 
 def test_assumption_of_some_rows_names_them():

@@ -24,6 +24,7 @@ from dscheck.fault_injection.config.workload import WorkloadSettings
 from dscheck.language.rules.templates import Template
 
 DEFAULT_COUNT = 12  # faults in a run
+FINALLY = "finally"  # the key, and the name of its process
 STDIN_NAME = "stdin"  # the FIFO in the folder of a node
 
 _PATH_FROM_HERE = re.compile(r"""\$\{?HERE\}?"?/([^\s"';&|<>()]+)""")
@@ -96,6 +97,7 @@ class RunConfig:
         nodes: the shell command of each node; likewise `clients`.
         ports: the ports on which each process listens, where the file gives them.
         workload: the table `[workload]`, with which dscheck itself is the client of a data store.
+        final_command: the key `finally`, which runs after the clients are killed.
     """
 
     folder: Path
@@ -115,11 +117,17 @@ class RunConfig:
     ports: Mapping[str, tuple[int, ...]]
     faults: FaultSettings
     workload: WorkloadSettings | None = None
+    final_command: str | None = None
 
     @property
     def commands(self) -> dict[str, str]:
         """The command of each process."""
         return {**{name: service.command for name, service in self.services.items()}, **self.nodes, **self.clients}
+
+    @property
+    def can_rest(self) -> bool:
+        """Whether the run can be verified between faults. Clients never rest, and a trace is read only at the end."""
+        return not self.clients and not self.trace
 
     def inputs(self) -> Iterator[str | Path]:
         """Yield each string that may be the path of an input of the run, so that `--output` does not overwrite it.
@@ -130,6 +138,8 @@ class RunConfig:
             value = word.partition("=")[2] if word.startswith("--") else word
             yield from (value, value.rpartition(":")[0])  # A model may be FILE.py:CLASS.
         commands = [*self.commands.values(), *(one for pair in self.faults.commands.values() for one in pair)]
+        if self.final_command:
+            commands.append(self.final_command)
         if self.workload:
             commands += self.workload.commands.values()
             if self.workload.client_class:
@@ -144,6 +154,8 @@ class RunConfig:
 
     def title_of(self, name: str) -> str:
         """Return the role and the name of a process, such as `node 2`."""
+        if self.final_command and name == FINALLY:
+            return f"the command in `{FINALLY}`"
         roles = {"node": self.nodes, "client": self.clients, "service": self.services}
         role = next((role for role, names in roles.items() if name in names), None)
         if role is None:

@@ -38,6 +38,7 @@ class _Injection:
         line: the line of the log that reports it.
         due: when it is to end, by `time.monotonic`; infinite if it is permanent.
         trace_sizes: the bytes in the trace file just before and just after the fault was begun.
+        verified_before: see `InjectedFault`.
         end: when it has ended, in seconds since the run began.
     """
 
@@ -46,6 +47,7 @@ class _Injection:
     line: Line
     due: float
     trace_sizes: tuple[int, int]
+    verified_before: bool | None
     end: float | None = None
 
     @property
@@ -83,6 +85,7 @@ class Injector:
                 kind=one.hit.kind.name,
                 victim=one.hit.victim,
                 victims=one.hit.victims,
+                verified_before=one.verified_before,
                 is_restart=one.hit.kind.restarts,
                 seconds=one.hit.seconds,
                 trigger=one.trigger,
@@ -115,8 +118,11 @@ class Injector:
             log.count_before(one.hit.onset) if one.hit.onset else numbers[id(one.line)] - 1 for one in self._injections
         )
 
-    def inject(self, fault: PlannedFault) -> None:
-        """Await the moment of a fault, and begin it. It is omitted if all the nodes that it may hit have exited."""
+    def inject(self, fault: PlannedFault, verified_before: bool | None = None) -> None:
+        """Await the moment of a fault, and begin it. It is omitted if all the nodes that it may hit have exited.
+
+        `verified_before` is only recorded; see `InjectedFault`.
+        """
         longest_wait = self._settings.length + self._config.patience
         if fault.kind.hits_all or not self._wait(self._has_room, longest_wait):
             self.recover()
@@ -125,10 +131,12 @@ class Injector:
         self._wait(lambda: False, fault.delay)
         trigger, printer = self._await_trigger(fault)
         free = self._free(fault.victims)
-        if free and fault.kind.hits_all:
-            self._begin(fault, tuple(self._free(self._settings.victims)), trigger)
-        elif free:
-            self._begin(fault, (printer if printer in free else free[0],), trigger)
+        if fault.kind.hits_all:
+            victims = self._free(self._settings.victims)
+        else:
+            victims = [printer] if printer in free else free[:1]
+        if victims:
+            self._begin(fault, tuple(victims), trigger, verified_before)
 
     def recover(self) -> None:
         """Let the temporary faults end, and wait until the restarted nodes are ready."""
@@ -141,7 +149,9 @@ class Injector:
             output = last_lines(self._cluster.log, node, config.commands)
             raise RunEnded(RunOutcome.FAILED, problem, remedy, output, ProblemKind.LATE)
 
-    def _begin(self, fault: PlannedFault, victims: tuple[str, ...], trigger: str | None) -> None:
+    def _begin(
+        self, fault: PlannedFault, victims: tuple[str, ...], trigger: str | None, verified_before: bool | None
+    ) -> None:
         for victim in victims:
             self._triggers.count_hit(victim)
         hit = Hit(fault.kind, victims, fault.seconds, Random(fault.seed))  # noqa: S311 - it must be repeatable
@@ -149,7 +159,7 @@ class Injector:
         line = fault.kind.begin(self._cluster, hit)
         size = self._trace_size()
         due = inf if fault.seconds is None else time.monotonic() + fault.seconds
-        injection = _Injection(hit, trigger, line, due, (earlier_size, size))
+        injection = _Injection(hit, trigger, line, due, (earlier_size, size), verified_before)
         self._active |= dict.fromkeys(victims, injection)
         self._injections.append(injection)
 

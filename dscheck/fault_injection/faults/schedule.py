@@ -10,6 +10,10 @@ drawn plan is amended. With the kinds `pause`, `restart` and `kill`, and a `coun
     amended    pause   restart   pause   kill
 
 `kill` is *permanent*: its node stays down. It comes last, so that the other faults meet a complete system.
+
+A fault can also repair what an earlier one has done: if a pause leaves two leaders, the kill removes one. So the plan
+has two *interim verifications*, one before the kill and one at a random point. A system that never rests cannot be
+verified in between, so every fourth seed omits its kill instead.
 """
 
 from collections import Counter
@@ -23,6 +27,7 @@ from dscheck.fault_injection.fault import Kind
 from dscheck.fault_injection.faults.kinds import listed_kinds
 
 _TRIGGERED_SHARE = 0.75
+_SEEDS_PER_OMITTED_KILL = 4
 _Item = TypeVar("_Item")
 
 
@@ -37,6 +42,7 @@ class PlannedFault:
         seconds: how long it lasts; None if it is permanent.
         victims: the possible victims in order of preference. A node that prints the trigger takes precedence.
         seed: for the further choices of its kind, such as the links to cut.
+        verifies_before: an interim verification precedes it.
     """
 
     kind: Kind
@@ -45,20 +51,51 @@ class PlannedFault:
     seconds: float | None
     victims: tuple[str, ...]
     seed: str
+    verifies_before: bool = False
 
 
-def plan_faults(settings: FaultSettings, seed: int) -> list[PlannedFault]:
+def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) -> list[PlannedFault]:
     """Return the faults of a run in order. Each listed kind occurs, as far as the number of faults allows.
 
     The victim of a permanent fault rotates with the seed, so that consecutive runs kill different nodes.
+
+    Args:
+        settings: the table `[faults]`.
+        seed: that of the run.
+        can_rest: the log can be verified between the faults; see `RunConfig.can_rest`.
     """
     kinds = listed_kinds(settings)
+    earlier_kills = seed - 1
+    temporary_kinds = tuple(kind for kind in kinds if kind.end)
+    if temporary_kinds and not can_rest:
+        earlier_kills -= seed // _SEEDS_PER_OMITTED_KILL
+        if seed % _SEEDS_PER_OMITTED_KILL == 0:
+            kinds = temporary_kinds
     plan = _drawn(settings, kinds, seed)
     random = Random(f"{seed} amended")  # noqa: S311 - it must be repeatable
     for position, kind in _amendments([fault.kind for fault in plan], kinds, seed, random).items():
         plan[position] = replace(plan[position], kind=kind, seconds=_duration(kind, settings, random))
-    victims = _rotated(settings.victims, seed - 1)
-    return [replace(fault, victims=victims) if fault.seconds is None else fault for fault in plan]
+    victims = _rotated(settings.victims, earlier_kills)
+    plan = [replace(fault, victims=victims) if fault.seconds is None else fault for fault in plan]
+    for position in _interim_positions(plan, seed):
+        plan[position] = replace(plan[position], verifies_before=True)
+    return plan
+
+
+def _interim_positions(plan: list[PlannedFault], seed: int) -> list[int]:
+    """Return the positions of the faults before which the run is verified: a random one, and a final kill."""
+    positions = list(range(1, len(plan)))
+    chosen = []
+    if plan and plan[-1].seconds is None:
+        # A rest before the first fault lets a short program finish its work. So each victim's first kill has none.
+        is_second_kill_of_victim = (seed - 1) // len(plan[-1].victims) % 2 == 1
+        if positions:
+            chosen.append(positions.pop())
+        elif is_second_kill_of_victim:
+            chosen.append(0)
+    if positions:
+        chosen.append(Random(f"{seed} interim").choice(positions))  # noqa: S311 - it must be repeatable
+    return chosen
 
 
 def _drawn(settings: FaultSettings, kinds: tuple[Kind, ...], seed: int) -> list[PlannedFault]:

@@ -2,7 +2,7 @@
 
 A correct program can fail because of how it is tested. A note is given only if the run has evidence for its case:
 
-- A rule awaits a line of a client that dscheck has killed at the end of the run.
+- A rule awaits a line of a client that dscheck has killed at the end of the run, or a result of its last round.
 - Two threads have printed into one line, or buffered output has swapped the lines of two processes.
 - Nodes that keep no state on disk were restarted.
 
@@ -10,13 +10,17 @@ No note changes the outcome. An *event* is a line that the user's rules recogniz
 that its report points to. Line numbers are 1-based.
 """
 
+import json
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from itertools import dropwhile, islice
 from pathlib import Path
 
-from dscheck.fault_injection.config import STDIN_NAME, RunConfig
+from dscheck.fault_injection.config import FINALLY, STDIN_NAME, FaultSettings, RunConfig
+from dscheck.fault_injection.faults.kinds import KILL, PAUSE, listed_kinds
 from dscheck.fault_injection.messages import Violation
+from dscheck.fault_injection.output.observations import matches
 from dscheck.fault_injection.output.own_lines import WORKLOAD_ENDS
 from dscheck.fault_injection.output.run_log import MICROSECONDS, Line
 from dscheck.traces.run_results import FailureTiming, InjectedFault
@@ -28,12 +32,17 @@ _UNBUFFERED_COMMAND = re.compile(r"\s*(?:\S*/)?(?:python[\d.]*|node)\s[^|]*")
 _CLOSE_MICROSECONDS = 10_000  # A logger's thread, or a pipe to another program, delays a line by about as much.
 
 
-def notes_on_log(config: RunConfig, lines: list[Line], violations: Iterable[Violation]) -> Iterator[str]:
+def notes_on_log(config: RunConfig, lines: list[Line], violations: Sequence[Violation]) -> Iterator[str]:
     """Yield a note if the kill of the clients, or two messages in one line, may explain the violations."""
     if number := _unanswered_request(config, lines, violations):
         yield (
             f"Line {number} is among the last of a client, which was then killed. If a rule awaits that client's next "
             f"line, {EXEMPT_LAST_REQUESTS}."
+        )
+    elif _concern_only_last_round(config, lines, violations):
+        yield (
+            "Only the last round of the clients is blamed, and the clients were killed within it. If it lacks a step "
+            f'of theirs, such as a sync, write {FINALLY} = "COMMAND" to take that step afterwards.'
         )
     if number := _joined_line(config, lines):
         yield (
@@ -43,19 +52,27 @@ def notes_on_log(config: RunConfig, lines: list[Line], violations: Iterable[Viol
 
 
 def suspected_restarts(faults: Sequence[InjectedFault], timing: FailureTiming | None) -> set[str]:
-    """Return the nodes that `faults` have restarted, unless the failure came during a fault of another kind."""
+    """Return the nodes that `faults` have restarted, unless a restart was survived or another fault was in force.
+
+    A restart was survived if a later interim verification has passed, or the failure began only after the next fault.
+    """
     active = timing.active_faults if timing else ()
     if any(fault.line in active and not fault.is_restart for fault in faults):
+        return set()
+    latest = timing.latest_fault if timing else None
+    since_first_restart = list(dropwhile(lambda fault: not fault.is_restart, faults))
+    if any(fault.verified_before or fault.line == latest for fault in since_first_restart[1:]):
         return set()
     return {node for fault in faults if fault.is_restart for node in fault.nodes}
 
 
-def notes_on_restarts(folders: list[Path]) -> Iterator[str]:
+def notes_on_restarts(settings: FaultSettings, folders: list[Path]) -> Iterator[str]:
     """Yield a note if the restarted nodes have written nothing to their `folders`, and so have lost all their state."""
     if folders and all(path.name == STDIN_NAME for folder in folders for path in folder.glob("*")):
+        others = [kind.name for kind in listed_kinds(settings) if not kind.restarts] or [PAUSE.name, KILL.name]
         yield (
             "The restarted nodes keep nothing in their folders. If they are not meant to survive a restart, "
-            'write kinds = ["pause", "kill"] in [faults].'
+            f"write kinds = {json.dumps(others)} in [faults]."
         )
 
 
@@ -110,6 +127,21 @@ def _unanswered_request(config: RunConfig, lines: list[Line], violations: Iterab
             if line.name in config.clients and end.time - line.time <= config.rest * MICROSECONDS:
                 return number
     return None
+
+
+def _concern_only_last_round(config: RunConfig, lines: list[Line], violations: Sequence[Violation]) -> bool:
+    """Return whether all violations await a line for work of the clients' last round, and nothing completes that.
+
+    The round is taken to begin after the last `progress` but one of each client, or `rest` before their end.
+    """
+    end = next((at for at, line in enumerate(lines) if not line.is_output and line.text == WORKLOAD_ENDS), None)
+    if end is None or config.final_command or not all(one.lacks_line and one.line for one in violations):
+        return False
+    progress = (line for line in reversed(lines[:end]) if matches(config.progress, line.text))
+    latest = [line.time for line in islice(progress, len(config.clients) + 1)]
+    start_time = min([*latest, lines[end].time - config.rest * MICROSECONDS])
+    first_blamed = min(number for one in violations for number in one.all_lines or (one.line,))
+    return first_blamed <= len(lines) and lines[first_blamed - 1].time > start_time
 
 
 def _joined_line(config: RunConfig, lines: list[Line]) -> int | None:

@@ -1,14 +1,16 @@
 """Says what the faults of a series of runs have tested, and what they have not."""
 
-from collections.abc import Iterable
+from collections.abc import Iterator, Sequence
 
-from dscheck.fault_injection.config import FaultSettings
-from dscheck.fault_injection.faults.kinds import known_kinds
+from dscheck.base.wording import counted
+from dscheck.fault_injection.config import RunConfig
+from dscheck.fault_injection.faults.kinds import known_kinds, listed_kinds
 from dscheck.traces.run_results import Coverage, RunResult
 
 
-def coverage_of(settings: FaultSettings, runs: Iterable[RunResult]) -> Coverage:
+def coverage_of(config: RunConfig, runs: Sequence[RunResult]) -> Coverage:
     """Return the coverage of some runs. A single run may miss by chance what a series does not."""
+    settings = config.faults
     faults = [fault for run in runs for fault in run.faults]
     kinds = known_kinds(settings)
     injected = {fault.kind for fault in faults}
@@ -20,4 +22,16 @@ def coverage_of(settings: FaultSettings, runs: Iterable[RunResult]) -> Coverage:
         never_killed=tuple(victim for victim in settings.victims if killed and victim not in killed),
         warnings=tuple(f"`{kind.name}` had no effect: {kind.without_effect}." for kind in idle),
         is_tested=bool(effective) or all(kind.is_idle_safe for kind in idle),
+        unverified=tuple(_unverified(config, runs)),
     )
+
+
+def _unverified(config: RunConfig, runs: Sequence[RunResult]) -> Iterator[str]:
+    """Yield the states between faults that no verification has seen."""
+    planned = [fault.verified_before for run in runs for fault in run.faults if fault.verified_before is not None]
+    if skipped := planned.count(False):
+        yield f"{skipped} of {counted(len(planned), 'verification')} between faults (the events did not cease)"
+    ends_with_kill = [len(run.faults) > 1 and run.faults[-1].seconds is None for run in runs]
+    has_other_kind = any(kind.end for kind in listed_kinds(config.faults))
+    if not config.can_rest and has_other_kind and runs and all(ends_with_kill):
+        yield "the state before the kill (every fourth seed omits the kill)"

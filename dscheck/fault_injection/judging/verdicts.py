@@ -95,6 +95,7 @@ class Evidence:
         planned_faults: the `count` of the run file.
         has_worked: `progress` or an event has appeared, or the run file gives no way to tell.
         works_after_fault: likewise, after the first fault began.
+        has_worked_late: the first event came only after the faults and a rest.
         has_live_node: a node is still running.
         last_lines: the latest output of each process.
     """
@@ -108,6 +109,7 @@ class Evidence:
     planned_faults: int = 0
     has_worked: bool = True
     works_after_fault: bool = True
+    has_worked_late: bool = False
     has_live_node: bool = True
     last_lines: tuple[OutputLine, ...] = ()
 
@@ -232,7 +234,7 @@ def _untested(evidence: Evidence) -> RunVerdict | None:
 
 def _without_work(evidence: Evidence) -> RunVerdict:
     problem = "nothing was tested: no process has printed an event of the rule file"
-    remedy = f"Correct its templates. If output is buffered, {FLUSH}."
+    remedy = f"Correct its templates, or raise `patience`. If output is buffered, {FLUSH}."
     return RunVerdict(RunOutcome.UNKNOWN, problem, output=evidence.last_lines, notes=(remedy,))
 
 
@@ -244,6 +246,8 @@ def _with_warnings(verdict: RunVerdict, evidence: Evidence) -> RunVerdict:
         warnings.append(f"Accepted only after a longer wait; {advice}.")
     if evidence.faults and not evidence.works_after_fault:
         warnings.append(MAY_BE_UNTESTED)
+    if evidence.has_worked_late:
+        warnings.append("The faults were over before the first event. Name it in `progress`, and they wait for it.")
     if evidence.may_wait and not is_at_rest:
         assumptions.append("Events still appeared at the end, so the latest work did not have to be finished.")
     return replace(verdict, warnings=tuple(warnings), assumptions=tuple(assumptions))

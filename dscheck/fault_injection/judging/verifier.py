@@ -5,6 +5,7 @@ what `dscheck verify` does, it:
 
 - adds what dscheck knows about its own log: that the order of the lines is exact, and whether the program had finished;
 - keeps only the violations that no later line can undo, if the run is still going on; see `early_ends`;
+- keeps only those that blame particular lines, in an interim verification between two faults;
 - converts each violated rule or check (a rejected `TraceFinding`) to a `Violation`, which says whether waiting may
   help;
 - locates the faults in a history of client operations; see `histories`.
@@ -144,6 +145,9 @@ class Verifier:
             report = _with_findings(report, lambda finding: finding if may_end_run(finding, config, options) else None)
         elif not config.trace:
             report = _with_findings(report, _without_advice_to_finish)
+        if request.is_interim:
+            last_line = path.read_bytes().count(b"\n")
+            report = _with_findings(report, lambda finding: finding if _blames_lines(finding, last_line) else None)
         violated = [finding for finding in _findings(report) if finding.outcome is TraceOutcome.REJECTED]
         verification = Verification(_verdict(report, arguments), tuple(map(_violation, violated)))
         if not request.fault_times or report.errors:
@@ -220,6 +224,19 @@ def _without_advice_to_finish(finding: TraceFinding) -> TraceFinding:
     )
     reason = finding.reason if assumptions else finding.unconditional or finding.reason
     return replace(finding, reason=reason, assumptions=assumptions, warnings=tuple(warnings))
+
+
+def _blames_lines(finding: TraceFinding, last_line: int) -> bool:
+    """Return whether a finding is a violation by particular lines before the last, which only ends the test.
+
+    One that counts events, or demands that one exists, may be about the faults that are still to come. Likewise, a spec
+    may not have reached its final state yet.
+    """
+    if finding.outcome is not TraceOutcome.REJECTED or finding.kind == STUCK:
+        return False
+    violation = _violation(finding)
+    blamed = violation.all_lines if is_of_rule(finding) else (violation.line,)
+    return any(0 < number < last_line for number in blamed)
 
 
 def _violation(finding: TraceFinding) -> Violation:

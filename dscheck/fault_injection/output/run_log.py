@@ -105,7 +105,7 @@ class RunLog:
         self._withdrawn.add(self._formatted(line))
 
     def prefix(self, end: int) -> LogPrefix:
-        """Describe the lines before a time, for another process that reads the draft. Call this only before `save`."""
+        """Describe the lines before a time, for another process that reads the draft. Do not call this after `save`."""
         return LogPrefix(self._timestamp(end), frozenset(self._withdrawn))
 
     def unix_time(self, time: int) -> int:
@@ -157,6 +157,11 @@ class RunLog:
         new = self._path.with_name(f".{self._path.name}")
         self.write(new, self.lines(), last_text)
         new.replace(self._path)
+
+    def resume_draft(self) -> None:
+        """Undo `save`, since the run goes on."""
+        self.save()
+        self._draft = self._path.open("a", encoding="utf-8", buffering=1)
 
     def write(self, path: Path, lines: Iterable[Line], last_text: str | None) -> None:
         """Write some lines to another file, followed by a line of the runner if there is a `last_text`."""

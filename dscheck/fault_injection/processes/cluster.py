@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import NamedTuple, TypeVar
 
 from dscheck.fault_injection.channel import CommandChannel
-from dscheck.fault_injection.config import STDIN_NAME
+from dscheck.fault_injection.config import FINALLY, STDIN_NAME
 from dscheck.fault_injection.messages import Job, RunEnded
 from dscheck.fault_injection.output.observations import Observations
 from dscheck.fault_injection.output.own_lines import DOWN, STARTED, own_line
@@ -30,6 +30,7 @@ from dscheck.fault_injection.processes.exits import (
     forbidden_line,
     is_in_setup,
     require_allowed_exit,
+    require_open_output,
     require_writable_output,
 )
 from dscheck.fault_injection.processes.guard import Guard
@@ -80,6 +81,8 @@ class Cluster:
         self.config = config = job.config
         self._channel = channel
         self._commands = config.commands
+        if config.final_command:
+            self._commands[FINALLY] = config.final_command
         self._last_line_times: dict[str, int] = {}
         self._next_port_check = 0.0
         self._cleanup = ExitStack()
@@ -233,6 +236,7 @@ class Cluster:
             is_late = time.monotonic() >= deadline  # What was printed in time counts, even if this process was slow.
             self._read()
             self._channel.require_open()
+            require_open_output(self.config, self.output, self.log)
             if len(self.log) > _MAX_LINES or self.output.byte_count > _MAX_BYTES:
                 problem = f"the processes have printed over {_MAX_LINES:,} lines or {_MAX_BYTES // 10**6} MB"
                 raise RunEnded(RunOutcome.UNKNOWN, problem, "Print less, or let the clients pause between requests.")
@@ -281,6 +285,7 @@ class Cluster:
         if code is None:
             return
         self.end(name)
+        require_open_output(self.config, self.output, self.log)  # Its next line may have killed the process.
         require_writable_output(self.config, self.seen, self.log)
         require_allowed_exit(self.config, self.seen, self.log, name, code)
         self.say(f"the process of {name} exits with 0")

@@ -8,8 +8,10 @@ that never starts shows a mistake in the run file, and the run is *invalid*:
     a node or service exits before it was ever ready          invalid
     a ready node that `may_exit` lists exits with 0           allowed
     any other exit of a node or service                       failed
+    the command in `finally` exits with an error              failed
     a process prints the line that `fail_on` forbids          failed
     a process cannot open /dev/stdout, so its lines are lost  invalid
+    a process shuts down the output of all                    invalid
 
 A process is *ready* once it has printed the run file's `ready` line. `Observations` records that.
 """
@@ -19,13 +21,15 @@ import signal
 from collections.abc import Sequence
 from pathlib import Path
 
-from dscheck.fault_injection.config import RunConfig
+from dscheck.fault_injection.config import FINALLY, RunConfig
 from dscheck.fault_injection.messages import RunEnded
-from dscheck.fault_injection.output.excerpts import last_lines, lines_up_to
+from dscheck.fault_injection.output.excerpts import last_lines, last_lines_of_all, lines_up_to
 from dscheck.fault_injection.output.observations import Observations
 from dscheck.fault_injection.output.run_log import Line, RunLog
+from dscheck.fault_injection.processes.shared_output import SharedOutput
 from dscheck.traces.run_results import RunOutcome
 
+_NOT_EXECUTED = (126, 127)  # the exit codes of a shell that cannot start a command
 # as shells, Python, Node.js, Java and Go say it
 _MISSING_FILE = re.compile(r"(?i)no such file|not[ _]?found|no module|(can't|cannot|not|unable to) (find|open|access)")
 
@@ -42,9 +46,13 @@ def is_in_setup(config: RunConfig, seen: Observations, name: str) -> bool:
 
 def require_allowed_exit(config: RunConfig, seen: Observations, log: RunLog, name: str, code: int) -> None:
     """Raise `RunEnded` with the outcome and a remedy, unless the process `name` may exit with this code."""
-    if code == 0 and (name in config.clients or (name in config.may_exit and name in seen.ready)):
+    is_final_command = bool(config.final_command) and name == FINALLY
+    if code == 0 and (is_final_command or name in config.clients or (name in config.may_exit and name in seen.ready)):
         return
     problem = f"{config.title_of(name)} {describe_exit(code)}"
+    if is_final_command:
+        outcome = RunOutcome.INVALID if code in _NOT_EXECUTED else RunOutcome.FAILED
+        raise RunEnded(outcome, problem, output=last_lines(log, name, config.commands))
     remedy = ""
     if name in config.clients:
         remedy = "A client must survive the faults: let it catch errors and timeouts, and try again."
@@ -78,6 +86,17 @@ def forbidden_line(config: RunConfig, log: RunLog, line: Line) -> RunEnded:
     assert config.fail_on is not None
     problem = f"{config.title_of(line.name)} printed `{config.fail_on.text}`, which `fail_on` forbids"
     return RunEnded(RunOutcome.FAILED, problem, output=lines_up_to(log, line))
+
+
+def require_open_output(config: RunConfig, output: SharedOutput, log: RunLog) -> None:
+    """Raise `RunEnded` if a process has shut down the socket to which all print, since later lines are then lost."""
+    if output.is_shut_down():
+        problem = "a process has shut down the output that all processes share, so later lines are lost"
+        remedy = (
+            "Node.js does that in `process.stdout.end()`, which `stream.pipeline` calls. Pass it `{ end: false }`, or "
+            "give that process an output of its own, as with `| cat`."
+        )
+        raise RunEnded(RunOutcome.INVALID, problem, remedy, last_lines_of_all(config, log))
 
 
 def require_writable_output(config: RunConfig, seen: Observations, log: RunLog) -> None:

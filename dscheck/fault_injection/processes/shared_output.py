@@ -9,6 +9,7 @@ never joins those of different processes; see unix(7). The command from which th
 """
 
 import os
+import select
 import socket
 import struct
 from collections.abc import Callable, Iterator
@@ -63,6 +64,12 @@ class SharedOutput:
     def buffering_processes(self) -> list[str]:
         """Return the names of the processes that have written a whole buffer instead of lines."""
         return sorted({self._names[pid] for pid in (*self._buffering, *self._ending_in_block)})
+
+    def is_shut_down(self) -> bool:
+        """Return whether a process has called shutdown(2) on its output, which ends that of all processes."""
+        poller = select.poll()
+        poller.register(self.reader, select.POLLRDHUP)
+        return bool(poller.poll(0))
 
     def open_line_times(self) -> list[int]:
         """Return the times of the unfinished lines. If its process dies, such a line is logged with that time."""

@@ -17,7 +17,7 @@ from pathlib import Path
 
 from dscheck.base.diagnostics import UserError
 from dscheck.base.wording import closest, hint
-from dscheck.fault_injection.config import DEFAULT_COUNT, FaultSettings, LinePattern, RunConfig, Service
+from dscheck.fault_injection.config import DEFAULT_COUNT, FINALLY, FaultSettings, LinePattern, RunConfig, Service
 from dscheck.fault_injection.config.workload import DRIVER, WorkloadSettings
 from dscheck.fault_injection.fault import Need
 from dscheck.fault_injection.faults.kinds import (
@@ -120,6 +120,7 @@ def read_config(file: str, extra_options: Sequence[str], verifier: Verifier, set
         ports=_ports(top, [*services, *nodes, *clients]),
         faults=faults,
         workload=workload,
+        final_command=_final_command(top, [*services, *nodes, *clients]),
     )
     for resource in resources_of(faults):
         if refusal := resource.problem_with(config):
@@ -144,11 +145,12 @@ def _top_level(file: str, settings: Sequence[str]) -> Table:
             is_process = key == "skew" and table is not top and not _DURATION.fullmatch(str(value))
             if key in _FAULT_KEYS and not is_process:
                 raise table.error(key, "belongs to the table [faults]", "move it below a line [faults]")
-    top.allow_only((*_VALUE_KEYS, *_TABLES))
+    top.allow_only((*_VALUE_KEYS, FINALLY, *_TABLES))
     # A key that is appended to the file lands in its last table, where it would be taken for a process.
-    for table in map(top.table, _TABLES):
+    for name in _TABLES:
+        table = top.table(name)
         for key in table.values:
-            if key in _VALUE_KEYS:
+            if key in _VALUE_KEYS or (key == FINALLY and name == "faults"):  # A process may be named `finally`.
                 raise table.error(key, "is a key of the whole file", "move it above the first table")
     return top
 
@@ -162,6 +164,16 @@ def _workload(top: Table, folder: Path) -> WorkloadSettings | None:
             raise table.error(DRIVER, "is the name of the process that performs [workload]", "rename it")
     ports = _ports(top, [*services.values, *nodes.values])
     return read_workload(top, folder, {node: ports[node][0] for node in nodes.values if ports.get(node)})
+
+
+def _final_command(top: Table, processes: Collection[str]) -> str | None:
+    if FINALLY not in top.values:
+        return None
+    if FINALLY in processes:
+        raise top.error(FINALLY, "is also the name of a process", "rename that process")
+    if "workload" in top.values:
+        raise top.error(FINALLY, "cannot be combined with [workload], whose clients end their operations", "remove it")
+    return top.string(FINALLY, "echo sync > ../2/stdin")
 
 
 def _trace(top: Table) -> str | None:

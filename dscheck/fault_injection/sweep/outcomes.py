@@ -76,18 +76,24 @@ def may_be_overloaded(report: RunReport) -> bool:
     return has_only_stalled(report) or (worst is not None and worst.verdict.problem_kind is ProblemKind.LATE)
 
 
-def after_repeating(earlier: SurvivalRow, alone: SurvivalRow) -> SurvivalRow:
+def after_repeating(earlier: SurvivalRow, alone: SurvivalRow, *, is_made_for_private_network: bool) -> SurvivalRow:
     """Combine the `earlier` result of a row, which went wrong beside other runs, with that of its repetition `alone`.
 
-    The repetition usually decides. But a violated rule is not forgotten, since a rare bug passes its repetition too:
-    the row is then unknown.
+    A rare bug passes its repetition too. So the other runs are blamed only for a wait that ran out, or if the run file
+    does not ask for a private network: its runs may then share a file, or need the network of the machine. Even then a
+    violated rule is not forgotten, and makes the row unknown.
     """
     worst = earlier.report.worst_run if earlier.report else None
-    if worst is None or alone.outcome is RowOutcome.FAILED:
+    if earlier.report is None or worst is None or alone.outcome is RowOutcome.FAILED:
         return alone
-    if violated_rules(worst.verdict) and alone.outcome is not RowOutcome.ACCEPTED:
+    is_violated = bool(violated_rules(worst.verdict))
+    is_proven = earlier.outcome is RowOutcome.FAILED and not may_be_overloaded(earlier.report)
+    if is_violated and alone.outcome is not RowOutcome.ACCEPTED:
         return earlier
-    if violated_rules(worst.verdict):
+    if is_proven and is_made_for_private_network:
+        note = "It did not fail again, so the bug is rare. If the runs share a file, pass --jobs 1."
+        return replace(earlier, notes=(note,))
+    if is_violated:
         reason = f"{earlier.reason}, but only beside other runs"
         note = "If the runs share a file, or need this machine's network, pass --jobs 1. Otherwise this is a rare bug."
         return replace(earlier, outcome=RowOutcome.UNKNOWN, reason=reason, notes=(note,))

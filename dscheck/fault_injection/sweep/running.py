@@ -1,7 +1,7 @@
 """Performs `dscheck sweep` on a run file, to find out which kinds of fault a real program survives.
 
 A *row* of the resulting table is a series of runs with the same settings, such as three runs with only pauses. The row
-without faults comes first, and the others follow only if it is accepted.
+without faults comes first, and the others follow only if it, or its repetition, is accepted.
 
 To save time, several runs go on at once, each in a *private network*, a namespace with its own loopback interface. That
 can fail a correct program: the runs slow each other down, may share a file, and lack the host's network. So:
@@ -32,7 +32,7 @@ from dscheck.fault_injection.sweep.outcomes import (
     outcome_of,
 )
 from dscheck.fault_injection.sweep.rows import COUNT, KINDS, NO_FAULTS, PlannedRow, plan_rows
-from dscheck.traces.run_results import RunReport
+from dscheck.traces.run_results import RunOutcome, RunReport
 from dscheck.traces.survival_results import RowOutcome, SurvivalReport, SurvivalRow
 from dscheck.version import VERSION
 
@@ -66,6 +66,7 @@ class _Row:
     Attributes:
         config: the run file with the row's settings. None if that is invalid, as a partition of a single node is.
         earlier: its result beside other runs, if it is repeated alone.
+        has_passed: its latest series was accepted, even if an earlier one has failed.
     """
 
     planned: PlannedRow
@@ -73,6 +74,7 @@ class _Row:
     config: RunConfig | None
     result: SurvivalRow | None = None
     earlier: SurvivalRow | None = None
+    has_passed: bool = False
 
 
 class Sweep:
@@ -116,7 +118,7 @@ class Sweep:
         is_interrupted = False
         try:
             jobs = self._perform_first(first, others)
-            if first.result and first.result.outcome is RowOutcome.ACCEPTED:
+            if first.has_passed:
                 waiting = [row for row in others if not row.result]
                 for row in self._perform(waiting, jobs, defers=may_be_overloaded):
                     self._repeat_alone(row, jobs)
@@ -207,6 +209,7 @@ class Sweep:
                     series.close(is_decided=not series.is_over)
                     active.remove((row, series))
                     row.result = _result_of_runs(row, series.report())
+                    row.has_passed = series.report().outcome is RunOutcome.ACCEPTED
                     if jobs > 1 and defers(series.report()):
                         deferred.append(row)
                     else:
@@ -253,4 +256,6 @@ def _result_of_runs(row: _Row, report: RunReport) -> SurvivalRow:
     assert row.config is not None
     outcome, reason = outcome_of(report, row.config.faults)
     result = replace(_result(row, outcome, reason), notes=notes_of(report, outcome), report=report)
-    return after_repeating(row.earlier, result) if row.earlier else result
+    if row.earlier is None:
+        return result
+    return after_repeating(row.earlier, result, is_made_for_private_network=row.config.private_network)

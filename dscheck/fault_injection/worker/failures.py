@@ -70,7 +70,7 @@ def explained(
         notes += resource.advice(verdict, faults_using(resource, faults))
     if violations or verdict.problem_kind is ProblemKind.STALLED:
         restarted = cluster.seen.restarted & advice.suspected_restarts(faults, verdict.timing)
-        notes += advice.notes_on_restarts(list(map(cluster.folder_of, restarted)))
+        notes += advice.notes_on_restarts(config.faults, list(map(cluster.folder_of, restarted)))
     return replace(verdict, notes=tuple(notes))
 
 

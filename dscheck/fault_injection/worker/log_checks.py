@@ -64,18 +64,21 @@ class LogChecks:
             self._request_prefix()
         return None
 
-    def verify_log(self, fault_times: tuple[tuple[int, int], ...], *, is_at_rest: bool) -> Verification:
+    def verify_log(
+        self, fault_times: tuple[tuple[int, int], ...], *, is_at_rest: bool, is_interim: bool = False
+    ) -> Verification:
         """Save the log with a last line which says that the test is over, and verify it.
 
         Args:
             fault_times: when the faults began; see `VerifyRequest`.
             is_at_rest: the program has ceased to print events, so all its work must be finished.
+            is_interim: further faults follow.
         """
         if problem := self._unreliable_log():
             raise problem
         self._await_pending()
         self._cluster.log.save(own_line(self._config.events, STOPPED))
-        return self._verify(VerifyRequest(is_at_rest=is_at_rest, fault_times=fault_times))
+        return self._verify(VerifyRequest(is_at_rest=is_at_rest, is_interim=is_interim, fault_times=fault_times))
 
     def verify_trace(self, fault_times: tuple[tuple[int, int], ...]) -> Verification:
         """Verify the file in the run file's key `trace`, which the program has written, instead of the log.

@@ -5,9 +5,12 @@ The phases are these. The names in backticks are keys of the run file; see `conf
     1. Start the services, the nodes and the clients. Await each node's `ready` line, and a first `progress` line,
        which shows that work succeeds.
     2. Inject the planned faults, and wait until the nodes have recovered.
-    3. Await another `progress` line, and kill the clients.
+    3. Await another `progress` line, kill the clients, and run the command in `finally`.
     4. Wait until the run is *at rest*: no *event*, a line that the user's rules recognize, has come for `rest` seconds.
     5. Verify the log. If the program may only be slow, wait longer and verify it again.
+
+A later fault can repair the damage of an earlier one. So before up to two of the faults, the run also awaits `progress`
+and, if it has no clients, goes through steps 4 and 5. That is an *interim verification*.
 
 A wait for the program is limited by `patience`. With `[workload]`, dscheck's own clients do the work, and read all keys
 in place of step 4. With `trace`, a file that the program has written is verified instead of the log.
@@ -21,9 +24,10 @@ from dataclasses import replace
 from math import inf
 
 from dscheck.fault_injection.channel import CommandChannel
+from dscheck.fault_injection.config import FINALLY
 from dscheck.fault_injection.faults.injector import Injector
 from dscheck.fault_injection.faults.kinds import faults_using
-from dscheck.fault_injection.faults.schedule import plan_faults
+from dscheck.fault_injection.faults.schedule import PlannedFault, plan_faults
 from dscheck.fault_injection.judging.advice import (
     FLUSH,
     may_be_settled,
@@ -43,6 +47,8 @@ from dscheck.traces.run_results import ProblemKind, RunOutcome, RunVerdict
 
 _SILENT_SERVICE_SECONDS = 1.0  # after which a service without its own `ready` counts as ready
 _FAULTLESS_SECONDS = 10.0  # for which a workload works if there are no faults
+_INTERIM_RESTS = 2  # An interim verification is skipped if events still come after this many times `rest`.
+_INTERIM_PATIENCE = 2  # times `patience`, for `progress` between faults. At the end, `gap` precedes that wait.
 _LONGER_REST = 4  # After a rejection, the events must cease for this many times `rest`.
 _MAX_EXTENSION = 6  # While events still appear, a rejected run goes on for about this many times `patience`.
 
@@ -60,6 +66,8 @@ class Run:
         self._checks = LogChecks(job, channel, cluster)
         self._killed_clients: KilledClients | None = None
         self._attempts: list[Attempt] = []
+        self._has_awaited_work = False
+        self._has_worked_late = False  # The first event came long after the faults.
         self._last_progress: list[Line] = []  # the lines of `progress` up to a stall
         self.workload = WorkloadControl(job, job.config.workload, cluster) if job.config.workload else None
 
@@ -69,7 +77,8 @@ class Run:
             verdict = self._test()
         except RunEnded as end:
             verdict = end.verdict
-            self._cluster.log.save()
+            if not self._attempts or verdict.verification is None:  # A verified log stays as its report cites it.
+                self._cluster.log.save()
         verdict = self._reviewed(verdict)
         if self.workload:
             verdict = with_remarks(verdict, self.workload.summary(), self.workload.unrecovered_nodes())
@@ -87,31 +96,32 @@ class Run:
         self._start_processes()
         if not config.trace:
             cluster.while_waiting = self._stop_at_violation
-        plan = plan_faults(config.faults, self._job.seed)
+        plan = plan_faults(config.faults, self._job.seed, can_rest=config.can_rest)
         has_built_in_fault = any(fault.kind.name not in config.faults.commands for fault in plan)
         hit_directly = config.faults.victims if has_built_in_fault else ()
         require_within_reach(cluster, hit_directly)
         for resource in cluster.resources:
             resource.before_faults()
-        for number, fault in enumerate(plan, 1):
-            self._report(f"fault {number} of {len(plan)}")
-            self._injector.inject(fault)
-        self._report("recovering")
-        self._injector.recover()
+        without_progress = self._inject(plan)
+        self._recover()
         require_within_reach(cluster, hit_directly)  # A script may call a relay only after it has printed `ready`.
         if self.workload and plan:
             self.workload.note_recovery()
-        for resource in cluster.resources:  # A packet may be delayed by a fault of its sender and of its receiver.
-            cluster.wait(resource.is_drained, 2 * config.faults.length + config.patience)
-        cluster.wait(lambda: False, _FAULTLESS_SECONDS if self.workload and not plan else config.faults.gap)
-        without_progress = self._await_new_progress()
+        self._drain()
+        if without_progress is None:
+            cluster.wait(lambda: False, _FAULTLESS_SECONDS if self.workload and not plan else config.faults.gap)
+            without_progress = self._await_new_progress(config.patience)
         if self.workload:
             self._report("reading the keys")
             cluster.say(WORKLOAD_ENDS)
             return self._verdict(is_at_rest=True, without_progress=self.workload.finish(without_progress))
         self._end_clients()
+        self._run_final_command()
         self._report("coming to rest")
         is_at_rest = self._await_rest(config.rest, time.monotonic())
+        if self._await_first_work():
+            self._has_worked_late = bool(plan)
+            is_at_rest = self._await_rest(config.rest, time.monotonic())
         cluster.while_waiting = lambda: None
         return self._verdict(is_at_rest, without_progress)
 
@@ -166,9 +176,67 @@ class Run:
             output = last_lines_of_all(config, self._cluster.log)
             raise RunEnded(RunOutcome.UNKNOWN, problem, remedy, output, ProblemKind.LATE)
 
+    # --- During the faults ---
+
+    def _inject(self, plan: list[PlannedFault]) -> RunVerdict | None:
+        """Inject the faults. If `progress` stops between two of them, omit the rest, and return that failure."""
+        config = self._config
+        for number, fault in enumerate(plan, 1):
+            is_verified = None
+            if fault.verifies_before and (config.can_rest or config.progress):
+                self._recover()
+                self._drain()
+                if stall := self._interim_stall():
+                    return stall
+                if config.can_rest:
+                    is_verified = self._verify_interim()
+            self._report(f"fault {number} of {len(plan)}")
+            self._injector.inject(fault, is_verified)
+        return None
+
+    def _recover(self) -> None:
+        self._report("recovering")
+        self._injector.recover()
+
+    def _drain(self) -> None:
+        """Await the late effects of the faults. A packet may be delayed by a fault of its sender and its receiver."""
+        for resource in self._cluster.resources:
+            self._cluster.wait(resource.is_drained, 2 * self._config.faults.length + self._config.patience)
+
+    def _interim_stall(self) -> RunVerdict | None:
+        """Await `progress` between two faults, and return the failure if it has stopped."""
+        config = self._config
+        if may_be_settled(config, self._seen.progress, self._injector.injected()):  # The next fault may bring it.
+            return None
+        verdict = self._await_new_progress(_INTERIM_PATIENCE * config.patience)
+        return verdict if verdict and verdict.outcome is RunOutcome.FAILED else None
+
+    def _verify_interim(self) -> bool:
+        """Let the system rest, and end the run if its log is rejected. Return False if the events did not cease."""
+        rest = self._config.rest
+        self._report("coming to rest")
+        self._await_first_work()
+        start_time = time.monotonic()
+
+        def is_busy() -> bool:
+            return self._seen.last_event_time > start_time + _INTERIM_RESTS * rest
+
+        self._cluster.wait(lambda: is_busy() or self._is_at_rest(rest, start_time))
+        if is_busy():
+            return False
+        self._cluster.while_waiting = lambda: None
+        verdict = self._verdict(is_at_rest=True, without_progress=None, is_interim=True)
+        if verdict.outcome is RunOutcome.FAILED:
+            raise RunEnded.with_verdict(verdict)
+        is_decided = not self._attempts[-1].is_rejected
+        self._attempts.clear()
+        self._cluster.log.resume_draft()
+        self._cluster.while_waiting = self._stop_at_violation
+        return is_decided
+
     # --- After the faults ---
 
-    def _await_new_progress(self) -> RunVerdict | None:
+    def _await_new_progress(self, seconds: float) -> RunVerdict | None:
         """Wait until work succeeds again after the faults.
 
         Returns:
@@ -180,11 +248,11 @@ class Run:
             return None
         self._report(f"awaiting `{config.progress.text}`")
         before, changes_before = seen.progress_count, seen.change_count
-        self._cluster.wait(lambda: seen.progress_count > before or not self._has_workload(), config.patience)
+        self._cluster.wait(lambda: seen.progress_count > before or not self._has_workload(), seconds)
         if seen.progress_count > before:
             return None
         if self._has_workload():
-            problem = f"progress has stopped: no line matched `{config.progress.text}` within {config.patience:g} s"
+            problem = f"progress has stopped: no line matched `{config.progress.text}` within {seconds:g} s"
             if config.faults.count:
                 problem += " after the faults"
             notes = []
@@ -213,13 +281,38 @@ class Run:
             end = self._cluster.say(WORKLOAD_ENDS)
             self._killed_clients = KilledClients(self._config, self._seen, set(clients), end)
 
+    def _run_final_command(self) -> None:
+        config = self._config
+        cluster = self._cluster
+        if not config.final_command:
+            return
+        self._report(f"running `{FINALLY}`")
+        cluster.start(FINALLY)
+        if not cluster.wait(lambda: FINALLY not in cluster.running, config.patience):
+            problem = f"{config.title_of(FINALLY)} did not finish within {config.patience:g} s"
+            output = last_lines(cluster.log, FINALLY, config.commands)
+            raise RunEnded(
+                RunOutcome.FAILED, problem, "If it is only slow, raise `patience`.", output, ProblemKind.LATE
+            )
+
+    def _await_first_work(self) -> bool:
+        """If the program has printed no event yet, wait for one, but only once in a run. Return whether one came."""
+        config = self._config
+        if self._seen.last_work or self._has_awaited_work or not self._is_work_visible():
+            return False
+        self._has_awaited_work = True
+        self._cluster.wait(lambda: self._seen.last_work or not self._cluster.running, config.patience)
+        return self._seen.last_work is not None
+
+    def _is_work_visible(self) -> bool:
+        return bool(self._config.events) and not self._config.trace
+
     def _await_rest(self, seconds: float, start_time: float) -> bool:
         """Wait until no event has appeared for `seconds`, after `start_time`. Give up after `patience` more."""
+        return self._cluster.wait(lambda: self._is_at_rest(seconds, start_time), seconds + self._config.patience)
 
-        def is_at_rest() -> bool:
-            return time.monotonic() - max(start_time, self._seen.last_event_time) >= seconds
-
-        return self._cluster.wait(is_at_rest, seconds + self._config.patience)
+    def _is_at_rest(self, seconds: float, start_time: float) -> bool:
+        return time.monotonic() - max(start_time, self._seen.last_event_time) >= seconds
 
     # --- Judging ---
 
@@ -231,7 +324,9 @@ class Run:
             assert verdict is not None
             raise RunEnded.with_verdict(verdict)
 
-    def _verdict(self, is_at_rest: bool, without_progress: RunVerdict | None) -> RunVerdict:
+    def _verdict(
+        self, is_at_rest: bool, without_progress: RunVerdict | None, *, is_interim: bool = False
+    ) -> RunVerdict:
         """Verify the run, and again after a longer wait for as long as `judge` asks for one."""
         config = self._config
         deadline = inf
@@ -242,7 +337,7 @@ class Run:
                 verification = self._attempts[-1].verification
             else:
                 verified_events = self._seen.event_count
-                verification = self._verify(is_at_rest)
+                verification = self._verify(is_at_rest, is_interim)
             self._attempts.append(self._attempt(verification, is_at_rest=is_at_rest))
             is_overdue = time.monotonic() >= deadline
             if verdict := judge(replace(self._evidence(), without_progress=without_progress, is_overdue=is_overdue)):
@@ -251,10 +346,10 @@ class Run:
             self._report("rejected so far, waiting for late events")
             is_at_rest = self._await_rest(_LONGER_REST * config.rest, verified_time)
 
-    def _verify(self, is_at_rest: bool) -> Verification:
+    def _verify(self, is_at_rest: bool, is_interim: bool) -> Verification:
         self._report("verifying")
         if not self._config.trace:
-            return self._checks.verify_log(self._injector.times(), is_at_rest=is_at_rest)
+            return self._checks.verify_log(self._injector.times(), is_at_rest=is_at_rest, is_interim=is_interim)
         verification = self._checks.verify_trace(self._injector.times())
         self._injector.trace_lines = verification.fault_lines
         return verification
@@ -270,7 +365,7 @@ class Run:
         cluster = self._cluster
         faults = self._injector.injected()
         work = self._seen.last_work
-        is_work_visible = bool(config.events) and not config.trace
+        is_work_visible = self._is_work_visible()
         is_work_after_fault = bool(work and faults and cluster.log.quoted([work])[0].line > faults[0].line)
         return Evidence(
             tuple(self._attempts),
@@ -280,6 +375,7 @@ class Run:
             planned_faults=config.faults.count,
             has_worked=work is not None or not is_work_visible,
             works_after_fault=is_work_after_fault or not is_work_visible,
+            has_worked_late=self._has_worked_late,
             has_live_node=any(node in cluster.running for node in config.nodes),
             last_lines=() if work else last_lines_of_all(config, cluster.log),
         )

@@ -107,6 +107,7 @@ def coverage_lines(report: RunReport) -> Iterator[tuple[str, str]]:
     yield "tested", _faults_by_kind([fault for run in report.runs for fault in run.faults])
     untried = [_EXPLAINED_KINDS.get(kind, kind) for kind in coverage.untried]
     untried += (f"kill of {victim}" for victim in coverage.never_killed)
+    untried += coverage.unverified
     if untried:
         yield "not tried", ", ".join(untried)
 
