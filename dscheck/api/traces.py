@@ -193,6 +193,7 @@ def verify(
     model: str | type | None = None,
     isolation: IsolationLevel | None = None,
     session_order: bool = False,
+    durable: bool = False,
     workload: str | None = None,
     initial: Any = UNSET,
     strict_null: bool = False,
@@ -252,6 +253,7 @@ def verify(
         isolation: check transactions against `read-committed`, `read-atomic`, `causal`, `snapshot-isolation`,
             `serializable` or `strict-serializable`, instead of checking linearizability.
         session_order: the isolation level must also respect the order of the transactions of each process.
+        durable: the transactions that are marked as final reads must also reflect every commit.
         workload: check the rules of a Jepsen workload, such as `bank`, `queue`, `set` or `counter`, instead of
             linearizability.
         initial: the initial value of every object of a history.
@@ -316,6 +318,7 @@ def verify(
         object=model if isinstance(model, type) else None,
         isolation=isolation,
         session_order=session_order,
+        durable=durable,
         workload=workload,
         initial=initial,
         gaps=gaps,

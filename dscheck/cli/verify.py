@@ -99,6 +99,7 @@ _CHECK_OPTIONS = (
         help=f"Check transactions against this isolation level: {', '.join(ISOLATION_LEVELS)}.",
     ),
     click.option("--session-order", is_flag=True, help="With --isolation, keep each process's transactions in order."),
+    click.option("--durable", is_flag=True, help="Also check that the transactions marked `final?` miss no commit."),
     single_option(
         "--workload",
         type=click.Choice(WORKLOADS),
@@ -275,6 +276,7 @@ def _verify_options(flags: Mapping[str, Any]) -> VerifyOptions:
         model=flags["model"],
         isolation=flags["isolation"],
         session_order=flags["session_order"],
+        durable=flags["durable"],
         workload=flags["workload"],
         with_order=flags["verbose"] or flags["form"] != "text",
         initial=UNSET if flags["initial"] is None else initial_value(flags["initial"]),

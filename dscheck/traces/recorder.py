@@ -41,7 +41,7 @@ from dscheck.traces.events.event import (
     finished,
 )
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.events.packed_events import nodes_in
+from dscheck.traces.events.packed_events import FINAL, nodes_in
 from dscheck.traces.events.recorded_values import SCALAR_TYPES
 from dscheck.traces.events.snapshots import Snapshots
 from dscheck.traces.events.tagged_values import encode
@@ -151,7 +151,14 @@ class TraceRecorder:
         self._stream = None if stream_to is None else _Stream(Path(stream_to), self._header)
 
     def call(
-        self, node: NodeId, function: str, value: Any = None, *, key: Any = None, fail_on: ExceptionTypes = ()
+        self,
+        node: NodeId,
+        function: str,
+        value: Any = None,
+        *,
+        key: Any = None,
+        fail_on: ExceptionTypes = (),
+        final: bool = False,
     ) -> "RecordedCall":
         """Record the invocation of an operation. Use the result in `with` or `async with` around the request.
 
@@ -164,23 +171,25 @@ class TraceRecorder:
             key: the object, if there are several.
             fail_on: exceptions which prove that the operation had no effect. After any other exception its outcome is
                 indeterminate.
+            final: it is a read after the store has had time to settle, which Jepsen marks with `final?`.
         """
         with self._lock:
             fields = {"op": self._new_id("o"), "function": function, "key": self._snapshots.of(key)}
-            self._record(node, "invoke", **fields, value=value)
+            self._record(node, "invoke", **fields, value=value, **_final_mark(final))
         return RecordedCall(lambda kind, result: self._record(node, kind, **fields, value=result), fail_on)
 
-    def transaction(self, node: NodeId, *, fail_on: ExceptionTypes = ()) -> "RecordedTransaction":
+    def transaction(self, node: NodeId, *, fail_on: ExceptionTypes = (), final: bool = False) -> "RecordedTransaction":
         """Record the start of a transaction. Put BEGIN and COMMIT inside `with` or `async with` on the result.
 
         Args:
             node: the client.
             fail_on: exceptions which prove that the transaction aborted, such as a serialization failure. After any
                 other exception its outcome is indeterminate.
+            final: it reads after the store has had time to settle; see `durable` of `dscheck.verify`.
         """
         with self._lock:
             fields: dict[str, Any] = {"op": self._new_id("o"), "function": "txn", "key": None}
-            self._record(node, "invoke", **fields)
+            self._record(node, "invoke", **fields, **_final_mark(final))
         return RecordedTransaction(
             lambda kind, steps: self._record(node, kind, **fields, value=steps), fail_on, self._snapshot
         )
@@ -428,7 +437,7 @@ class TraceRecorder:
         for index in self._unexamined:
             event = self._events[index]
             if marks := self._confused.examine(event.function, event.key, event.value):
-                self._events[index] = replace(event, other=marks)
+                self._events[index] = replace(event, other={**event.other, **marks})
         self._unexamined.clear()
 
     def _write(self, stream: "_Stream", node: str, kind: EventKind, fields: dict[str, Any]) -> None:
@@ -437,7 +446,7 @@ class TraceRecorder:
                 key, value = self._snapshots.of(fields["key"]), self._snapshots.of(fields["value"])
             except Exception:  # noqa: BLE001 - a stream can record what cannot be copied
                 key, value = fields["key"], fields["value"]
-            fields["other"] = self._confused.examine(fields["function"], key, value)
+            fields["other"] = fields.get("other", {}) | self._confused.examine(fields["function"], key, value)
         stream.write(node, kind, self._last_time, fields)
 
     def _record(
@@ -610,6 +619,11 @@ class _Stream:
     def read(self) -> Trace:
         (trace,) = read_traces([str(self.path)], json_lines.NAME)
         return trace
+
+
+def _final_mark(final: bool) -> dict[str, Any]:
+    """Return the attributes that mark the invocation of a final read."""
+    return {"other": {FINAL: True}} if final else {}
 
 
 def _is_json(value: Any) -> bool:

@@ -48,7 +48,7 @@ def test_each_registered_check_is_complete(check):
 def test_optional_checks_run_only_when_named():
     default_checks = {check.name for check in chosen_checks(VerifyOptions())}
     by_name = {"isolation", "sequential-consistency", "session-guarantees", "could-precede", "conformance", "workload"}
-    assert set(NAMES) - default_checks == by_name | {"replicated-log"}
+    assert set(NAMES) - default_checks == by_name | {"replicated-log", "durability"}
     (only,) = chosen_checks(VerifyOptions(checks=("session-guarantees",)))
     assert only.name == "session-guarantees"
 
