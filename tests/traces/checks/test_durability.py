@@ -1,7 +1,5 @@
 """The final reads of a history of transactions must reflect every commit, whatever the isolation level."""
 
-from dataclasses import replace
-
 import pytest
 
 import dscheck
@@ -18,7 +16,7 @@ def read(value, key="x"):
 
 def recorded(*transactions, **header):
     """Record (client, outcome, *steps). The client `f…` is final, and the outcome `open` overlaps the next one."""
-    recorder = dscheck.TraceRecorder(order="total", **header)
+    recorder = dscheck.TraceRecorder(**{"order": "total"} | header)
     waiting = []
     for client, outcome, *steps in transactions:
         transaction = recorder.transaction(client, final=client.startswith("f"))
@@ -69,10 +67,9 @@ def test_loss_is_unknown_if_events_may_be_missing():
     assert outcome_of(recorded(*CASES["forgotten"][1:], gaps=True).trace) == "unknown"
 
 
-def test_rejection_needs_real_time():
-    trace = recorded(*CASES["forgotten"][1:]).trace
-    events = tuple(replace(event, time=None, vector=None) for event in trace.events)
-    assert outcome_of(replace(trace, header=replace(trace.header, order="per-node"), events=events)) == "unknown"
+def test_loss_is_unknown_if_the_clocks_do_not_prove_the_order(tmp_path):
+    recorded(*CASES["forgotten"][1:], order="causal", stream_to=tmp_path / "history.jsonl")
+    assert dscheck.verify(tmp_path / "history.jsonl", checks="durability", skew="1h").outcome == "unknown"
 
 
 def test_option_adds_the_check_to_isolation(tmp_path):
