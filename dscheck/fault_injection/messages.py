@@ -151,9 +151,23 @@ class Verification:
 
 
 @record
+class ControlRun:
+    """A repetition of a failed run without a resource that may have caused the failure, such as separate networks.
+
+    Attributes:
+        config: the run file without the kinds of fault that need it.
+        verdict: replaces the failure if the repetition is accepted.
+    """
+
+    config: RunConfig
+    verdict: RunVerdict
+
+
+@record
 class Finished:
     """The last message of a worker, which has ended all its processes."""
 
     verdict: RunVerdict
     faults: tuple[InjectedFault, ...] = ()
     workload: WorkloadSummary | None = None
+    control_run: ControlRun | None = None

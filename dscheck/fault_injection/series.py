@@ -25,7 +25,7 @@ from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.faults.kinds import resources_of
 from dscheck.fault_injection.judging.coverage import coverage_of
 from dscheck.fault_injection.judging.verifier import Verifier
-from dscheck.fault_injection.messages import LOG_NAME, Finished, Job, Status, VerifyRequest
+from dscheck.fault_injection.messages import LOG_NAME, ControlRun, Finished, Job, Status, VerifyRequest
 from dscheck.fault_injection.run_file.reading import read_config
 from dscheck.host.channel import readable
 from dscheck.host.child import Child
@@ -34,6 +34,7 @@ from dscheck.version import VERSION
 
 _STATUS_SECONDS = 0.5
 _CONFIRMING_SECONDS = 10  # A run whose violation is known already may exceed `--timeout` by this much, to report it.
+_CONTROL_FOLDER = ".control"  # No process can have this name.
 _CONTINUING = (RunOutcome.ACCEPTED, RunOutcome.UNKNOWN)
 
 
@@ -56,6 +57,7 @@ class _Worker:
 
     Attributes:
         is_doomed: its log has a violation that no further line can repair.
+        failure: the result of the run, while its control run goes on.
     """
 
     def __init__(self, number: int, job: Job, folder: Path) -> None:
@@ -65,9 +67,35 @@ class _Worker:
         self.status = "starting"
         self.is_doomed = False
         self.start_time = time.monotonic()
+        self.failure: Finished | None = None
+        self._start(job)
+
+    def _start(self, job: Job) -> None:
+        self.job = job
         # In a session of its own, it survives whatever kills this process group, and cleans up.
         self.child = Child.start("dscheck.fault_injection.worker.main", "main", new_session=True)
         self.child.send(job)
+
+    def start_control_run(self, failure: Finished, control: ControlRun) -> None:
+        """Repeat the failed run in a subfolder, with the settings of its control run."""
+        self.join()
+        self.failure = failure
+        folder = self.job.folder / _CONTROL_FOLDER
+        folder.mkdir(exist_ok=True)
+        self._start(replace(self.job, config=control.config, folder=folder))
+
+    @property
+    def folder_of_log(self) -> Path:
+        """The folder of the run in progress, as the user would write it."""
+        return self.folder / _CONTROL_FOLDER if self.failure else self.folder
+
+    def result_of(self, message: Finished) -> Finished:
+        """Return the result of the run, given the last message. A failure stands unless its control run has passed."""
+        if self.failure is None or self.failure.control_run is None:
+            return message
+        if message.verdict.outcome is RunOutcome.ACCEPTED:
+            return replace(self.failure, verdict=self.failure.control_run.verdict)
+        return self.failure
 
     def receive(self) -> Status | VerifyRequest | Finished:
         try:
@@ -140,6 +168,9 @@ class Series:
         self.abandon()
         while self.workers:
             worker = self.workers[0]
+            if worker.failure and not self._has_failed():  # Nothing has excused it.
+                self._finish(worker, worker.failure)
+                continue
             worker.join()
             del self.workers[0]
             log = worker.folder / LOG_NAME
@@ -204,12 +235,14 @@ class Series:
             if not readable([worker.child], 0):
                 continue
             message = worker.receive()
-            if isinstance(message, Finished):
-                return self._finish(worker, message)
             if isinstance(message, Status):
                 worker.status = message.text
-            else:
+            elif isinstance(message, VerifyRequest):
                 self._verify(worker, message)
+            elif message.control_run:
+                worker.start_control_run(message, message.control_run)
+            else:
+                return self._finish(worker, worker.result_of(message))
         return None
 
     def _has_failed(self) -> bool:
@@ -221,7 +254,7 @@ class Series:
             seconds = max(
                 self._deadline - time.monotonic(), _CONFIRMING_SECONDS if worker.is_doomed else _STATUS_SECONDS
             )
-        verification = self._verifier.answer(self.config, worker.folder, request, seconds)
+        verification = self._verifier.answer(self.config, worker.folder_of_log, request, seconds)
         worker.is_doomed |= any(violation.is_irreparable for violation in verification.violations)
         worker.child.send(verification)
 

@@ -146,7 +146,9 @@ def test_paused_node_is_not_hit_again(simulation):
 
 def networks_with(**methods):
     networks = object.__new__(Networks)
-    networks.places = Mock(entered=nullcontext, **{"is_drained": lambda: True, "lost_datagrams": lambda: 0} | methods)
+    networks.places = Mock(
+        entered=nullcontext, lacks_ipv6=False, **{"is_drained": lambda: True, "lost_datagrams": lambda: 0} | methods
+    )
     return networks
 
 

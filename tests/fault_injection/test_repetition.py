@@ -15,7 +15,7 @@ from dscheck.base.diagnostics import UserError
 from dscheck.cli import commands
 from dscheck.fault_injection import series
 from dscheck.fault_injection.channel import CommandChannel
-from dscheck.fault_injection.messages import Finished, Job, RunEnded, Verification, VerifyRequest, Violation
+from dscheck.fault_injection.messages import ControlRun, Finished, Job, RunEnded, Verification, VerifyRequest, Violation
 from dscheck.fault_injection.sweep.running import Sweep, SweepOptions
 from dscheck.report.serialization.reports import report_from_json
 from dscheck.traces.finding import TraceOutcome
@@ -245,3 +245,10 @@ def test_exception_in_a_worker_becomes_its_verdict(monkeypatch, error, outcome):
     monkeypatch.setattr(worker, "os", Mock())
     worker.main(parent := Mock())
     assert parent.send.call_args.args[0].verdict.outcome == outcome
+
+
+@pytest.mark.parametrize(("control", "outcome"), [(ACCEPTED, "invalid"), (UNKNOWN, "failed"), (EXITED, "failed")])
+def test_failure_stands_unless_its_control_run_passes(run_file, verifier, scripts, tmp_path, control, outcome):
+    control_run = ControlRun(config_of(tmp_path, faults={"kinds": ["pause"]}), RunVerdict(RunOutcome.INVALID))
+    scripts |= {"restart": [Finished(EXITED.verdict, control_run=control_run)], "pause": [control]}
+    assert report_of(run_file, verifier, runs=1).outcome == outcome

@@ -58,6 +58,14 @@ class Listener(NamedTuple):
     port: int
 
 
+class SharedPort(NamedTuple):
+    """A port on which two places listen at once."""
+
+    port: int
+    protocol: int
+    places: tuple[str, str]
+
+
 class SocketTable:
     """The sockets of the network namespace in which this object is created. Any method may raise `OSError`."""
 
@@ -85,12 +93,19 @@ class SocketTable:
 
     def listeners(self) -> list[Listener]:
         """Return the listening TCP sockets, and the UDP sockets without a peer."""
+        return [*self._listeners(TCP, port=0), *self._listeners(UDP, port=0)]
+
+    def has_datagram_port(self, port: int) -> bool:
+        """Return whether a UDP socket without a peer is bound to a port, on any address."""
+        return bool(self._listeners(UDP, port))
+
+    def _listeners(self, protocol: int, port: int) -> list[Listener]:
+        """Return the listeners of a protocol on a port, or on all ports for 0."""
         found = []
-        for protocol in (TCP, UDP):
-            for family, size in ((socket.AF_INET, 4), (socket.AF_INET6, 16)):
-                self._ask(_REQUEST | _DUMP, family, protocol, bytes(_ENDPOINTS.size))
-                for *_, port, address in self._listed_sockets():
-                    found.append(Listener(protocol, ip_address(address[:size]), port))
+        for family, size in ((socket.AF_INET, 4), (socket.AF_INET6, 16)):
+            self._ask(_REQUEST | _DUMP, family, protocol, _ENDPOINTS.pack(port, 0, b"", b""))
+            for *_, bound_port, address in self._listed_sockets():
+                found.append(Listener(protocol, ip_address(address[:size]), bound_port))
         return found
 
     def _ask(self, flags: int, family: int, protocol: int, endpoints: bytes) -> None:
@@ -135,15 +150,15 @@ def finds_sockets() -> bool:
         table.close()
 
 
-def shared_ports(listeners: Mapping[str, Iterable[Listener]]) -> set[tuple[int, str, str]]:
-    """Return each port on which two places listen, with these places, unless their addresses tell them apart."""
+def shared_ports(listeners: Mapping[str, Iterable[Listener]]) -> set[SharedPort]:
+    """Return each port on which two places listen, unless their addresses tell them apart."""
     users = defaultdict(list)
     for place, found in listeners.items():
         for listener in found:
             users[listener.protocol, listener.port].append((place, listener.address))
     return {
-        (port, place, other_place)
-        for (_, port), sockets in users.items()
+        SharedPort(port, protocol, (place, other_place))
+        for (protocol, port), sockets in users.items()
         for (place, address), (other_place, other_address) in combinations(sockets, 2)
         if place != other_place and (_covers(address, other_address) or _covers(other_address, address))
     }

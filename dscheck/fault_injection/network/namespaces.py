@@ -23,6 +23,7 @@ from pathlib import Path
 from dscheck.fault_injection.messages import RunEnded
 from dscheck.fault_injection.network.listeners import finds_sockets
 from dscheck.fault_injection.network.taps import CARRIED
+from dscheck.host.loopback import equip_loopback
 from dscheck.host.network_namespaces import enter_new_network, lending_network_rights
 from dscheck.traces.run_results import ProblemKind, RunOutcome
 
@@ -77,9 +78,11 @@ def enter_private_network() -> None:
             f"this system grants no private network: {(error.strerror or '').lower()}",
             "Network faults, `private_network` and --jobs above 1 need unprivileged user namespaces, which "
             "`unshare -Urn true` tests. Allow them, or do without these. On Ubuntu 24.04, they are allowed by "
-            "`sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`.",
+            "`sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`. A Docker container needs "
+            "`--privileged`.",
             kind=ProblemKind.UNSUPPORTED,
         ) from None
+    equip_loopback()
     with suppress(OSError):  # Nobody else uses this network, so a server may listen on port 80 without a capability.
         _configure({"ipv4/ip_unprivileged_port_start": 0})
 
@@ -95,8 +98,8 @@ def reserve_ports(ports: Iterable[int]) -> None:
     _configure({"ipv4/ip_local_reserved_ports": ",".join(map(str, sorted(ports)))})  # It applies to IPv6 too.
 
 
-def enter_new_place(ports: range) -> None:
-    """Move this process into a new place, whose ephemeral ports are `ports`.
+def enter_new_place(ports: range) -> bool:
+    """Move this process into a new place, whose ephemeral ports are `ports`. Return whether IPv6 had to be turned off.
 
     Raises:
         RunEnded: the system does not allow that.
@@ -112,7 +115,12 @@ def enter_new_place(ports: range) -> None:
         raise _unsupported(str(error), "In a container, /proc/sys/net must be writable.") from None
     _run_ip("-4", _IPV4_COMMANDS)
     if has_ipv6:
-        _run_ip("-6", _IPV6_COMMANDS)
+        try:
+            _run_ip("-6", _IPV6_COMMANDS)
+        except RunEnded:  # The kernel of WSL 2 has no routing rules for IPv6. Without ::1, `localhost` is 127.0.0.1.
+            _configure({"ipv6/conf/all/disable_ipv6": 1})
+            return True
+    return False
 
 
 def require_socket_tables() -> None:

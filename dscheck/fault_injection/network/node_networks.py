@@ -5,7 +5,8 @@ The clients and services share one more place, the *hub*. A child process, the *
 places and applies the faults. This module runs in the worker, the process that performs the run.
 
 Without a fault, the places together must act as one loopback interface, or a correct program could fail. So each has
-its own range of ephemeral ports, and `require_working` ends the run if two of them listen on the same port.
+its own range of ephemeral ports, and `require_working` ends the run if two of them listen on the same port. Only a
+UDP port that receives broadcasts or multicasts may be shared, which is known at the end of the run.
 """
 
 import os
@@ -16,7 +17,7 @@ from typing import TypeVar
 
 from dscheck.fault_injection.messages import RunEnded
 from dscheck.fault_injection.network.links import HUB, Disturbance
-from dscheck.fault_injection.network.listeners import Listener, SocketTable, shared_ports
+from dscheck.fault_injection.network.listeners import Listener, SharedPort, SocketTable, shared_ports
 from dscheck.fault_injection.network.namespaces import (
     assigned_ports,
     enter_new_place,
@@ -24,6 +25,7 @@ from dscheck.fault_injection.network.namespaces import (
     reserve_ports,
 )
 from dscheck.fault_injection.network.packets import UDP
+from dscheck.fault_injection.network.shared_names import BoundNames, abstract_sockets
 from dscheck.fault_injection.network.switch import Switch, SwitchError, SwitchProcess
 from dscheck.host.network_namespaces import enter_network, open_network
 from dscheck.traces.run_results import ProblemKind, RunOutcome
@@ -36,6 +38,9 @@ _Reply = TypeVar("_Reply")
 class NodeNetworks:
     """Creates the places and starts the switch. This process, which must have one thread, stays in the hub.
 
+    Attributes:
+        lacks_ipv6: the kernel cannot route ::1 between the places, so it is turned off.
+
     Raises:
         RunEnded: the system does not allow this. Any method raises it if the switch has failed.
     """
@@ -47,10 +52,12 @@ class NodeNetworks:
         self._reserved: dict[str, set[int]] = {place: set() for place in places}
         self._namespaces: dict[str, int] = {}
         for place in places:
-            enter_new_place(self._ports[place])
+            self.lacks_ipv6 = enter_new_place(self._ports[place])
             self._namespaces[place] = open_network()
         require_socket_tables()
         self._next_watch_time = 0.0
+        self._bound = BoundNames()
+        self._shared_datagram_ports: set[SharedPort] = set()
         self._switch = SwitchProcess(self._namespaces, seed)
         self.require_working()  # No process may start before the switch reads its packets.
 
@@ -98,12 +105,17 @@ class NodeNetworks:
         shared = shared_ports(listeners)
         if shared:  # The places are read one after another, so a port may only have changed hands.
             shared &= shared_ports(self._listeners())
-        if shared:
-            port, *places = min(shared)
-            first, second = (f"node {place}" if place != HUB else "a client or service" for place in places)
-            remedy = "For network faults, give each process its own ports, or its own address, such as 127.0.0.2."
-            problem = f"{first} and {second} both listen on port {port}"
-            raise RunEnded(RunOutcome.INVALID, problem, remedy, kind=ProblemKind.UNSUPPORTED)
+        self._shared_datagram_ports |= {one for one in shared if one.protocol == UDP}
+        _refuse_shared_ports(shared - self._shared_datagram_ports)
+
+    def require_own_datagram_ports(self) -> None:
+        """Raise `RunEnded` if two places have listened on one UDP port, to which no broadcast or multicast was sent."""
+        group_ports = self._call(Switch.group_ports)
+        _refuse_shared_ports({one for one in self._shared_datagram_ports if one.port not in group_ports})
+
+    def separated_name(self) -> str | None:
+        """Describe a port or an abstract socket that several places have bound, without excluding each other."""
+        return next(self._bound.shared(self._call(Switch.group_ports)), None)
 
     def close(self) -> None:
         """End the switch, and release the places."""
@@ -131,9 +143,20 @@ class NodeNetworks:
                     reserve_ports(reserved)
 
     def _listeners(self) -> dict[str, list[Listener]]:
-        return {place: self._fixed_listeners(place) for place in self._namespaces}
+        """Return the listeners of each place, and record them with its abstract sockets."""
+        found = {}
+        for place in self._namespaces:
+            with self.entered(place), closing(SocketTable()) as table:
+                found[place] = table.listeners()
+                self._bound.add(place, found[place], abstract_sockets())
+        return found
 
-    def _fixed_listeners(self, place: str) -> list[Listener]:
-        """Return the listeners of a place, except UDP sockets on an ephemeral port, which may be mere senders."""
-        with self.entered(place), closing(SocketTable()) as table:
-            return [one for one in table.listeners() if one.protocol != UDP or one.port not in self._ports[place]]
+
+def _refuse_shared_ports(shared: set[SharedPort]) -> None:
+    if not shared:
+        return
+    port, _, places = min(shared)
+    first, second = (f"node {place}" if place != HUB else "a client or service" for place in places)
+    remedy = "For network faults, give each process its own ports, or its own address, such as 127.0.0.2."
+    problem = f"{first} and {second} both listen on port {port}"
+    raise RunEnded(RunOutcome.INVALID, problem, remedy, kind=ProblemKind.UNSUPPORTED)

@@ -26,7 +26,10 @@ Flow = tuple[int, bytes, bytes, int, int]
 _ETHERNET = 10  # offsets in a packet
 _IP = _ETHERNET + 14
 _HARDWARE_ADDRESSES = slice(_ETHERNET, _ETHERNET + 12)
+_HARDWARE_SOURCE = slice(_ETHERNET + 6, _ETHERNET + 12)
 _LOOPBACK_ADDRESSES = bytes(12)
+_LOOPBACK_BROADCAST = bytes([127, 255, 255, 255])
+_FIRST_GROUP_OCTET = 224
 _PLAIN_IPV4 = 0x45  # the first byte of a header without options
 _IPV4_FLOW, _IPV4_BYTES = Struct("!9xB2x4s4sHH"), 20
 _IPV6_FLOW, _IPV6_BYTES = Struct("!6xBx16s16sHH"), 40
@@ -86,8 +89,14 @@ def turn_into_reset(packet: Packet, transport: int) -> None:
 
 
 def is_on_loopback(packet: Packet) -> bool:
-    """Return whether a packet has the Ethernet addresses of the loopback interface, which are all zero."""
-    return packet[_HARDWARE_ADDRESSES] == _LOOPBACK_ADDRESSES
+    """Return whether a packet comes from the Ethernet address of the loopback interface, which is all zero."""
+    return not any(packet[_HARDWARE_SOURCE])
+
+
+def is_for_group(flow: Flow) -> bool:
+    """Return whether a flow is an IPv4 broadcast or multicast."""
+    target = flow[2]
+    return len(target) == 4 and (target[0] >= _FIRST_GROUP_OCTET or target == _LOOPBACK_BROADCAST)
 
 
 def address_to_loopback(packet: Packet) -> None:

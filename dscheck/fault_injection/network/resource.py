@@ -12,6 +12,7 @@ from dscheck.fault_injection.messages import Job
 from dscheck.fault_injection.network.links import Drawing
 from dscheck.fault_injection.output.run_log import Line
 from dscheck.fault_injection.processes.resource import Launch, Resource
+from dscheck.report.text.columns import printable
 from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome, RunVerdict
 
 if TYPE_CHECKING:  # They need Linux.
@@ -45,7 +46,21 @@ class Networks(Resource):
     def review(self, verdict: RunVerdict, faults: Sequence[InjectedFault]) -> RunVerdict:
         """Do not blame the program for what the run's own network has done wrong."""
         self.places.require_working()
+        if verdict.outcome is not RunOutcome.INVALID:  # The program may not have got as far as a broadcast.
+            self.places.require_own_datagram_ports()
+        if self.places.lacks_ipv6 and verdict.outcome is not RunOutcome.ACCEPTED:
+            note = "This kernel has no routing rules for IPv6, so network faults turn ::1 off. Use 127.0.0.1."
+            verdict = replace(verdict, notes=(*verdict.notes, note))
         return after_lost_datagrams(verdict, self.places.lost_datagrams())
+
+    def suspicion(self) -> RunVerdict | None:
+        """Suspect the separate networks if two nodes have bound a name that only one could have on a real machine."""
+        name = self.places.separated_name()
+        if name is None:
+            return None
+        problem = f"the run fails only in separate networks, in which several processes can bind {printable(name)}"
+        remedy = "Network faults separate the nodes like that. Lock a file instead, or remove them from `kinds`."
+        return RunVerdict(RunOutcome.INVALID, problem, ProblemKind.UNSUPPORTED, notes=(remedy,))
 
     def close(self) -> None:
         """End the switch, and release the namespaces."""

@@ -31,9 +31,11 @@ from dscheck.fault_injection.network.overflow import Overflow
 from dscheck.fault_injection.network.packets import (
     IPV6_FRAGMENT,
     UDP,
+    Flow,
     Packet,
     address_to_loopback,
     flow_of,
+    is_for_group,
     is_on_loopback,
     opposite,
 )
@@ -62,6 +64,7 @@ class Switch:
         self._disturber = Disturber(Random(seed))  # noqa: S311 - it must be repeatable
         self._overflow = Overflow(self._taps)
         self._busy: dict[str, Tap] = {}  # the places that have a backlog
+        self._group_ports: set[int] = set()
 
     # --- The worker's requests ---
 
@@ -92,6 +95,10 @@ class Switch:
     def lost_datagrams(self) -> int:
         """Return how many datagrams were lost without a fault, because the switch fell behind."""
         return self._overflow.lost_datagrams()
+
+    def group_ports(self) -> set[int]:
+        """Return the UDP ports to which a broadcast or multicast has been sent."""
+        return self._group_ports
 
     # --- Forwarding ---
 
@@ -149,6 +156,15 @@ class Switch:
             self._overflow.note_datagram(sender, len(packet))
         elif flow[0] == IPV6_FRAGMENT:  # of a datagram of over 65,487 bytes; only the first fragment has the ports
             self._overflow.undeliverable += 1
+        if flow[0] == UDP and is_for_group(flow):
+            self._group_ports.add(flow[4])
+            for place, table in self._tables.items():
+                if table.has_datagram_port(flow[4]):
+                    self._carry(packet.copy(), flow, transport, sender, place)
+        else:
+            self._carry(packet, flow, transport, sender, receiver)
+
+    def _carry(self, packet: Packet, flow: Flow, transport: int, sender: str, receiver: str) -> None:
         if receiver == sender and is_on_loopback(packet):  # It has arrived already.
             return
         address_to_loopback(packet)

@@ -5,7 +5,8 @@ cut only if the node was started in a network of its own. So a kind names a subc
 `dscheck run` calls its hooks without knowing which it is:
 
     main process    problem_with, prepare
-    worker          __init__, launching (at each start), before_faults, watch (often), is_drained, review, advice, close
+    worker          __init__, launching (at each start), before_faults, watch (often), is_drained, review, advice,
+                    suspicion, close
 
 A run opens each resource of its listed kinds once, even if it has no faults. A fault gets it from `Cluster.resource`.
 """
@@ -85,6 +86,14 @@ class Resource:
     def advice(self, verdict: RunVerdict, faults: Sequence[InjectedFault]) -> list[str]:
         """Return notes for a failed run. `faults` are those that used the resource and may have caused the failure."""
         return []
+
+    def suspicion(self) -> RunVerdict | None:
+        """Say whether the resource itself may have failed a correct program, which a run without it then tests.
+
+        Returns:
+            None if it is not suspected. Otherwise the verdict that replaces the failure if that *control run* passes.
+        """
+        return None
 
     def close(self) -> None:
         """Release everything. The processes of the run have ended."""

@@ -21,10 +21,11 @@ from dscheck.fault_injection.faults.injector import Injector
 from dscheck.fault_injection.faults.kinds import resources_of
 from dscheck.fault_injection.messages import LOG_NAME, Finished, Job, RunEnded
 from dscheck.fault_injection.network.namespaces import enter_private_network
-from dscheck.fault_injection.output.run_log import RunLog
+from dscheck.fault_injection.output.run_log import MICROSECONDS, RunLog
 from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.fault_injection.processes.guard import Guard
 from dscheck.fault_injection.processes.sessions import end_orphans
+from dscheck.fault_injection.worker.control_runs import control_run
 from dscheck.fault_injection.worker.phases import Run
 from dscheck.host.channel import Channel
 from dscheck.traces.run_results import RunOutcome, RunVerdict
@@ -62,4 +63,7 @@ def _perform(job: Job, channel: CommandChannel) -> Finished:
         injector = Injector(job, cluster)
         run = Run(job, channel, cluster, injector)
         verdict = run.perform()
-        return Finished(verdict, injector.injected(), run.workload.summary() if run.workload else None)
+        control = None
+        if verdict.outcome is RunOutcome.FAILED:
+            control = control_run(resources, cluster.log.end_time() / MICROSECONDS)
+        return Finished(verdict, injector.injected(), run.workload.summary() if run.workload else None, control)

@@ -10,7 +10,9 @@ from dscheck.fault_injection.messages import RunEnded
 from dscheck.fault_injection.network.links import Action, Disturbance
 from dscheck.fault_injection.network.listeners import Listener, Socket
 from dscheck.fault_injection.network.packets import IPV6_FRAGMENT, TCP, UDP, address_to_loopback
-from dscheck.traces.run_results import RunOutcome
+from dscheck.fault_injection.network.resource import Networks
+from dscheck.fault_injection.network.shared_names import BoundNames
+from dscheck.traces.run_results import RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import needs_linux
 from tests.support.generators.packets import ip_packet, tcp, udp
 
@@ -124,13 +126,23 @@ def test_switch_that_has_failed_once_ends_the_run(networks, failure):
 
 
 @pytest.mark.parametrize(
-    ("protocol", "is_assigned", "outcome"),
-    [(TCP, True, RunOutcome.INVALID), (UDP, False, RunOutcome.INVALID), (UDP, True, None)],
+    ("protocol", "group_ports", "is_refused"), [(TCP, {80}, True), (UDP, {81}, True), (UDP, {80}, False)]
 )
-def test_only_a_sender_of_datagrams_may_share_its_port(networks, monkeypatch, protocol, is_assigned, outcome):
-    listener = Listener(protocol, ip_address("127.0.0.1"), 80)
-    table = Mock(listeners=lambda: [listener])
+def test_only_a_port_for_broadcasts_may_be_shared(networks, monkeypatch, protocol, group_ports, is_refused):
+    table = Mock(listeners=lambda: [Listener(protocol, ip_address("127.0.0.1"), 80)])
     monkeypatch.setattr("dscheck.fault_injection.network.node_networks.SocketTable", lambda: table)
-    networks._ports = dict.fromkeys(networks._ports, range(80, 80 + is_assigned))
-    assert outcome_of_watch(networks) is outcome
-    assert networks._reserved["1"] == ({80} if is_assigned and outcome else set())
+    networks._switch._connection.recv = lambda: group_ports
+    resource = object.__new__(Networks)
+    resource.places = networks
+    networks.lost_datagrams = int
+    with pytest.raises(RunEnded) if is_refused else nullcontext():
+        resource.review(RunVerdict(RunOutcome.ACCEPTED), ())
+    assert (resource.suspicion() is not None) == is_refused
+
+
+@pytest.mark.parametrize(("owners", "is_shared"), [("11", False), ("12", True)])
+def test_abstract_socket_of_two_places_is_noticed(owners, is_shared):
+    names = BoundNames()
+    for place in owners:
+        names.add(place, [], ["@lock"])
+    assert bool(list(names.shared(()))) == is_shared

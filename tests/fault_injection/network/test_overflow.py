@@ -80,7 +80,7 @@ def test_each_run_ends_with_a_look_at_its_network(outcome, require_working, expe
     run._test = lambda: RunVerdict(outcome)
     networks = Networks.__new__(Networks)
     networks.config = Mock(faults=Mock(commands={}))
-    networks.places = SimpleNamespace(require_working=require_working, lost_datagrams=lambda: 1)
+    networks.places = Mock(require_working=require_working, lacks_ipv6=False, lost_datagrams=lambda: 1)
     run._cluster = SimpleNamespace(resources=[networks])
     run._injector = SimpleNamespace(injected=tuple)
     run.workload = None

@@ -81,7 +81,7 @@ def test_tables_are_bounded_and_connections_survive_that(monkeypatch):
 )
 def test_addresses_on_one_port(first, second, is_shared):
     listeners = {"a": [Listener(TCP, ip_address(first), 80)], "b": [Listener(TCP, ip_address(second), 80)]}
-    assert shared_ports(listeners) == ({(80, "a", "b")} if is_shared else set())
+    assert shared_ports(listeners) == ({(80, TCP, ("a", "b"))} if is_shared else set())
 
 
 def test_port_may_be_shared_within_a_place_or_by_protocols():
@@ -98,10 +98,12 @@ def test_shared_port_ends_the_run_unless_it_has_only_changed_hands():
     networks = NodeNetworks.__new__(NodeNetworks)
     networks._namespaces, networks._reserved, networks._switch = {}, {}, Mock()
     networks._listeners = Mock(side_effect=[both, {"1": [], "2": listeners}])
+    networks._shared_datagram_ports = set()
     networks.require_working()
     networks._listeners = lambda: both
     with pytest.raises(RunEnded, match="port 80") as end:
-        networks.require_working()
+        networks._shared_datagram_ports = set()
+    networks.require_working()
     assert end.value.verdict.outcome is RunOutcome.INVALID
 
 

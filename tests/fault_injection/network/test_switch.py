@@ -280,3 +280,29 @@ def test_switch_ends_with_its_worker():
         os.kill(os.getpid(), signal.SIGKILL)
     assert os.waitpid(worker, 0)[1] == signal.SIGKILL
     assert os.wait()[1] == 0  # That is the switch, which this process has adopted.
+
+
+@pytest.mark.parametrize("target", ["127.255.255.255", "255.255.255.255", "239.1.2.3"])
+@in_child
+def test_broadcast_reaches_each_bound_place_once_unless_a_fault_drops_it(target):
+    with closing(NodeNetworks(NODES, 1)) as networks:
+        ends = [datagram_socket(networks, place, "0.0.0.0", 5001) for place in ("1", "2", "client")]
+        for end in ends:
+            end.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
+            end.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, socket.inet_aton("239.1.2.3") + bytes(4))
+        networks.begin("1", Disturbance(Action.CUT, frozenset({("1", "2")})))
+        ends[0].sendto(b"cut", (target, 5001))
+        assert eventually(networks.is_drained)
+        assert networks.end("1") == 1
+        for text in (b"healed", b"end"):
+            ends[0].sendto(text, (target, 5001))
+        received = [list(iter(functools.partial(end.recv, 9), b"end")) for end in ends]
+        assert received == [[b"cut", b"healed"], [b"healed"], [b"cut", b"healed"]]
+
+
+@both_families
+@in_child
+def test_private_network_resolves_its_addresses_as_a_machine_does(host):
+    namespaces.enter_private_network()
+    for family in (socket.AF_UNSPEC, socket.AF_INET6 if ":" in host else socket.AF_INET):
+        assert socket.getaddrinfo(host, 1, family, flags=socket.AI_ADDRCONFIG)[0][4][0] == host
