@@ -3,6 +3,8 @@
 import threading
 import time
 from contextlib import suppress
+from dataclasses import replace
+from functools import cache
 
 import pytest
 
@@ -12,7 +14,10 @@ from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.explore import explore_natively
 from dscheck.engines.request import Request
 from dscheck.engines.strategy import explore_system
-from dscheck.model.system import System
+from dscheck.model.analysis.rewriting import rewritten_in
+from dscheck.model.analysis.traversal import free_names, parts_of
+from dscheck.model.expressions import Bound, Collected, Invoke, Read
+from dscheck.model.system import Definition, System
 from dscheck.search.exploration import Exploration
 from dscheck.semantics.replay import replay
 from tests.support.fixtures.native import LIMITS, ROOT, SYSTEMS, same, system_of
@@ -60,6 +65,48 @@ process P:
 @pytest.mark.parametrize(("key", "fails"), [("key", True), ("1", False)])
 def test_a_missing_key_fails_even_if_its_set_could_not_have_the_member(key, fails):
     assert bool(natively(system_of(LOOK_UP.format(key))).violations) == fails
+
+
+MANY_SUMS = " + ".join(f"sum(i * k + {number} for i in 0..1)" for number in range(18))
+# Each comprehension is evaluated more than once for one binding of `k`.
+COMPREHENSIONS = {
+    "a parameter": "x = (sum(i * k for i in 0..2) + x) % 7, y = sum(i * k for i in 0..2) % 5",
+    "a variable": "x = sum(i * k + x for i in 0..2) % 7, y = sum(i * k + x for i in 0..2) % 7",
+    "a loop's name": "for j in 1..2:\n            x = (x + sum(i * k + j for i in 0..2)) % 7",
+    "more than the cache holds": f"x = (x + {MANY_SUMS}) % 7",
+}
+COMPREHENDING = """protocol Comprehending
+process P:
+    var x: 0..6 = 0
+    var y: 0..6 = 0
+    action go(k in {{1, 2, x}}):
+        {}
+invariant other: P.x != 6 or P.y == 1
+"""
+
+
+@pytest.mark.parametrize("source", COMPREHENSIONS)
+def test_a_comprehension_is_reused_only_while_its_value_is_the_same(source):
+    agree(system_of(COMPREHENDING.format(COMPREHENSIONS[source])))
+
+
+@pytest.mark.parametrize(("source", "outlined"), [("a variable", Read), ("a loop's name", Collected)])
+def test_a_comprehension_in_or_around_a_definition_is_not_reused(source, outlined):
+    system = system_of(COMPREHENDING.format(COMPREHENSIONS[source]))
+    definitions = dict(system.definitions)
+
+    def as_call(expression):
+        if not isinstance(expression, outlined):
+            return None
+        free = {part.name: part for part in parts_of(expression) if isinstance(part, Bound)}
+        arguments = tuple(free[name] for name in sorted(free_names(expression)))
+        name = f"outlined {len(definitions)}"
+        definitions[name] = Definition(name, tuple((one.name, one.domain) for one in arguments), expression)
+        return Invoke(name, arguments, expression.domain)
+
+    (rule,) = system.rules
+    rules = (replace(rule, body=rewritten_in(rule.body, cache(as_call))),)
+    agree(replace(system, rules=rules, definitions=definitions))
 
 
 def generated(texts, most: int) -> int:
