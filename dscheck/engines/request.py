@@ -13,6 +13,7 @@ from dscheck.base.record import mutable, record
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.ranking import is_ranked
 from dscheck.engines.search_log import SearchLog
+from dscheck.engines.thresholds import MANY_SYMMETRIC_PROCESSES, SLOWDOWN_BY_SYMMETRY
 from dscheck.engines.turns import Turn
 from dscheck.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.model.layout import State
@@ -202,3 +203,10 @@ class Request:
     def remaining_limits(self) -> Limits:
         """Return the limits with the time that is left."""
         return self.limits.after(self.elapsed())
+
+
+def slowdown_by_symmetry(system: System) -> int:
+    """Return how many times longer than usual it takes to find the canonical representative of a state."""
+    if any(system.processes[name] >= MANY_SYMMETRIC_PROCESSES for name in system.symmetric):
+        return SLOWDOWN_BY_SYMMETRY
+    return 1

@@ -391,7 +391,7 @@ class SearchOptions:
         merging: A `ZoneMerging`.
         is_repeatable: A small search must find the runs that one worker would.
         is_budget: Once workers could have shared a level, one that `max_states` cuts leaves only its states.
-        states_per_worker: A level gets one worker for so many of its states; 0 for the default.
+        states_per_worker: A level gets one worker for so many of its states.
     """
 
     _: KW_ONLY
@@ -406,7 +406,7 @@ class SearchOptions:
     merging: int = 0
     is_repeatable: bool = False
     is_budget: bool = False
-    states_per_worker: int = 0
+    states_per_worker: int = 1
 
 
 def queries_struct(queries: NativeQueries) -> QueriesStruct:

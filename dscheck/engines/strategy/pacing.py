@@ -15,27 +15,18 @@ from dscheck.base.options import Limits
 from dscheck.engines.effort import TooMuchEffort, limited_effort, listening
 from dscheck.engines.reductions.applicability import is_fifo, plain_store_reductions
 from dscheck.engines.reductions.interface import AnalysisCache
-from dscheck.engines.request import Level, Request
+from dscheck.engines.request import Level, Request, slowdown_by_symmetry
 from dscheck.engines.strategy.reduced import context_of, refusals_of, showing_progress
 from dscheck.engines.thresholds import (
     BRIEF_TRIES,
-    MANY_SYMMETRIC_PROCESSES,
+    LONG_SEARCH_TRANSITIONS,
     MIN_PACED_LEVEL,
     SETUP_TRIES,
-    SLOWDOWN_BY_SYMMETRY,
     SYMMETRIC_TRANSITIONS_PER_TRY,
     TRANSITIONS_PER_TRY,
 )
-from dscheck.model.system import System
 
 ANALYSES = ("dead", "order")  # the reductions that need an analysis
-
-
-def slowdown_by_symmetry(system: System) -> int:
-    """Return how many times longer than usual it takes to find the canonical representative of a state."""
-    if any(system.processes[name] >= MANY_SYMMETRIC_PROCESSES for name in system.symmetric):
-        return SLOWDOWN_BY_SYMMETRY
-    return 1
 
 
 class AutoReductions:
@@ -174,5 +165,6 @@ class _Credit:
                 raise _AnalysisAbandoned
             if level.size > self._largest_level:  # shrinking levels mean that the end is near
                 self._largest_level = level.size
-                self._earned = level.transitions // self._transitions_per_try
+                bonus = max(0, level.transitions - LONG_SEARCH_TRANSITIONS)
+                self._earned = (level.transitions + bonus) // self._transitions_per_try
         self._poll()

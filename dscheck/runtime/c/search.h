@@ -84,7 +84,7 @@ struct search_options {
     uint32_t is_repeatable;           /* a small search must find the runs that one worker would */
     uint32_t is_budget;               /* once workers could have shared a level, one that `max_states` cuts leaves only its
                                        * states: no findings, edges or other counts, since those depend on timing */
-    uint32_t states_per_worker;       /* a level gets one worker for so many of its states; 0 for the default */
+    uint32_t states_per_worker;       /* a level gets one worker for so many of its states; 0 counts as 1 */
 };
 
 struct finding {

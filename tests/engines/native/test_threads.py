@@ -1,7 +1,6 @@
 """Several workers give the counts and the runs of one, and join when a check has done enough work."""
 
 from dataclasses import replace
-from functools import partial
 from time import monotonic
 
 import pytest
@@ -9,7 +8,7 @@ import pytest
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits, NativeOptions
 from dscheck.engines.native import job
-from dscheck.engines.native.ffi import SearchOptions
+from dscheck.engines.reductions.permutations import Symmetry
 from dscheck.engines.registry import run_search
 from dscheck.engines.request import Request
 from dscheck.engines.strategy import explore_system, restarts
@@ -74,7 +73,7 @@ def searches(monkeypatch):
             return super().__exit__(*exception)
 
     monkeypatch.setattr(job, "NativeSearch", RecordedSearch)
-    monkeypatch.setattr(job, "SearchOptions", partial(SearchOptions, states_per_worker=1))
+    monkeypatch.setattr(job, "STATES_PER_WORKER", 1)
     monkeypatch.setattr(job, "SOLO_TRANSITIONS", 0)
     return ended
 
@@ -169,6 +168,17 @@ def test_the_transitions_on_one_thread_count_for_the_whole_check(searches, monke
     assert has_shared(searches)
 
 
+def test_slow_symmetric_states_share_narrow_levels(searches, monkeypatch):
+    monkeypatch.setattr(job, "STATES_PER_WORKER", 30)
+    monkeypatch.setattr(job, "SOLO_TRANSITIONS", 1_000)
+    system = system_of("protocol P\nprocess A[7]:\n    var x: 0..3 = 0\n    action more when x < 3:\n        x += 1\n")
+    symmetry = Symmetry(system, ["A"])
+    alone, shared = (run_search(replace(request_for(system, workers), symmetry=symmetry)) for workers in (1, 3))
+    assert alone.statistics.transitions < 1_000
+    assert untimed(shared) == untimed(alone)
+    assert has_shared(searches)
+
+
 def test_a_proof_shares_its_levels_at_once(searches, monkeypatch):
     monkeypatch.setattr(job, "SOLO_TRANSITIONS", 10**9)
     result = run_search(replace(request_for(grid(""), 3), is_abstract=True))
@@ -177,7 +187,7 @@ def test_a_proof_shares_its_levels_at_once(searches, monkeypatch):
 
 
 def test_workers_join_as_the_levels_grow(searches, monkeypatch):
-    monkeypatch.setattr(job, "SearchOptions", partial(SearchOptions, states_per_worker=300))
+    monkeypatch.setattr(job, "STATES_PER_WORKER", 300)
     run_search(request_for(grid(""), 8))  # Its widest levels have 780 states.
     ((_, report),) = searches
     assert report.workers <= 2

@@ -24,8 +24,7 @@ static void redistribute_positions(struct search *search, struct store *store)
     uint64_t left = 0;
     for (size_t i = 0; i < store->holes.count; i++)
         left += store->holes.ranges[i].end - store->holes.ranges[i].begin;
-    if (left == 0)
-        halt(search, store->full);
+    search->is_full = left == 0;
     uint64_t piece = left / (2 * search->workers);
     if (piece < store->piece)
         store->piece = piece > 1 ? (uint32_t)piece : 1;
@@ -111,7 +110,11 @@ bool synchronise(struct worker *worker)
 bool next_piece(struct worker *worker)
 {
     struct search *search = worker->search;
+    if (search->is_full)
+        halt(search, search->states.full);
     while (!halted(search)) {
+        if (search->is_full)
+            return true; /* another worker may have stored the same state at the last position */
         record_positions(worker);
         enum taken taken = store_take(&search->states, &worker->states);
         worker->mark = worker->states.next;

@@ -3,8 +3,6 @@
 
 /* Up to this many states, successors are sorted, so that the counterexample is that of the reference engine. */
 #define ORDERED_STATES 200000
-/* A further worker fills tables of its own and waits at the barrier, which fewer states of a level do not repay. */
-#define STATES_PER_WORKER 128
 #define BLOCKS_PER_WORKER 8
 #define MAX_CLAIMED 256
 
@@ -80,7 +78,7 @@ static bool must_be_ordered(const struct search *search)
 
 static uint32_t states_per_worker(const struct search *search)
 {
-    return search->options.states_per_worker > 0 ? search->options.states_per_worker : STATES_PER_WORKER;
+    return search->options.states_per_worker > 0 ? search->options.states_per_worker : 1;
 }
 
 /* The workers that the level could employ. This does not depend on how many there are. */
