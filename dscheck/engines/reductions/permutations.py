@@ -7,6 +7,7 @@ refer to each other. Rings are only rotated.
 See C. N. Ip and D. L. Dill, Better Verification Through Symmetry, FMSD 9, 1996.
 """
 
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain, combinations, permutations, product
 from math import factorial, prod
@@ -25,6 +26,7 @@ _MAX_PERMUTATIONS = 24  # Up to this many permutations are all tried. Rotations 
 _MAX_ALL_PAIRS = 8  # In larger process sets, only neighbours are swapped.
 _MANY_INITIAL_STATES = 2_000  # Finding the representatives of more would take seconds.
 _MAX_TABLE_SIZE = 5_000_000  # The total size of the permutation tables.
+_EMPTY_VALUES: frozenset[Value] = frozenset({None, (), frozenset()})
 
 NewIds = Mapping[str, Sequence[int]]  # The new ID, by process set and old ID.
 
@@ -90,9 +92,37 @@ class Symmetry:
         every = set(initial)
         if len(initial) > _MANY_INITIAL_STATES:
             initial = [state for state in initial if not self._has_smaller_image(state, every)]
-        self.initial = list(dict.fromkeys(self.canonical(state)[0] for state in initial))
+        self.initial = list(dict.fromkeys(self._representatives(initial)))
         if not every.issuperset(self.initial):
             raise Refused("the initial states depend on the order in which processes run `on start`")
+
+    def _representatives(self, states: Sequence[State]) -> Iterator[State]:
+        """Yield the representative of each state. Slots that no permutation changes in any of them are not compared.
+
+        For example, the 176 choices of three Byzantine processes out of ten share hundreds of empty channels.
+        """
+        fixed = self._fixed_slots(states)
+
+        def shortened(renaming: Renaming) -> Renaming:
+            return Renaming(renaming.ids, [move for move in renaming.moves if move[0] not in fixed])
+
+        renamings = list(map(shortened, self.renamings))
+        exchanges = [list(map(shortened, row)) for row in self.exchanges]
+        for state in states:
+            yield self._least(state, renamings, exchanges)[0]
+
+    def _fixed_slots(self, states: Sequence[State]) -> set[int]:
+        """Return the slots of the variables that have one value in all entries and states, without IDs or times."""
+        values: dict[str, set[Value]] = defaultdict(set)
+        for (variable, _), column in zip(self._layout.slots, zip(*states, strict=True), strict=False):
+            values[variable.name].update(column)
+        fixed = set()
+        for slot, (variable, _) in enumerate(self._layout.slots):
+            found = values[variable.name]
+            lacks_ids = self._with_ids[slot] is None or found <= _EMPTY_VALUES
+            if len(found) == 1 and lacks_ids and slot not in self._with_times:
+                fixed.add(slot)
+        return fixed
 
     def _has_smaller_image(self, state: State, states: set[State]) -> bool:
         """Return whether one permutation turns a state into a smaller one of `states`, which then represents it."""
@@ -144,15 +174,20 @@ class Symmetry:
 
     def canonical(self, state: State) -> tuple[State, list[NewIds]]:
         """Return the representative of a state, and the sequence of permutations that leads to it."""
+        return self._least(state, self.renamings, self.exchanges)
+
+    def _least(
+        self, state: State, renamings: Sequence[Renaming], exchanges: Sequence[Sequence[Renaming]]
+    ) -> tuple[State, list[NewIds]]:
         least = list(state)
         made = []
-        for permutation in self.renamings:
+        for permutation in renamings:
             if self._lessens(state, least, permutation):
                 made = [permutation.ids]
         before = None
         while before != len(made):
             before = len(made)
-            for row in self.exchanges:
+            for row in exchanges:
                 at = 0
                 while at < len(row):
                     if less := self._lessens(state, least, row[at]):

@@ -207,6 +207,23 @@ def test_the_order_of_start_hooks_can_break_symmetry(keeps):
     compared(system, "symmetry")
 
 
+@pytest.mark.parametrize("size", [3, 5], ids=["all permutations", "sorting"])
+@pytest.mark.parametrize("start", ["who = none", "who = self"])
+def test_initial_states_have_the_representatives_of_any_state(size, start):
+    (system,) = systems(
+        f"protocol P\nshared var who: Node? = none\nprocess Node[{size}]:\n    var heard: set[Node] = {{}}\n"
+        "    var coin: bool = false\n    on start:\n        choose side in {false, true}:\n            coin = side\n"
+        f"        {start}\n"
+    )
+    if start == "who = none":
+        symmetry = Symmetry(system, ["Node"])
+        states = initial_states(system)[0]
+        assert symmetry.initial == list(dict.fromkeys(symmetry.canonical(state)[0] for state in states))
+    else:  # `who` is the last process in every initial state, and the first in their representatives.
+        with pytest.raises(Refused):
+            Symmetry(system, ["Node"])
+
+
 @pytest.mark.parametrize(
     ("claim", "expected"),
     [("p.log == []", "nothing needs the order"), ("p == Node.first", "`Node.first` in line 8 needs")],
