@@ -28,12 +28,12 @@ class ProgramFailed(Exception):
 
 @dataclass(frozen=True)
 class Program:
-    """A command, its working directory, its additional environment variables, and the only core that it may use."""
+    """A command, its working directory, its additional environment variables, and the cores that it may use, or all."""
 
     command: Sequence[str | Path]
     folder: Path | None = None
     environment: Mapping[str, str] = field(default_factory=dict)
-    core: int | None = None
+    cores: Sequence[int] = ()
 
 
 @dataclass(frozen=True)
@@ -110,7 +110,7 @@ class _Run:
         self._is_stopped = False
         self._output = stack.enter_context(tempfile.TemporaryFile())  # noqa: SIM115
         self._errors = stack.enter_context(tempfile.TemporaryFile())  # noqa: SIM115
-        pinning = [] if program.core is None else ["taskset", "--cpu-list", str(program.core)]
+        pinning = ["taskset", "--cpu-list", ",".join(map(str, program.cores))] if program.cores else []
         self._start_time = time.perf_counter()
         self._process = subprocess.Popen(
             [*pinning, *map(str, program.command)],

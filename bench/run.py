@@ -16,12 +16,12 @@ import shlex
 import shutil
 import sys
 import tempfile
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase
 from pathlib import Path
-from statistics import median
+from statistics import geometric_mean, median
 
 from processes import Cost, Program, ProgramFailed, completed, machine, measured, measured_together
 from tables import TABLES
@@ -94,11 +94,23 @@ def summarised(runs: Sequence[Cost]) -> Measurement:
     return Measurement(result, counts, wall, cpu, median(run.peak for run in runs))
 
 
-def ratios(numerator: Measurement, denominator: Measurement) -> str:
-    """Return the ratios of the wall-clock times and of the CPU times, if both commands reached a verdict."""
+Ratios = tuple[float, ...]  # of the wall-clock times, the CPU times and the peak memory; empty if there are none
+
+
+def ratios(numerator: Measurement, denominator: Measurement) -> Ratios:
+    """Compare two commands, if both reached a verdict."""
     if not (numerator.is_finished and denominator.is_finished):
-        return "–"
-    return f"{numerator.wall / denominator.wall:.2f}, {numerator.cpu / denominator.cpu:.2f}"
+        return ()
+    return numerator.wall / denominator.wall, numerator.cpu / denominator.cpu, numerator.peak / denominator.peak
+
+
+def cell_of(figures: Ratios) -> str:
+    return ", ".join(f"{figure:.2f}" for figure in figures) or "–"
+
+
+def mean_of(rows: Sequence[Ratios]) -> Ratios:
+    """Return the geometric mean of each ratio, unless a row has none."""
+    return tuple(map(geometric_mean, zip(*rows, strict=True))) if all(rows) else ()
 
 
 @dataclass(frozen=True)
@@ -111,28 +123,32 @@ class Method:
     together: str | None
     options: str
 
-    def run_once(self, workload: Workload, variant: str, cap: float) -> list[Cost]:
+    def run_once(self, table: Table, workload: Workload, variant: str) -> list[Cost]:
         """Run a command once with each installation."""
-        arguments = shlex.split(f"{workload.arguments} {variant} {self.options} --format json")
-        is_together = self.together is not None and ONE_WORKER in variant
+        options = table.variants[variant]
+        arguments = shlex.split(f"{workload.arguments} {options} {self.options} --format json")
+        is_together = self.together is not None and ONE_WORKER in options
         available = sorted(os.sched_getaffinity(0))
+        cap = self.cap or table.cap
         with tempfile.TemporaryDirectory() as parent:
             programs = []
             for number, installation in enumerate(self.installations):
                 folder = Path(parent, str(number))
                 write_files(workload, folder)
-                core = available[number if self.together == "own-cores" else 0] if is_together else None
-                programs.append(Program([*installation, *arguments], folder, core=core))
+                cores = available[: table.cores.get(variant, 0)]
+                if is_together:
+                    cores = [available[number if self.together == "own-cores" else 0]]
+                programs.append(Program([*installation, *arguments], folder, cores=cores))
             if is_together:
                 return measured_together(programs, cap)
             return [measured(program, cap) for program in programs]
 
-    def measure_row(self, workload: Workload, variants: list[str], cap: float) -> Iterator[list[Measurement]]:
+    def measure_row(self, table: Table, workload: Workload) -> Iterator[list[Measurement]]:
         """For each variant, yield a measurement of each installation as soon as its last run has ended."""
-        turns: list[list[list[Cost]]] = [[] for _ in variants]
+        turns: dict[str, list[list[Cost]]] = {variant: [] for variant in table.variants}
         for _ in range(self.runs):
-            for variant, own_turns in zip(variants, turns, strict=True):
-                own_turns.append(self.run_once(workload, variant, self.cap or cap))
+            for variant, own_turns in turns.items():
+                own_turns.append(self.run_once(table, workload, variant))
                 if len(own_turns) == self.runs:
                     yield [summarised(runs) for runs in zip(*own_turns, strict=True)]
 
@@ -153,26 +169,34 @@ def print_table(table: Table, method: Method) -> bool:
     has_variants = len(table.variants) > 1
     headings = ["row", "variant", *FIGURES]
     if has_variants:
-        headings.append("first variant / this: wall, CPU")
+        headings.append("first variant / this: wall, CPU, MB")
     if len(method.installations) > 1:
-        headings += [*(f"baseline: {figure}" for figure in FIGURES), "this / baseline: wall, CPU"]
+        headings += [*(f"baseline: {figure}" for figure in FIGURES), "this / baseline: wall, CPU, MB"]
     print_line(headings)
     print_line(["---"] * len(headings))
     is_sound = True
+    compared: dict[str, list[Ratios]] = defaultdict(list)  # by what is compared
     for name, workload in table.rows.items():
         first = None
-        measurements = method.measure_row(workload, list(table.variants.values()), table.cap)
-        for variant, (own, *baselines) in zip(table.variants, measurements, strict=True):
+        for variant, (own, *baselines) in zip(table.variants, method.measure_row(table, workload), strict=True):
             first = first or own
             cells = [f"`{name}`", variant, *own.cells()]
-            if has_variants:
-                cells.append("" if own is first else ratios(first, own))
+            if own is not first:
+                compared[f"first variant / {variant}"].append(ratios(first, own))
+                cells.append(cell_of(ratios(first, own)))
+            elif has_variants:
+                cells.append("")
             is_sound &= own.result != FAILED
             for baseline in baselines:
-                cells += [*baseline.cells(), ratios(own, baseline)]
+                compared[f"{variant} / its baseline"].append(ratios(own, baseline))
+                cells += [*baseline.cells(), cell_of(ratios(own, baseline))]
                 differs = own.is_finished and baseline.is_finished and own.result != baseline.result
                 is_sound &= baseline.result != FAILED and not differs
             print_line(cells)
+    if compared and len(table.rows) > 1:
+        print("\nGeometric means of wall, CPU, MB:\n")
+        for subject, rows in compared.items():
+            print(f"- {subject}: {cell_of(mean_of(rows))}")
     return is_sound
 
 
@@ -191,7 +215,7 @@ def selection(names: Sequence[str], rows: Sequence[str], variants: Sequence[str]
         own_rows = {row: table.rows[row] for row in matching(list(table.rows), rows)}
         own_variants = {variant: table.variants[variant] for variant in matching(list(table.variants), variants)}
         if own_rows and own_variants:
-            selected[name] = Table(table.summary, own_rows, own_variants, table.cap)
+            selected[name] = replace(table, rows=own_rows, variants=own_variants)
     return selected
 
 
@@ -249,7 +273,8 @@ def print_commands(tables: dict[str, Table]) -> None:
     for name, table in tables.items():
         print(f"{name}: {table.summary}")
         for variant, options in table.variants.items():
-            print(f"  variant {variant}: {options or 'no further options'}")
+            pinning = f"; cores: {table.cores[variant]}" if variant in table.cores else ""
+            print(f"  variant {variant}: {options or 'no further options'}{pinning}")
         for row, workload in table.rows.items():
             print(f"  {row}: dscheck {' '.join(workload.arguments.split())}")
 

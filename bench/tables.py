@@ -86,8 +86,9 @@ SMALL_CHECKS = [
     for name in re.findall(r"(?m)^check (\w+)", shipped("centralized_lock").read_text("utf-8"))
     if name != "all"  # a parameterized proof
 ]
+SEARCH_ALONE = f"--search bfs --max-depth 1000 {ENOUGH_MEMORY}"  # A proof from histories would decide `pbft` first.
 CORES = Table(
-    "what a second worker gains",
+    "what a second core gains",
     {
         "eight-checks": on_spec(
             "check " + " ".join(f"--check copy_{copy}" for copy in COPIES),
@@ -98,14 +99,16 @@ CORES = Table(
         "eight-rows": on_spec(
             "sweep --set N=5 --vary COPY=1..8 --timeout 100", shipped("lamport_mutex"), "const COPY = 1"
         ),
-        "pbft-10": new_check(shipped("pbft"), LARGEST_SETTINGS["pbft"], ENOUGH_MEMORY),
-        "paxos-7": new_check(shipped("paxos"), "F = 3, PROPOSERS = 3", ENOUGH_MEMORY),
+        "pbft-10": new_check(shipped("pbft"), LARGEST_SETTINGS["pbft"], SEARCH_ALONE),
+        "paxos-7": new_check(shipped("paxos"), "F = 3, PROPOSERS = 3", SEARCH_ALONE),
+        "lock-11": new_check(shipped("centralized_lock"), f"N = 11, {LOCK_SAFETY}", SEARCH_ALONE),
         "raft-5": new_check(shipped("raft"), LARGEST_SETTINGS["raft"], ENOUGH_MEMORY),
         "small-checks": on_spec(
             "check " + " ".join(f"--check {name}" for name in SMALL_CHECKS), shipped("centralized_lock")
         ),
     },
-    WORKERS,
+    {"one-core": ONE_WORKER, "two-cores": "--workers 2"},
+    cores={"one-core": 1, "two-cores": 2},  # Guided search and proofs use further cores even beside one worker.
 )
 
 HOLDING = Table(

@@ -36,12 +36,14 @@ class Table:
         rows: the workloads by name.
         variants: further options by name. Each row runs once with each, and is compared with the first.
         cap: the wall-clock seconds after which a command is killed.
+        cores: for some variants, the number of cores to which they are pinned.
     """
 
     summary: str
     rows: Mapping[str, Workload]
     variants: Mapping[str, str] = field(default_factory=lambda: {"one-worker": ONE_WORKER})
     cap: float = 120
+    cores: Mapping[str, int] = field(default_factory=dict)
 
 
 def copy_of(path: Path) -> dict[str, Callable[[], Iterable[str]]]:

@@ -91,6 +91,21 @@ def test_a_wrong_selection_is_a_usage_error(runner, arguments):
         runner.main(arguments.split())
 
 
+def test_a_variant_is_pinned_to_its_cores():
+    count_cores = [sys.executable, "-c", "import os; print(len(os.sched_getaffinity(0)))"]
+    script = f"""
+from run import TABLES, Method
+table = TABLES["cores"]
+print(Method([{count_cores!r}], 1, None, None, "").run_once(table, table.rows["paxos-7"], "one-core")[0].output)
+"""
+    assert python("-c", script).stdout.strip() == "1"
+
+
+def test_a_mean_needs_a_verdict_in_every_row(runner):
+    assert runner.mean_of([(1, 2), (4, 8)]) == pytest.approx((2, 4))
+    assert runner.mean_of([(1, 2), ()]) == ()
+
+
 def test_the_readme_lists_each_table(runner):
     listed = re.findall(r"(?m)^\| `(\w+)` \|", (BENCH / "README.md").read_text("utf-8").partition("\n## B")[0])
     assert listed == list(runner.TABLES)
