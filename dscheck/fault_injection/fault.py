@@ -15,11 +15,12 @@ from typing import TYPE_CHECKING
 from dscheck.base.record import mutable, record
 from dscheck.fault_injection.output.run_log import Line
 from dscheck.fault_injection.processes.resource import Resource
+from dscheck.traces.run_results import ALL_NODES
 
 if TYPE_CHECKING:  # It needs Linux.
     from dscheck.fault_injection.processes.cluster import Cluster
 
-_ALL_NODES = "all nodes"
+Wait = Callable[[Callable[[], object], float], bool]  # like `Cluster.wait`; other faults end on time meanwhile
 
 
 class Need(Flag):
@@ -29,6 +30,7 @@ class Need(Flag):
     DOWN_LINE = auto()  # The user's rules must recognize the line that reports a kill, such as `killed node 2`.
     PEERS = auto()  # There must be a second node.
     PRIVATE_NETWORK = auto()  # The run must have a network namespace of its own.
+    FILES = auto()  # A sweep tries it only on nodes that keep files in their folders.
 
 
 @mutable
@@ -55,7 +57,7 @@ class Hit:
     @property
     def victim(self) -> str:
         """The node that it hits, or the words `all nodes`."""
-        return _ALL_NODES if self.kind.hits_all else self.victims[0]
+        return ALL_NODES if self.kind.hits_all else self.victims[0]
 
     def line(self, verb: str) -> str:
         """Return the text which says that the fault `begins` or `ends`."""
@@ -80,6 +82,7 @@ class Kind:
         begin: begins the fault, and returns the line of the log that reports it.
         end: ends the fault; None if it is permanent.
         duration: draws the seconds of a temporary fault, given the run file's `length`, which is the maximum.
+        lead_in: precedes `begin`, and may wait for the best moment to hit the victims.
         resource: what must be set up before the nodes start, if anything.
         unit: what its effect is counted in, such as `packet`. It is empty if the fault always has an effect.
         without_effect: tells the user why that count may have stayed 0, as the end of a sentence.
@@ -102,3 +105,4 @@ class Kind:
     is_reserved: bool = False
     restarts: bool = False
     hits_all: bool = False
+    lead_in: Callable[["Cluster", Hit, Wait], None] | None = None

@@ -34,6 +34,8 @@ from dscheck.results.verdict import (
 from dscheck.traces.finding import TraceFinding
 from dscheck.traces.verdict import TraceReport
 
+ALL_NODES = "all nodes"  # the `victim` of a fault that hits all of the run file's `victims`
+
 
 class RunOutcome(StrEnum):
     """The outcome of a run. INVALID means that the test, and not the program, is at fault."""
@@ -126,10 +128,11 @@ class InjectedFault:
         line: the number of the line of the log that reports it.
         start: when it began, in seconds since the first line of the log.
         end: when it ended, likewise; None if it lasted until the end of the run.
-        detail: its further random choices, such as the links that it cut; or the files that a restarted node has found.
-        effect: how many packets or readings of the clock it has affected; None if it always has an effect, or lasted
-            until the end of the run.
-        unit: `packet` or `reading`; empty if it always has an effect.
+        detail: its further random choices, such as the links that it cut; or the files that a restarted node has found
+            or lost.
+        effect: how many packets, readings of the clock or bytes it has affected; None if it always has an effect, or
+            lasted until the end of the run.
+        unit: `packet`, `reading` or `byte`; empty if it always has an effect.
         trace_line: if a `trace` is verified, the number of the last line of that file before the fault.
         victims: the nodes that it hit. Older reports have only `victim`; see `nodes`.
         is_restart: it killed them, and ended by starting them again.
@@ -157,6 +160,27 @@ class InjectedFault:
         """The nodes that it hit."""
         return self.victims or (self.victim,)
 
+    @property
+    def in_words(self) -> str:
+        """Its kind and its victim as in a sentence, such as `power loss of all nodes`. A user's kind keeps its name."""
+        kind = self.kind.removesuffix("_all").replace("_", " ") if self.is_restart else self.kind
+        return f"{kind} of {self.victim}"
+
+
+@record
+class Storage:
+    """What the nodes of a run with losses of power have done with files.
+
+    Attributes:
+        lost_files: the files that have lost data, relative to their node's folder; the largest loss first.
+        outside_files: some files elsewhere that a node has synced, or opened with O_SYNC or O_DSYNC. They lose nothing.
+        has_changed: a node has changed a file in its folder since the first fault.
+    """
+
+    lost_files: tuple[str, ...]
+    outside_files: tuple[str, ...]
+    has_changed: bool
+
 
 @record
 class RunVerdict:
@@ -175,6 +199,7 @@ class RunVerdict:
         warnings: what weakens an acceptance.
         assumptions: what an acceptance rests on.
         notes: advice on any other outcome.
+        storage: after an acceptance with losses of power, which files these could reach.
     """
 
     outcome: RunOutcome
@@ -189,6 +214,7 @@ class RunVerdict:
     warnings: tuple[str, ...] = ()
     assumptions: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
+    storage: Storage | None = None
 
     @property
     def findings(self) -> tuple[TraceFinding, ...]:
@@ -269,6 +295,7 @@ class Coverage:
         warnings: one for each injected kind that has never had an effect.
         is_tested: false if faults were injected, but none has reached the program.
         unverified: the states between faults that were not verified, so that a later fault may have hidden a violation.
+        notes: what they have reached, such as the files that have lost data.
     """
 
     untried: tuple[str, ...] = ()
@@ -276,6 +303,7 @@ class Coverage:
     warnings: tuple[str, ...] = ()
     is_tested: bool = True
     unverified: tuple[str, ...] = ()
+    notes: tuple[str, ...] = ()
 
 
 @record

@@ -19,7 +19,7 @@ class RowOutcome(StrEnum):
 
     ACCEPTED = "accepted"
     FAILED = "failed"
-    NO_EFFECT = "no_effect"  # The faults met no packet, or no reading of the clock.
+    NO_EFFECT = "no_effect"  # The faults met no packet, no reading of the clock, or no unsynced data.
     NOT_RUN = "not_run"  # This machine or this program does not allow the fault.
     UNKNOWN = "unknown"
     INVALID = "invalid"  # The test is at fault, as when the program does not start.

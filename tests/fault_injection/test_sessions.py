@@ -86,6 +86,7 @@ def test_fault_that_may_not_signal_its_victim_is_an_error(monkeypatch):
     session = object.__new__(Session)
     session.processes, session.stop = lambda: [SimpleNamespace(id=os.getpid())], lambda: None
     cluster = SimpleNamespace(running={"1": session}, log=SimpleNamespace(now=lambda: 0), _read=lambda: None)
+    cluster.resources = []
     with pytest.raises(RunEnded) as ended:
         Cluster._stop(cluster, "1")
     assert ended.value.verdict.outcome is RunOutcome.INVALID

@@ -38,6 +38,8 @@ def put(write):
     if write not in writes:
         with DISK.open("a") as file:
             file.write(write + "\n")
+            file.flush()
+            os.fsync(file.fileno())
         apply(write)
     if ME != "1":
         return True
@@ -45,9 +47,19 @@ def put(write):
     return all(copied) or bool(os.environ.get("BUG"))
 
 
+def recover():
+    with DISK.open("a+") as file:
+        file.seek(0)
+        text = file.read()
+        text = text[: text.rfind("\n") + 1]  # A loss of power may have torn the last line.
+        file.truncate(len(text))
+        os.fsync(file.fileno())  # A kill may have come just before a sync.
+    os.fsync(os.open(".", os.O_RDONLY))  # The file's name must be durable too.
+    return text.split()
+
+
 def replica():
-    DISK.touch()
-    for write in DISK.read_text().split():
+    for write in recover():
         apply(write)
     server = SimpleXMLRPCServer(("127.0.0.1", PORTS[ME]), logRequests=False)
     server.register_function(put)

@@ -156,11 +156,16 @@ class Injector:
             self._triggers.count_hit(victim)
         hit = Hit(fault.kind, victims, fault.seconds, Random(fault.seed))  # noqa: S311 - it must be repeatable
         earlier_size = self._trace_size()
+        if fault.kind.lead_in:
+            fault.kind.lead_in(self._cluster, hit, self._wait)
+            hit.victims = tuple(self._free(victims))
+            if not hit.victims:  # They have exited meanwhile.
+                return
         line = fault.kind.begin(self._cluster, hit)
         size = self._trace_size()
         due = inf if fault.seconds is None else time.monotonic() + fault.seconds
         injection = _Injection(hit, trigger, line, due, (earlier_size, size), verified_before)
-        self._active |= dict.fromkeys(victims, injection)
+        self._active |= dict.fromkeys(hit.victims, injection)
         self._injections.append(injection)
 
     def _end(self, injection: _Injection) -> None:

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 from dscheck.base.wording import counted
 from dscheck.fault_injection.clocks import Clocks, restore_clock, shift_clock
 from dscheck.fault_injection.config import STDIN_NAME, FaultSettings
+from dscheck.fault_injection.disks.resource import NOTHING_UNSYNCED, Disks, cut_power, stall_disks
 from dscheck.fault_injection.fault import Hit, Kind, Need, up_to_length
 from dscheck.fault_injection.network import links
 from dscheck.fault_injection.network.resource import network_kind
@@ -41,7 +42,7 @@ def _crash(cluster: "Cluster", hit: Hit) -> Line:
 
 
 def _start_again(cluster: "Cluster", hit: Hit) -> None:
-    if not hit.kind.hits_all:
+    if not hit.kind.hits_all and not hit.detail:
         hit.detail = _files_in(cluster.folder_of(hit.victim))
     for node in hit.victims:
         cluster.start(node)
@@ -69,6 +70,22 @@ def _resume(cluster: "Cluster", hit: Hit) -> None:
         cluster.running[hit.victim].resume()
 
 
+def _power_loss(name: str, *, hits_all: bool) -> Kind:
+    return Kind(
+        name,
+        cut_power,
+        _start_again,
+        _often_none,
+        Need.DOWN_LINE | Need.FILES,
+        resource=Disks,
+        unit="byte",
+        without_effect=NOTHING_UNSYNCED,
+        restarts=True,
+        hits_all=hits_all,
+        lead_in=stall_disks,
+    )
+
+
 # --- The network ---
 
 
@@ -84,12 +101,20 @@ _NO_STREAM = "it met no TCP packet with data; for UDP, use `loss` or `duplicate`
 def _begin_own(cluster: "Cluster", hit: Hit) -> Line:
     hit.onset = cluster.log.now()  # The program may react while the command still runs.
     cluster.own_faults.begin(hit.kind.name, hit.victim)
-    return hit.announce(cluster, "begins")
+    line = hit.announce(cluster, "begins")
+    _after_own_command(cluster)
+    return line
 
 
 def _end_own(cluster: "Cluster", hit: Hit) -> None:
     hit.announce(cluster, "ends")
     cluster.own_faults.end(hit.victim)
+    _after_own_command(cluster)
+
+
+def _after_own_command(cluster: "Cluster") -> None:
+    for resource in cluster.resources:
+        resource.after_own_command()
 
 
 # --- The table ---
@@ -109,6 +134,9 @@ CLOCK = Kind(
 _ROWS = (
     PAUSE,
     RESTART,
+    Kind("restart_all", _crash, _start_again, _often_none, Need.DOWN_LINE | Need.FILES, restarts=True, hits_all=True),
+    _power_loss("power_loss", hits_all=False),
+    _power_loss("power_loss_all", hits_all=True),
     KILL,
     CLOCK,
     network_kind("partition", links.partition, _NO_PEER_TRAFFIC, Need.PEERS, is_reserved=True),

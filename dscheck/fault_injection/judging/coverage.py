@@ -4,7 +4,8 @@ from collections.abc import Iterator, Sequence
 
 from dscheck.base.wording import counted
 from dscheck.fault_injection.config import RunConfig
-from dscheck.fault_injection.faults.kinds import known_kinds, listed_kinds
+from dscheck.fault_injection.fault import Kind
+from dscheck.fault_injection.faults.kinds import known_kinds, listed_kinds, resources_of
 from dscheck.traces.run_results import Coverage, RunResult
 
 
@@ -21,9 +22,14 @@ def coverage_of(config: RunConfig, runs: Sequence[RunResult]) -> Coverage:
         untried=tuple(name for name in kinds if name not in injected),
         never_killed=tuple(victim for victim in settings.victims if killed and victim not in killed),
         warnings=tuple(f"`{kind.name}` had no effect: {kind.without_effect}." for kind in idle),
-        is_tested=bool(effective) or all(kind.is_idle_safe for kind in idle),
+        is_tested=bool(effective) or all(_is_idle_safe(kind, runs) for kind in idle),
         unverified=tuple(_unverified(config, runs)),
+        notes=tuple(note for resource in resources_of(settings) for note in resource.notes_on_coverage(runs)),
     )
+
+
+def _is_idle_safe(kind: Kind, runs: Sequence[RunResult]) -> bool:
+    return kind.is_idle_safe or (kind.resource is not None and kind.resource.is_idle_safe(runs))
 
 
 def _unverified(config: RunConfig, runs: Sequence[RunResult]) -> Iterator[str]:

@@ -82,7 +82,7 @@ def _clause(sign: Sign, faults: Sequence[InjectedFault], log: str) -> str:
     """Return words such as "the violation (:29) came 0.20 s after the restart of 2 (:17)"."""
 
     def named(fault: InjectedFault) -> str:
-        return f"the {fault.kind} of {fault.victim} ({log}:{fault.line}{', without effect' * (fault.effect == 0)})"
+        return f"the {fault.in_words} ({log}:{fault.line}{', without effect' * (fault.effect == 0)})"
 
     def distance(seconds: float) -> str:
         return "" if sign.seconds is None else f"{as_seconds(abs(sign.seconds - seconds))} "

@@ -135,7 +135,8 @@ class Cluster:
             launch = Launch(self._commands[name], self.variables_of(name))
             for resource in self.resources:
                 stack.enter_context(resource.launching(name, launch))
-            session = Session(launch.command, folder, launch.variables, stdin, self.output.writer.fileno())
+            output = self.output.writer.fileno()
+            session = Session(launch.command, folder, launch.variables, stdin, output, launch.preparations)
         self.running[name] = session
         self.output.sessions |= {session.id: name, session.keeper: name}
 
@@ -171,6 +172,9 @@ class Cluster:
         """
         stop_time = self.log.now()
         self.running[node].stop()
+        for resource in self.resources:
+            if resource.pass_on_signals(node):  # Until now, the node may only have seemed to be stopped.
+                self.running[node].stop()
         self._read()
         if self.running[node].is_beyond_signals():
             problem = f"a process of node {node} belongs to another user, so dscheck can neither pause nor kill it"

@@ -5,20 +5,22 @@ cut only if the node was started in a network of its own. So a kind names a subc
 `dscheck run` calls its hooks without knowing which it is:
 
     main process    problem_with, prepare
-    worker          __init__, launching (at each start), before_faults, watch (often), is_drained, review, advice,
-                    suspicion, close
+    worker          __init__, launching (at each start), before_faults, is_drained, review, advice, suspicion, close
+                    at any time: watch, pass_on_signals, after_own_command
+    main process    is_idle_safe, notes_on_coverage
 
 A run opens each resource of its listed kinds once, even if it has no faults. A fault gets it from `Cluster.resource`.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import field
 from typing import TYPE_CHECKING, NamedTuple
 
 from dscheck.base.record import mutable
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.messages import Job
-from dscheck.traces.run_results import InjectedFault, RunVerdict
+from dscheck.traces.run_results import InjectedFault, RunResult, RunVerdict
 
 if TYPE_CHECKING:  # It needs Linux.
     from dscheck.fault_injection.processes.guard import Guard
@@ -34,15 +36,17 @@ class ConfigProblem(NamedTuple):
 
 @mutable
 class Launch:
-    """How a process is about to be started. A resource may change both attributes.
+    """How a process is about to be started. A resource may change all attributes.
 
     Attributes:
         command: the text for `sh -c`.
         variables: these are added to the environment.
+        preparations: these are called in the new process, before it becomes the shell.
     """
 
     command: str
     variables: dict[str, str]
+    preparations: list[Callable[[], None]] = field(default_factory=list)
 
 
 class Resource:
@@ -75,6 +79,13 @@ class Resource:
     def watch(self) -> None:
         """End the run if the resource no longer works. This is called many times a second."""
 
+    def pass_on_signals(self, node: str) -> bool:
+        """If signals reach a node only through this resource, wait until those so far have, and return True."""
+        return False
+
+    def after_own_command(self) -> None:
+        """Note that a command of one of the run file's own faults has finished, which may have done anything."""
+
     def is_drained(self) -> bool:
         """Return whether the faults that have ended have no effect still to come, such as a delayed packet."""
         return True
@@ -94,6 +105,16 @@ class Resource:
             None if it is not suspected. Otherwise the verdict that replaces the failure if that *control run* passes.
         """
         return None
+
+    @classmethod
+    def is_idle_safe(cls, runs: Sequence[RunResult]) -> bool:
+        """Return whether some runs pass although none of the faults that used the resource has had an effect."""
+        return False
+
+    @classmethod
+    def notes_on_coverage(cls, runs: Sequence[RunResult]) -> list[str]:
+        """Return what a pass must say about what the faults of some runs have reached."""
+        return []
 
     def close(self) -> None:
         """Release everything. The processes of the run have ended."""

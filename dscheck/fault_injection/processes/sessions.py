@@ -15,7 +15,7 @@ import select
 import signal
 import subprocess
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -26,7 +26,7 @@ _POLL_SECONDS = 0.0005
 _MAX_STOPPING_SECONDS = 2
 _MAX_DYING_SECONDS = 30  # A process may be stuck in the kernel.
 _RESUMING_CHECKS = (0.02, 0.2, 1.0)  # the seconds after `resume` at which `finish_resuming` repeats SIGCONT
-_RUNNABLE, _STOPPED, _DEAD = "RS", "T", "ZX"  # the letters for the state of a process in proc_pid_stat(5)
+_RUNNABLE, _STOPPED, _DEAD = "RS", "Tt", "ZX"  # the letters for the state of a process in proc_pid_stat(5)
 
 
 class Session:
@@ -36,6 +36,7 @@ class Session:
         variables: these are added to the environment.
         stdin: a descriptor, or `subprocess.PIPE` for an input that stays open and empty.
         output: the descriptor for its standard output and error.
+        preparations: these are called in the new process, before it becomes the shell.
 
     Attributes:
         id: the process id of its shell, which is also the id of the session.
@@ -45,7 +46,19 @@ class Session:
         OSError: it cannot be started.
     """
 
-    def __init__(self, command: str, folder: Path, variables: Mapping[str, str], stdin: int, output: int) -> None:
+    def __init__(
+        self,
+        command: str,
+        folder: Path,
+        variables: Mapping[str, str],
+        stdin: int,
+        output: int,
+        preparations: Sequence[Callable[[], None]] = (),
+    ) -> None:
+        def prepare() -> None:
+            for preparation in preparations:
+                preparation()
+
         def start() -> "subprocess.Popen[bytes]":
             return subprocess.Popen(  # noqa: S603 - running the user's commands is the purpose
                 ["/bin/sh", "-c", command],
@@ -55,6 +68,7 @@ class Session:
                 stdout=output,
                 stderr=output,
                 start_new_session=True,
+                preexec_fn=prepare if preparations else None,  # noqa: PLW1509 - the keeper has one thread
             )
 
         self._exit_code: int | None = None
@@ -115,7 +129,7 @@ class Session:
         """Resume a wrapper such as `runuser`, which stops itself again if it has seen its child stop."""
         if self._resuming_checks and self._resuming_checks[0] <= time.monotonic():
             del self._resuming_checks[0]
-            _signal((one.id for one in self.processes() if one.state == _STOPPED), signal.SIGCONT)
+            _signal((one.id for one in self.processes() if one.state in _STOPPED), signal.SIGCONT)
 
     def kill(self) -> bool:
         """Send SIGKILL to all its processes, and return whether any was alive."""

@@ -40,20 +40,22 @@ def outcome_of(report: RunReport, faults: FaultSettings) -> tuple[RowOutcome, st
 
 
 def is_idle(report: RunReport, minimum: int = _IDLE_FAULTS) -> bool:
-    """Return whether the runs so far had at least `minimum` faults, of which none met a packet or a clock reading."""
+    """Return whether the runs so far had at least `minimum` faults, of which none has had an effect."""
     effects = [fault.effect for run in report.runs for fault in run.faults]
     return len(effects) >= minimum and all(effect == 0 for effect in effects)
 
 
 def notes_of(report: RunReport, outcome: RowOutcome) -> tuple[str, ...]:
     """Return what weakens an accepted row, or the advice on a row that is unknown or was not run."""
-    if outcome is not RowOutcome.ACCEPTED:
+    if outcome is not RowOutcome.ACCEPTED and outcome is not RowOutcome.NO_EFFECT:
         worst = report.worst_run
         return worst.verdict.notes if worst and outcome is not RowOutcome.FAILED else ()
     warnings = dict.fromkeys(text for run in report.runs for text in run.verdict.warnings)
+    if outcome is RowOutcome.NO_EFFECT:  # They may say why, as when the data lies outside the nodes' folders.
+        return tuple(text for text in warnings if text != MAY_BE_UNTESTED)
     if not all(MAY_BE_UNTESTED in run.verdict.warnings for run in report.runs):
         warnings.pop(MAY_BE_UNTESTED, None)  # Killing a follower may change nothing, but another run killed the leader.
-    return (*warnings, *report.coverage.warnings)
+    return (*warnings, *report.coverage.warnings, *report.coverage.notes)
 
 
 def violated_rules(verdict: RunVerdict) -> list[str]:

@@ -12,12 +12,14 @@ With `--vary KEY=VALUES`, the rows after the first are the combinations of those
 
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from itertools import product
 from math import ceil, prod
 
 from dscheck.base.diagnostics import UserError
 from dscheck.base.record import record
 from dscheck.fault_injection.config import DEFAULT_COUNT, FaultSettings
+from dscheck.fault_injection.fault import Need
 from dscheck.fault_injection.faults.kinds import KILL, PAUSE, known_kinds
 
 KINDS, COUNT = "faults.kinds", "faults.count"
@@ -34,6 +36,7 @@ class PlannedRow:
 
     name: str
     settings: Mapping[str, str]
+    needs_files: bool = False  # It is omitted unless a node has written a file in the first row.
 
 
 # A run lets the program work for `gap` after its faults, so this row works for ten seconds. It lists only `pause`,
@@ -60,15 +63,15 @@ def plan_rows(faults: FaultSettings, given: Mapping[str, str], varied: Mapping[s
             settings[COUNT] = "1"  # A killed node stays down.
         elif not faults.count:
             settings.setdefault(COUNT, str(DEFAULT_COUNT))
-        planned.append(PlannedRow(row.name, settings))
+        planned.append(replace(row, settings=settings))
     return planned
 
 
 def _rows_of_kinds(faults: FaultSettings, *, is_restricted: bool) -> Iterator[PlannedRow]:
-    for name in known_kinds(faults):
+    for name, kind in known_kinds(faults).items():
         if is_restricted and name not in faults.kinds:
             continue
-        yield PlannedRow(name, {KINDS: name})
+        yield PlannedRow(name, {KINDS: name}, needs_files=Need.FILES in kind.needs and not is_restricted)
         if name == PAUSE.name:
             length = f"{faults.length * _LONG_PAUSE_FACTOR:.9f}".rstrip("0").rstrip(".")
             count = ceil((faults.count or DEFAULT_COUNT) * _LONG_PAUSE_SHARE)

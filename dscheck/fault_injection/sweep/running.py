@@ -14,9 +14,11 @@ can fail a correct program: the runs slow each other down, may share a file, and
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import field, replace
+from pathlib import Path
 
 from dscheck.base.record import mutable, record
 from dscheck.fault_injection.config import RunConfig
+from dscheck.fault_injection.disks.resource import has_written_file
 from dscheck.fault_injection.fault import Need
 from dscheck.fault_injection.faults.kinds import KILL, kind_that_needs
 from dscheck.fault_injection.judging.verifier import Verifier
@@ -32,7 +34,7 @@ from dscheck.fault_injection.sweep.outcomes import (
     outcome_of,
 )
 from dscheck.fault_injection.sweep.rows import COUNT, KINDS, NO_FAULTS, PlannedRow, plan_rows
-from dscheck.traces.run_results import RunOutcome, RunReport
+from dscheck.traces.run_results import RunOutcome, RunReport, RunResult
 from dscheck.traces.survival_results import RowOutcome, SurvivalReport, SurvivalRow
 from dscheck.version import VERSION
 
@@ -101,6 +103,7 @@ class Sweep:
         self._verifier = verifier
         self._show_status = show_status
         self._show_row = show_row
+        self._has_written_file = False
         is_killing = options.settings.get(KINDS) == KILL.name
         faults = self._config_of({**options.settings, COUNT: "1"} if is_killing else options.settings).faults
         self._rows = [self._row(NO_FAULTS, may_be_refused=False)]
@@ -119,6 +122,7 @@ class Sweep:
         try:
             jobs = self._perform_first(first, others)
             if first.has_passed:
+                others = self._applicable(others, first)
                 waiting = [row for row in others if not row.result]
                 for row in self._perform(waiting, jobs, defers=may_be_overloaded):
                     self._repeat_alone(row, jobs)
@@ -150,6 +154,20 @@ class Sweep:
         if config.faults.count and config.faults.kinds == (KILL.name,):
             options = replace(options, runs=len(config.faults.victims))
         return _Row(planned, options, config)
+
+    def _applicable(self, rows: list[_Row], first: _Row) -> list[_Row]:
+        """Omit the rows that need files if no node has written one, and say so in a note on the `first` row."""
+        omitted = [row.planned.name for row in rows if row.planned.needs_files]
+        if self._has_written_file or not omitted:
+            return rows
+        assert first.result is not None
+        note = f"No node wrote a file in its folder, so these kinds have no row: {', '.join(omitted)}."
+        first.result = replace(first.result, notes=(*first.result.notes, note))
+        return [row for row in rows if not row.planned.needs_files]
+
+    def _look_for_files(self, config: RunConfig, run: RunResult) -> None:
+        if run.log and not self._has_written_file:
+            self._has_written_file = has_written_file(config, Path(run.log).parent)
 
     # --- Running ---
 
@@ -223,7 +241,7 @@ class Sweep:
             series = min(startable, key=lambda one: len(one.workers), default=None)
             if waiting and (series is None or series.workers):
                 row = waiting.pop(0)
-                series = Series(replace(row.options, jobs=jobs), self._verifier)
+                series = Series(replace(row.options, jobs=jobs), self._verifier, self._look_for_files)
                 active.append((row, series))
             if series is None:
                 return

@@ -21,7 +21,7 @@ from dscheck.report.runs.problems import problem_of
 from dscheck.report.text.columns import printable
 from dscheck.report.text.runs_as_text import LABELS, fault_as_text, runs_as_text, summary_of_runs
 from dscheck.results.run_timeline import RunTimeline
-from dscheck.traces.run_results import RunReport, RunResult
+from dscheck.traces.run_results import ALL_NODES, InjectedFault, RunReport, RunResult
 
 MAX_BYTES = 5_000_000  # The diagrams are omitted if the page would reach this size with them.
 _LINE_BYTES = 2_500_000  # for the JSON of the log's lines
@@ -80,7 +80,7 @@ def _timeline(run: RunResult, timeline: RunTimeline) -> str:
         for one in timeline.operations
     )
     faults = [
-        [fault.line, _rounded(fault.start), _rounded(fault.end), fault.kind, fault.victim, fault_as_text(fault)]
+        [fault.line, _rounded(fault.start), _rounded(fault.end), _label(fault), fault.nodes, fault_as_text(fault)]
         for fault in run.faults
     ]
     kept_lines = _within(lines, _LINE_BYTES)
@@ -105,6 +105,10 @@ def _timeline(run: RunResult, timeline: RunTimeline) -> str:
         f'<p class="place">{escaped(" ".join(filter(None, notes)))}</p>\n'
         f'<script type="application/json" id="run">{embedded(data)}</script>\n'
     )
+
+
+def _label(fault: InjectedFault) -> str:
+    return fault.kind if fault.victim == ALL_NODES else f"{fault.kind} {fault.victim}"
 
 
 def _rounded(seconds: float | None) -> float | None:

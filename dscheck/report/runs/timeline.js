@@ -5,8 +5,8 @@
   const operations = data.operations.map(([number, time, latency, outcome, text, core]) => (
     { number, time, latency, outcome, text, core }));
   const runEnd = operations.reduce((end, one) => Math.max(end, one.time), data.seconds); // A last read prints no line.
-  const faults = data.faults.map(([number, start, end, kind, victim, text]) => (
-    { number, start, end: end ?? runEnd, kind, victim, text }));
+  const faults = data.faults.map(([number, start, end, name, victims, text]) => (
+    { number, start, end: end ?? runEnd, name, victims, text }));
   const svg = document.getElementById("timeline");
   const panel = document.getElementById("lines");
 
@@ -107,14 +107,14 @@
       const x = xOf(Math.max(fault.start, from));
       const span = Math.max(2, xOf(Math.min(fault.end, to)) - x);
       const box = (style, y, height) => makeSvg("rect", { class: style, x, y, width: span, height });
-      const lane = data.lanes.indexOf(fault.victim);
-      const text = `${fault.kind} ${fault.victim}`;
+      const lanes = fault.victims.map((victim) => data.lanes.indexOf(victim)).filter((lane) => lane >= 0);
+      const text = fault.name;
       const textX = Math.min(x, width - CHARACTER * text.length - 4);
       const row = taken.findIndex((end) => end < textX);
       const y = lanesTop - 6 - FAULT_ROW * Math.max(row, 0);
       const group = makeSvg("g", { class: "fault" }, makeSvg("title", {}, fault.text));
       group.append(box("band", y, bottom - y), box("span", y, 3));
-      if (lane >= 0) group.append(box("victim", laneY(lane) - LANE / 2 + 2, LANE - 4));
+      for (const lane of lanes) group.append(box("victim", laneY(lane) - LANE / 2 + 2, LANE - 4));
       if (row >= 0) {
         group.append(label(textX, y - 8, text));
         taken[row] = Math.max(x + span, textX + CHARACTER * text.length) + 4;

@@ -22,7 +22,7 @@ from dscheck.report.text.status import TextOptions
 from dscheck.report.text.style import Role, Style, plain
 from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
 from dscheck.traces.finding import TraceOutcome, Witness
-from dscheck.traces.run_results import InjectedFault, OutputLine, RunOutcome, RunReport, RunResult
+from dscheck.traces.run_results import ALL_NODES, InjectedFault, OutputLine, RunOutcome, RunReport, RunResult
 
 _LEFT = 10  # the width of the first column, as in the report of `verify`
 _MAX_FAULTS = 20  # The earlier ones are only counted.
@@ -105,6 +105,8 @@ def coverage_lines(report: RunReport) -> Iterator[tuple[str, str]]:
     for warning in coverage.warnings:
         yield "warning", warning
     yield "tested", _faults_by_kind([fault for run in report.runs for fault in run.faults])
+    for note in coverage.notes:
+        yield "note", note
     untried = [_EXPLAINED_KINDS.get(kind, kind) for kind in coverage.untried]
     untried += (f"kill of {victim}" for victim in coverage.never_killed)
     untried += coverage.unverified
@@ -114,7 +116,7 @@ def coverage_lines(report: RunReport) -> Iterator[tuple[str, str]]:
 
 def fault_as_text(fault: InjectedFault) -> str:
     """Describe a fault, as in `clock of 1 (+5.559 s) for 0.37 s, 1 reading`."""
-    text = f"{fault.kind} of {fault.victim}"
+    text = fault.in_words if fault.victim == ALL_NODES else f"{fault.kind} of {fault.victim}"
     if fault.detail:
         text += f" ({printable(fault.detail)})"
     if fault.seconds:

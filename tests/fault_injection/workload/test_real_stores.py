@@ -3,29 +3,25 @@
 Every run has a private network, in which the servers listen on 127.0.0.1.
 """
 
-import os
 import re
-import shutil
-import subprocess
-import sys
-import tempfile
 from datetime import datetime
 from importlib.util import find_spec
-from pathlib import Path
 
 import pytest
 
 import dscheck
 from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.real_servers import (
+    copy_of_run_files,
+    needs_etcd,
+    needs_postgresql,
+    needs_redis,
+    run_as_ordinary_user,
+)
 from tests.support.fixtures.run_files import needs_linux, require_namespaces, write_run_file
 
 pytestmark = [pytest.mark.slow, pytest.mark.unsampled, needs_linux]
 
-NOBODY = 65534
-HAS_POSTGRESQL = bool(shutil.which("postgres") or list(Path("/usr/lib/postgresql").glob("*/bin/postgres")))
-needs_etcd = pytest.mark.skipif(not shutil.which("etcd") or not shutil.which("etcdctl"), reason="needs etcd, etcdctl")
-needs_redis = pytest.mark.skipif(not shutil.which("redis-server"), reason="needs redis-server")
-needs_postgresql = pytest.mark.skipif(not HAS_POSTGRESQL, reason="needs PostgreSQL")
 needs_psycopg = pytest.mark.skipif(not find_spec("psycopg"), reason="needs psycopg")
 
 ANOMALIES = [
@@ -38,29 +34,9 @@ ANOMALIES = [
 
 @pytest.fixture
 def folder():
-    """Return a copy of the run files that belongs to an ordinary user. Only its owner may enter `tmp_path`."""
     require_namespaces(for_partitions=True)
-    with tempfile.TemporaryDirectory() as name:
-        shutil.copytree(ROOT / "traces/run", name, dirs_exist_ok=True)
-        Path(name).chmod(0o755)
-        if os.geteuid() == 0:
-            os.chown(name, NOBODY, NOBODY)
-        yield Path(name)
-
-
-def run_as_ordinary_user(folder, *arguments, unsafe=False):
-    """Run `dscheck run`, as `nobody` if the tests run as root, which PostgreSQL refuses."""
-    path = os.pathsep.join([str(ROOT), *filter(None, sys.path)])
-    environment = os.environ | {"PYTHONPATH": path, "UNSAFE": "1" if unsafe else "", "NO_COLOR": "1"}
-    options = {"cwd": folder, "env": environment, "capture_output": True, "text": True}
-    if os.geteuid() == 0:
-        environment |= {"HOME": str(folder), "XDG_CACHE_HOME": str(folder), "DSCHECK_CACHE": str(folder / "cache")}
-        options |= {"user": NOBODY, "group": NOBODY, "extra_groups": []}
-    for python in (sys.executable, f"/usr/bin/python3.{sys.version_info.minor}"):  # The first may be in root's home.
-        if not subprocess.run(["env", python, "-c", "import dscheck"], check=False, **options).returncode:
-            command = [python, "-m", "dscheck", "run", *arguments, "--keep", "runs"]
-            return subprocess.run(command, check=False, **options)
-    return pytest.skip("an ordinary user cannot run this installation")
+    with copy_of_run_files() as copy:
+        yield copy
 
 
 @pytest.mark.parametrize(("name", "anomaly"), ANOMALIES)

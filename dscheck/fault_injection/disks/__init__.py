@@ -1,0 +1,15 @@
+"""The fault `power_loss`, after which a node finds only what it had made durable.
+
+A killed process keeps all that it has written, since the kernel still holds it. So dscheck follows the node's syncs,
+keeps a copy of what they have made durable, and puts its files back to that copy after the kill. From the outside in:
+
+    resource   how the fault begins, and what the report says about it
+    control    the worker's handle of each node's tracer
+    tracer     a process that follows the system calls of one node
+    calls      what each of these calls means for the disk
+    folders    what survives in the node's folder
+    names      lists the names in a folder, and restores them
+    files      which bytes of one file survive
+
+More may always survive than a program has synced. So wherever there is doubt, more is kept.
+"""

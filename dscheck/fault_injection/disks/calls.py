@@ -1,0 +1,258 @@
+"""Says which system calls matter to a loss of power, and applies each to a node's `DurableFolder`.
+
+A sync is applied before it begins. Most other calls have a *sequel*, which is applied when they return:
+
+    openat(…, "f", O_WRONLY | O_TRUNC)     before: does f exist?     after: it is cached, and has been replaced
+
+The tracer reaches the node's files through /proc, so its own working folder and descriptors do not matter.
+"""
+
+import ctypes
+import fcntl
+import os
+import re
+import stat
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+from dscheck.fault_injection.disks.files import DurableFile
+from dscheck.fault_injection.disks.folders import DurableFolder
+from dscheck.host import tracing
+from dscheck.host.tracing import Argument, Call
+
+_THROUGH_FLAGS = os.O_DSYNC | os.O_DIRECT  # O_SYNC includes O_DSYNC. A direct write bypasses the cache.
+_WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_TRUNC
+_MS_SYNC, _RWF_DSYNC_OR_SYNC, _AT_FDCWD, _PATH_MAX = 4, 2 | 4, -100, 4096
+_OWN_PROCESS = re.compile(r"^/(?:proc/(?:thread-)?self|dev(?=/fd/))(?=/)")
+_MAX_OUTSIDE_PATHS = 100
+
+SYNCS = ("fsync", "fdatasync", "msync", "sync", "syncfs")
+_RENAMES = ("rename", "renameat", "renameat2")
+_OTHERS = ("creat", "openat2", "truncate", "ftruncate", "fallocate", "link", "linkat")
+_CONDITIONS = {
+    "msync": [Argument(2, _MS_SYNC)],
+    "open": [Argument(1, _WRITING_FLAGS)],
+    "openat": [Argument(2, _WRITING_FLAGS)],
+    "pwritev2": [Argument(5, _RWF_DSYNC_OR_SYNC)],
+    "fcntl": [Argument(1, fcntl.F_SETFL, is_exact=True), Argument(2, os.O_DIRECT)],  # as in InnoDB
+}
+FILTER = tracing.filter_program(
+    {name: [] for name in (*SYNCS, *_RENAMES, *_OTHERS)} | _CONDITIONS,
+    missing=("io_uring_setup", "io_setup"),  # These could sync unseen. Most programs then use ordinary calls.
+)
+
+_Sequel = Callable[[int], None]  # is given the result of the call, which is negative after a failure
+
+
+class ForeignCall(Exception):
+    """A call of another architecture, whose numbers differ."""
+
+
+class Calls:
+    """The calls of one node.
+
+    Attributes:
+        outside: the paths of some regular files outside the folder that the node has synced, or opened with O_SYNC or
+            O_DSYNC; by their device and inode.
+    """
+
+    def __init__(self, folder: DurableFolder) -> None:
+        self._folder = folder
+        self._sequels: dict[int, _Sequel] = {}  # by thread
+        self._renaming: set[int] = set()  # the threads whose rename or link has not returned
+        self.outside: dict[tuple[int, int], str] = {}
+
+    def begin(self, call: Call) -> bool:
+        """Apply a call that is about to begin, and return whether `end` must be given its result."""
+        sequel = self._apply(call)
+        if sequel:
+            self._sequels[call.thread] = sequel
+        return sequel is not None
+
+    def end(self, thread: int, result: int | None) -> None:
+        """Apply the return of a thread's call. The result is None if the thread has ended."""
+        self._renaming.discard(thread)
+        sequel = self._sequels.pop(thread, None)
+        if sequel and result is not None:
+            sequel(result)
+
+    def _apply(self, call: Call) -> _Sequel | None:
+        thread = call.thread
+        first, second, third, fourth, *_ = call.arguments
+        match call.name:
+            case "fsync" | "fdatasync":
+                self._sync(_descriptor_path(thread, first))
+            case "msync":
+                self._sync_mapped(thread, first, second)
+            case "sync" | "syncfs":
+                if self._folder.has_copies:
+                    self._folder.save_all()
+            case "open":
+                return self._open(thread, _AT_FDCWD, first, second)
+            case "creat":
+                return self._open(thread, _AT_FDCWD, first, os.O_WRONLY | os.O_TRUNC)
+            case "openat":
+                return self._open(thread, first, second, third)
+            case "openat2":
+                flags = int.from_bytes(tracing.read_memory(thread, third, 8), "little")
+                return self._open(thread, first, second, flags)
+            case "pwritev2":
+                self._write_through(_descriptor_path(thread, first), is_synced=True)
+            case "fcntl":
+                self._write_through(_descriptor_path(thread, first), is_synced=False)
+            case "truncate":
+                return partial(self._resized, _path(thread, _AT_FDCWD, first))
+            case "ftruncate" | "fallocate":
+                return partial(self._resized, _descriptor_path(thread, first))
+            case "rename" | "link":
+                return self._name(call, _path(thread, _AT_FDCWD, first), _path(thread, _AT_FDCWD, second))
+            case "renameat" | "renameat2" | "linkat":
+                return self._name(call, _path(thread, first, second), _path(thread, third, fourth))
+            case "":
+                raise ForeignCall
+        return None
+
+    # --- Syncs ---
+
+    def _sync(self, path: str) -> None:
+        self._folder.commit()
+        if file := self._file(path, is_synced=True):
+            self._folder.save(file)
+
+    def _sync_mapped(self, thread: int, address: int, size: int) -> None:
+        """Sync the whole of each file that is mapped in a range of addresses."""
+        self._folder.commit()
+        for row in Path(f"/proc/{thread}/maps").read_bytes().splitlines():
+            extent, _, _, _, inode, *name = row.split(maxsplit=5)
+            start, end = (int(bound, 16) for bound in extent.split(b"-"))
+            if start <= address + size and address < end and int(inode):
+                # The name may be gone. The device cannot be compared, since btrfs reports another one here.
+                for file in self._folder.files_with_inode(int(inode)):
+                    self._folder.save(file)
+                self._file(os.fsdecode(name[0]), is_synced=True)
+
+    # --- Opening and resizing ---
+
+    def _open(self, thread: int, base: int, address: int, flags: int) -> _Sequel | None:
+        if not flags & _WRITING_FLAGS:
+            return None
+        empties = False
+        if flags & os.O_TRUNC and self._folder.has_copies:
+            empties = _status(_path(thread, base, address)) is not None
+        return partial(self._opened, thread, flags, empties)
+
+    def _opened(self, thread: int, flags: int, empties: bool, descriptor: int) -> None:
+        if descriptor < 0:
+            return
+        path = _descriptor_path(thread, descriptor)
+        if flags & _THROUGH_FLAGS:
+            self._write_through(path, is_synced=bool(flags & os.O_DSYNC))
+        elif file := self._file(path):
+            self._folder.cache(file)
+        if empties:
+            self._resized(path, 0)
+
+    def _write_through(self, path: str, *, is_synced: bool) -> None:
+        self._folder.has_hidden_syncs = True
+        if file := self._file(path, is_synced=is_synced):
+            self._folder.write_through(file)
+
+    def _resized(self, path: str, result: int) -> None:
+        if result < 0 or not self._folder.has_copies:
+            return
+        if file := self._file(path):
+            self._folder.commit()
+            self._folder.save(file)  # Its new size alone could leave zeros in place of its data.
+            if not file.status().st_size and not self._renaming:
+                self._folder.replace_by(file)
+
+    # --- Names ---
+
+    def _name(self, call: Call, source: str, target: str) -> _Sequel | None:
+        """Apply a rename or a new hard link."""
+        folder = self._folder
+        status = _status(source, follows=False)
+        is_from_inside = folder.contains(_real_name(source))
+        is_to_inside = folder.contains(_real_name(target))
+        if status and is_to_inside:
+            self.outside.pop((status.st_dev, status.st_ino), None)
+        if not folder.has_copies or not (is_from_inside or is_to_inside):
+            return None
+        is_alone = not self._renaming  # A listing of the folder may miss a file that is moved meanwhile.
+        self._renaming.add(call.thread)
+        if is_from_inside != is_to_inside:  # Names outside the folder cannot be restored.
+            folder.commit()
+        elif status and call.name in _RENAMES and _status(target, follows=False):
+            file = folder.file_at(source, status)
+            if file and is_alone:
+                folder.replace_by(file)
+                return self._commit_after_failure
+            if file:
+                folder.commit()
+                folder.save(file)
+        return lambda _: None
+
+    def _commit_after_failure(self, result: int) -> None:
+        if result < 0:
+            self._folder.commit()
+
+    # --- Files ---
+
+    def _file(self, path: str, *, is_synced: bool = False) -> DurableFile | None:
+        """Return the regular file of the folder to which a path leads, or None. Note a synced one outside."""
+        status = _status(path)
+        if status is None or not stat.S_ISREG(status.st_mode):
+            return None
+        if file := self._folder.known_file(status):
+            return file
+        if not status.st_nlink:  # It is temporary.
+            return None
+        real_path = _real(path)
+        if self._folder.contains(real_path):
+            return self._folder.file_at(path, status)
+        if is_synced and real_path not in ("", self._folder.spared_path) and len(self.outside) < _MAX_OUTSIDE_PATHS:
+            self.outside[status.st_dev, status.st_ino] = real_path
+        return None
+
+
+def _descriptor_path(thread: int, descriptor: int) -> str:
+    number = ctypes.c_int(descriptor).value
+    return f"/proc/{thread}/cwd" if number == _AT_FDCWD else f"/proc/{thread}/fd/{number}"
+
+
+def _path(thread: int, base: int, address: int) -> str:
+    """Return how this process can reach the path at an address. A relative one starts at the descriptor `base`."""
+    path = os.fsdecode(tracing.read_memory(thread, address, _PATH_MAX).partition(b"\0")[0])
+    if path.startswith("/"):
+        return _OWN_PROCESS.sub(f"/proc/{thread}", path).rstrip("/")
+    return f"{_descriptor_path(thread, base)}/{path}".rstrip("/")
+
+
+def _status(path: str, *, follows: bool = True) -> os.stat_result | None:
+    """Return the status of a path, or None if it leads nowhere. Raise `PermissionError` if /proc hides the thread."""
+    try:
+        return os.stat(path, follow_symlinks=follows)  # noqa: PTH116 - this is on the path of each sync
+    except PermissionError:
+        if path.startswith("/proc/"):
+            os.readlink(f"/proc/{path.split('/')[2]}/cwd")  # noqa: PTH115
+        return None
+    except OSError:
+        return None
+
+
+def _real(path: str) -> str:
+    """Return a path without symbolic links, or an empty string if it leads nowhere."""
+    if _status(path) is None:
+        return ""
+    descriptor = os.open(path, os.O_PATH)
+    try:
+        return os.readlink(f"/proc/self/fd/{descriptor}")  # noqa: PTH115
+    finally:
+        os.close(descriptor)
+
+
+def _real_name(path: str) -> str:
+    """Like `_real`, but the last part of the path is not followed, and need not exist."""
+    parent, name = os.path.split(path)
+    return f"{_real(parent)}/{name}"

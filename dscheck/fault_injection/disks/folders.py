@@ -1,0 +1,256 @@
+"""Decides what a node's folder holds after a loss of power. It leaves only states that ext4 can leave by default.
+
+ext4 keeps changes of names and sizes in order, and *commits* them at a sync of any file, or after five seconds. It may
+also commit at any other time. So these changes normally all survive here, and only the unsynced data of files is lost.
+
+A *replacement* is the exception: a rename over a file, or a truncation to nothing. ext4 writes the new data before any
+later commit; see `auto_da_alloc` in ext4(5). So until the next commit, a loss of power takes all names back to the
+moment of the replacement, and after it the new data is durable:
+
+    write g                                        g is empty
+    write t, rename t over f                       f is old
+    write t, rename t over f, sync any file        f is new
+
+A file is *cached* once the node has opened it for writing, and only then can it lose data. The syncs of other
+processes are not seen, so what a client puts into the folder must stay.
+"""
+
+import os
+import stat
+import time
+from collections import Counter
+from collections.abc import Iterator
+from math import inf
+from random import Random
+from typing import NamedTuple
+
+from dscheck.fault_injection.disks.files import DurableFile, LostBytes
+from dscheck.fault_injection.disks.names import Names, list_names, restore_names
+
+COMMIT_SECONDS = 5  # the default of ext4's option `commit`
+WRITEBACK_SECONDS = 30  # the default of `vm.dirty_expire_centisecs`
+_MIN_FILES_TO_PRUNE = 16
+
+
+class Loss(NamedTuple):
+    """What has happened to a path within the folder. `action` precedes the path, as in `loses bytes 5-9 of`."""
+
+    action: str
+    path: str
+    bytes: int
+
+
+class _Replacement(NamedTuple):
+    file: DurableFile
+    names: Names
+    commit_time: float
+
+
+class DurableFolder:
+    """A node's folder. Everything in it is durable until the first `save_all`.
+
+    Args:
+        spared_path: a file that never loses anything, or an empty string.
+
+    Attributes:
+        has_hidden_syncs: the node may commit without a call that is seen, as by a write with O_DSYNC.
+        has_changed: the node has changed a file since the first `save_all`, as far as the last `lose` has seen.
+    """
+
+    def __init__(self, path: str, spared_path: str) -> None:
+        self._path = os.path.realpath(path)
+        self.spared_path = spared_path and os.path.realpath(spared_path)
+        self._files: dict[tuple[int, int], DurableFile] = {}  # by their device and inode
+        self._cached: set[DurableFile] = set()
+        self._written_through: dict[DurableFile, tuple[int, int]] = {}  # each with an earlier `_version`
+        self._files_to_prune = _MIN_FILES_TO_PRUNE
+        self._replacement: _Replacement | None = None
+        self._writeback_time = inf
+        self.has_hidden_syncs = False
+        self.has_changed = False
+
+    @property
+    def has_copies(self) -> bool:
+        """Whether the durable copies exist."""
+        return self._writeback_time < inf
+
+    def contains(self, real_path: str) -> bool:
+        """Return whether a path without symbolic links is in the folder."""
+        return real_path.startswith(self._path + os.sep)
+
+    def known_file(self, status: os.stat_result) -> DurableFile | None:
+        """Return a file that has been seen in the folder, by whichever name the status was obtained; or None."""
+        return self._files.get((status.st_dev, status.st_ino))
+
+    def files_with_inode(self, number: int) -> list[DurableFile]:
+        """Return the known files that have an inode number, on any device."""
+        return [file for (_, inode), file in self._files.items() if inode == number]
+
+    def file_at(self, path: str, status: os.stat_result) -> DurableFile | None:
+        """Return the file at a path in the folder, given its status. Return None unless it is regular and readable."""
+        if not stat.S_ISREG(status.st_mode):
+            return None
+        if known := self.known_file(status):
+            return known
+        try:
+            file = DurableFile(path, os.path.dirname(self._path))  # noqa: PTH120
+        except PermissionError:
+            return None
+        status = file.status()  # The path may have changed its file meanwhile.
+        known = self._files.setdefault((status.st_dev, status.st_ino), file)
+        if known is not file:
+            file.close()
+        return known
+
+    # --- Writing ---
+
+    def cache(self, file: DurableFile) -> None:
+        """Note that the node has opened a file for writing. What others have written to it so far is durable."""
+        if file in self._cached or file in self._written_through or self._is_spared(file):
+            return
+        self._cached.add(file)
+        if self.has_copies:
+            file.save()
+
+    def write_through(self, file: DurableFile) -> None:
+        """Note that writes to a file may be durable without a sync. It then loses nothing."""
+        if file not in self._written_through and not self._is_spared(file):
+            self._written_through[file] = _version(file)
+            self._cached.discard(file)
+            file.drop_copy()
+
+    def replace_by(self, file: DurableFile) -> None:
+        """Note a replacement: `file` is about to be renamed over another, or has just been emptied."""
+        self.commit()
+        self._replacement = _Replacement(file, self._names(), time.monotonic() + COMMIT_SECONDS)
+
+    # --- Becoming durable ---
+
+    def save(self, file: DurableFile) -> None:
+        """Make the contents of a file durable."""
+        if self.has_copies and file in self._cached:
+            self.has_changed |= file.save()
+
+    def commit(self) -> None:
+        """Make all changes of names durable."""
+        if self._replacement:
+            self.save(self._replacement.file)
+            self._replacement = None
+
+    def save_all(self) -> None:
+        """Make everything durable."""
+        self.commit()
+        self._forget_deleted_files()
+        for file in self._cached:
+            self.has_changed |= file.save() and self.has_copies
+        if not self.has_copies:
+            self._written_through = {file: _version(file) for file in self._written_through}
+        self._writeback_time = time.monotonic() + WRITEBACK_SECONDS
+
+    @property
+    def deadline(self) -> float:
+        """When `pass_time` next has something to do, by `time.monotonic`."""
+        return min(self._writeback_time, self._replacement.commit_time if self._replacement else inf)
+
+    def pass_time(self) -> None:
+        """Do what the kernel does spontaneously after a while, and release the files that have been deleted."""
+        now = time.monotonic()
+        if now >= self._writeback_time:
+            self.save_all()
+        elif now >= self.deadline:
+            self.commit()
+        if len(self._files) >= self._files_to_prune:
+            self._forget_deleted_files()
+
+    # --- Losing power ---
+
+    def lose(self, random: Random) -> list[Loss]:
+        """Put the folder into a state that a loss of power can leave. No process of the node may be alive."""
+        self.pass_time()
+        present = self._names()
+        if self.has_hidden_syncs or self._has_foreign_file(present):
+            self.commit()
+        surviving = self._replacement.names if self._replacement else present
+        name_counts = Counter(present.values())
+        losses = list(_changes_of_names(surviving, present))
+        for file, path in _files_of(surviving).items():
+            has_name_outside = file.status().st_nlink > name_counts[file]
+            if file not in self._cached or has_name_outside:
+                continue
+            lost = file.lose(None if self._replacement else random)  # A torn tail needs a commit of its size.
+            if lost and present.get(path) is file:
+                losses.append(Loss(_action_of(lost), path, lost.total))
+        if self._replacement:
+            restore_names(surviving, present)
+        self._start_afresh()
+        return [loss._replace(path=os.path.relpath(loss.path, self._path)) for loss in losses]
+
+    def _has_foreign_file(self, present: Names) -> bool:
+        """Return whether another process has added a file since the replacement. It may also have synced it."""
+        if self._replacement is None:
+            return False
+        return not self._cached.issuperset(_files_of(present).keys() - _files_of(self._replacement.names).keys())
+
+    def _start_afresh(self) -> None:
+        """Forget all files, which are durable now, and which the node has to open again."""
+        self.has_changed |= any(version != _version(file) for file, version in self._written_through.items())
+        for file in self._files.values():
+            file.close()
+        self._files.clear()
+        self._cached.clear()
+        self._written_through.clear()
+        self._replacement = None
+        self.has_hidden_syncs = False
+        self._writeback_time = time.monotonic() + WRITEBACK_SECONDS
+
+    # --- Files ---
+
+    def _names(self) -> Names:
+        names = list_names(self._path, self.file_at)
+        names.pop(self.spared_path, None)
+        return names
+
+    def _is_spared(self, file: DurableFile) -> bool:
+        try:
+            return os.path.samestat(os.stat(self.spared_path), file.status())  # noqa: PTH116
+        except OSError:
+            return False
+
+    def _forget_deleted_files(self) -> None:
+        restorable = _files_of(self._replacement.names) if self._replacement else {}
+        for key, file in list(self._files.items()):
+            if file.status().st_nlink or file in restorable:
+                continue
+            self._cached.discard(file)
+            if version := self._written_through.pop(file, None):
+                self.has_changed |= self.has_copies and version != _version(file)
+            del self._files[key]
+            file.close()
+        self._files_to_prune = max(_MIN_FILES_TO_PRUNE, 2 * len(self._files))
+
+
+def _version(file: DurableFile) -> tuple[int, int]:
+    """Return something that a write to the file changes."""
+    status = file.status()
+    return status.st_mtime_ns, status.st_size
+
+
+def _files_of(names: Names) -> dict[DurableFile, str]:
+    """Return the regular files, each with one of its paths."""
+    return {entry: path for path, entry in names.items() if isinstance(entry, DurableFile)}
+
+
+def _changes_of_names(old: Names, new: Names) -> Iterator[Loss]:
+    """Describe the return to the `old` names. A file that only gets its earlier name back is mentioned once."""
+    for path, entry in new.items():
+        if isinstance(entry, DurableFile) and old.get(path) is not entry:
+            action = "undoes the replacement of" if path in old else "removes the new"
+            yield Loss(action, path, max(entry.status().st_size, 1))
+    for file, path in _files_of(old).items():
+        if path not in new and not file.status().st_nlink:
+            yield Loss("undoes the deletion of", path, max(file.status().st_size, 1))
+
+
+def _action_of(lost: LostBytes) -> str:
+    extent = f"bytes {lost.first}-{lost.last}"
+    return f"loses {extent} of" if lost.total == lost.last - lost.first + 1 else f"loses {lost.total} of {extent} of"

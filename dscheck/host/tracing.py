@@ -1,0 +1,209 @@
+"""Stops a process and its descendants at a few system calls, and lets all others run at full speed.
+
+A tracer such as `strace` stops at every call. Here the process installs a seccomp filter, which its descendants inherit
+and cannot remove. Only at a call that the filter selects does the kernel stop the thread and tell its tracer:
+
+    process                             tracer
+    allow_tracer(TRACER)                attach(PROCESS)
+    install_filter(PROGRAM)
+    fsync(3)                 ──>        next_stop(), call_of(THREAD), resume(THREAD)
+
+See seccomp(2) and ptrace(2). This needs Linux 5.3. Seccomp's user notification would be simpler, but there a signal
+makes `fsync` fail with EINTR, which SQLite takes for an I/O error.
+"""
+
+import ctypes
+import errno
+import os
+import platform
+import signal
+import struct
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
+from enum import Enum, auto
+from typing import NamedTuple
+
+from dscheck.host.linux import call_libc
+
+_COMMON = {"io_uring_setup": 425, "openat2": 437}
+_X86_64 = {
+    "open": 2, "msync": 26, "fcntl": 72, "fsync": 74, "fdatasync": 75, "truncate": 76, "ftruncate": 77, "rename": 82,
+    "creat": 85, "link": 86, "sync": 162, "io_setup": 206, "openat": 257, "renameat": 264, "linkat": 265,
+    "fallocate": 285, "syncfs": 306, "renameat2": 316, "pwritev2": 328,
+}  # fmt: skip
+_AARCH64 = {
+    "io_setup": 0, "fcntl": 25, "linkat": 37, "renameat": 38, "truncate": 45, "ftruncate": 46, "fallocate": 47,
+    "openat": 56, "sync": 81, "fsync": 82, "fdatasync": 83, "msync": 227, "syncfs": 267, "renameat2": 276,
+    "pwritev2": 287,
+}  # fmt: skip
+# By the name of the processor: its AUDIT_ARCH constant, and the numbers of the system calls.
+_MACHINES = {"x86_64": (0xC000003E, _X86_64 | _COMMON), "aarch64": (0xC00000B7, _AARCH64 | _COMMON)}
+_ARCHITECTURE, _NUMBERS = _MACHINES.get(platform.machine(), (0, {}))
+_NAMES = {number: name for name, number in _NUMBERS.items()}
+
+_LOAD, _IF_EQUAL, _IF_ANY_BIT, _RETURN = 0x20, 0x15, 0x45, 0x06  # instructions of classic BPF
+_NUMBER_OFFSET, _ARCHITECTURE_OFFSET, _ARGUMENTS_OFFSET = 0, 4, 16  # in `struct seccomp_data`
+_ALLOW, _TRACE, _FAIL = 0x7FFF0000, 0x7FF00000, 0x00050000
+_PR_SET_SECCOMP, _PR_SET_NO_NEW_PRIVS, _PR_SET_PTRACER, _SECCOMP_MODE_FILTER = 22, 38, 0x59616D61, 2
+
+_CONT, _SYSCALL, _SEIZE, _LISTEN, _GET_SYSCALL_INFO = 7, 24, 0x4206, 0x4208, 0x420E
+_OPTIONS = 0x1 | 0x2 | 0x4 | 0x8 | 0x80 | 0x100000  # TRACESYSGOOD, -FORK, -VFORK, -CLONE, -SECCOMP, and EXITKILL
+_EVENT_SECCOMP, _EVENT_STOP = 7, 128
+_ALL_THREADS = 0x40000000  # __WALL
+_RETURN_SIGNAL = signal.SIGTRAP | 0x80
+_CALL_INFO, _RESULT_INFO = struct.Struct("4xI16x7Q"), struct.Struct("24xq")  # views of `struct ptrace_syscall_info`
+
+_ptrace = ctypes.CDLL(None, use_errno=True).ptrace
+_ptrace.argtypes = (ctypes.c_long, ctypes.c_long, ctypes.c_void_p, ctypes.c_void_p)
+_ptrace.restype = ctypes.c_long
+
+_Instruction = tuple[int, int, int, int]  # the operation, how many to skip if true and if false, and the operand
+
+
+class Argument(NamedTuple):
+    """A condition on the low 32 bits of an argument: it has one of the `bits`, or is equal to them if `is_exact`."""
+
+    position: int
+    bits: int
+    is_exact: bool = False
+
+
+class Stop(Enum):
+    """What has happened to a thread. At a call, or its return, the thread waits for `resume`."""
+
+    CALL = auto()
+    RETURN = auto()
+    SIGNAL = auto()  # or a new thread or process. It has been passed on already.
+    EXIT = auto()
+
+
+class Call(NamedTuple):
+    """A system call that has not begun. Its name is empty if it is one of another architecture."""
+
+    thread: int
+    name: str
+    arguments: Sequence[int]
+
+
+def is_known_processor() -> bool:
+    """Return whether this module has the numbers of this machine's system calls."""
+    return bool(_NUMBERS)
+
+
+# --- In the traced process ---
+
+
+def filter_program(traced: Mapping[str, Sequence[Argument]], missing: Collection[str]) -> bytes:
+    """Return a seccomp filter.
+
+    Args:
+        traced: the calls to stop at, each with the conditions that must all hold. It also stops at every call of
+            another architecture.
+        missing: the calls that fail with ENOSYS.
+    """
+    code = [(_LOAD, 0, 0, _ARCHITECTURE_OFFSET), (_IF_EQUAL, 1, 0, _ARCHITECTURE), (_RETURN, 0, 0, _TRACE)]
+    code.append((_LOAD, 0, 0, _NUMBER_OFFSET))
+    for name, number in _NUMBERS.items():
+        if name in missing:
+            body = [(_RETURN, 0, 0, _FAIL | errno.ENOSYS)]
+        elif name in traced:
+            body = _tracing_if(traced[name])
+        else:
+            continue
+        code += [(_IF_EQUAL, 0, len(body), number), *body]
+    code.append((_RETURN, 0, 0, _ALLOW))
+    return b"".join(struct.pack("HBBI", *instruction) for instruction in code)
+
+
+def _tracing_if(conditions: Sequence[Argument]) -> list[_Instruction]:
+    code = []
+    for condition in conditions:
+        code.append((_LOAD, 0, 0, _ARGUMENTS_OFFSET + 8 * condition.position))
+        code.append((_IF_EQUAL if condition.is_exact else _IF_ANY_BIT, 1, 0, condition.bits))
+        code.append((_RETURN, 0, 0, _ALLOW))
+    return [*code, (_RETURN, 0, 0, _TRACE)]
+
+
+def install_filter(program: bytes) -> None:
+    """Apply a filter to this process and its future descendants. Set-user-ID programs then gain no privileges."""
+    code = ctypes.create_string_buffer(program)
+    header = ctypes.create_string_buffer(struct.pack("HP", len(program) // 8, ctypes.addressof(code)))
+    call_libc("prctl", _PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)
+    call_libc("prctl", _PR_SET_SECCOMP, _SECCOMP_MODE_FILTER, ctypes.addressof(header), 0, 0)
+
+
+def allow_tracer(pid: int) -> None:
+    """Let a process trace this one although it is no ancestor. Without the security module Yama, it may anyway."""
+    with suppress(OSError):
+        call_libc("prctl", _PR_SET_PTRACER, pid, 0, 0, 0)
+
+
+# --- In the tracer ---
+
+
+def attach(pid: int) -> None:
+    """Trace a process and its future descendants. They are killed if this process ends."""
+    _request(_SEIZE, pid, 0, _OPTIONS)
+
+
+def next_stop() -> tuple[int, Stop] | None:
+    """Return a thread to which something has happened, or None. This does not wait."""
+    try:
+        thread, status = os.waitpid(-1, os.WNOHANG | _ALL_THREADS)
+    except ChildProcessError:
+        return None
+    if not thread:
+        return None
+    if not os.WIFSTOPPED(status):
+        return thread, Stop.EXIT
+    event, number = status >> 16, os.WSTOPSIG(status)
+    if event == _EVENT_SECCOMP:
+        return thread, Stop.CALL
+    if number == _RETURN_SIGNAL:
+        return thread, Stop.RETURN
+    with suppress(ProcessLookupError):
+        if event == _EVENT_STOP and number != signal.SIGTRAP:  # It stays stopped until SIGCONT.
+            _request(_LISTEN, thread, 0, 0)
+        else:
+            _request(_CONT, thread, 0, 0 if event else number)
+    return thread, Stop.SIGNAL
+
+
+def call_of(thread: int) -> Call:
+    """Return the call at which a thread has stopped. Raise `ProcessLookupError` if it has been killed."""
+    architecture, number, *arguments = _information(thread, _CALL_INFO)
+    return Call(thread, _NAMES.get(number, "") if architecture == _ARCHITECTURE else "", arguments)
+
+
+def result_of(thread: int) -> int:
+    """Return the result of the call from which a thread returns, which is a negated errno after a failure."""
+    return _information(thread, _RESULT_INFO)[0]
+
+
+def resume(thread: int, *, until_return: bool = False) -> None:
+    """Let a stopped thread go on, unless it has been killed."""
+    with suppress(ProcessLookupError):
+        _request(_SYSCALL if until_return else _CONT, thread, 0, 0)
+
+
+def read_memory(thread: int, address: int, size: int) -> bytes:
+    """Return up to `size` bytes of a traced thread's memory, or nothing if the address is invalid."""
+    descriptor = os.open(f"/proc/{thread}/mem", os.O_RDONLY)
+    try:
+        return os.pread(descriptor, size, address)
+    except (OSError, OverflowError):
+        return b""
+    finally:
+        os.close(descriptor)
+
+
+def _information(thread: int, view: struct.Struct) -> tuple[int, ...]:
+    buffer = ctypes.create_string_buffer(view.size)
+    _request(_GET_SYSCALL_INFO, thread, view.size, ctypes.addressof(buffer))
+    return view.unpack(buffer)
+
+
+def _request(request: int, thread: int, address: int, data: int) -> None:
+    if _ptrace(request, thread, address, data) == -1:
+        number = ctypes.get_errno()
+        raise OSError(number, os.strerror(number))
