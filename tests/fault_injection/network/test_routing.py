@@ -102,8 +102,7 @@ def test_shared_port_ends_the_run_unless_it_has_only_changed_hands():
     networks.require_working()
     networks._listeners = lambda: both
     with pytest.raises(RunEnded, match="port 80") as end:
-        networks._shared_datagram_ports = set()
-    networks.require_working()
+        networks.require_working()
     assert end.value.verdict.outcome is RunOutcome.INVALID
 
 
