@@ -6,7 +6,9 @@ to a file or has another format.
 """
 
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
 from typing import Any
 
 import click
@@ -24,6 +26,7 @@ from dscheck.cli.verify import check_options, parse_options, verify
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.series import Series, SeriesOptions
+from dscheck.fault_injection.shrinking import Shrinking, faults_to_shrink
 from dscheck.report.runs.as_junit import runs_as_junit
 from dscheck.report.serialization.reports import report_as_json
 from dscheck.report.text.runs_as_text import details_of, ending_as_text, run_as_text, runs_as_text, summary_of_runs
@@ -72,6 +75,7 @@ _RENDERERS: dict[str, Callable[[RunReport], str]] = {
     metavar="DIR",
     help="Keep every run in this new folder.  [default: only those that are not accepted, in a temporary one]",
 )
+@click.option("--shrink", is_flag=True, help="After a failure, look for the shortest script of faults that repeats it.")
 @with_options(*format_options(RUN_FORMATS, "runs", "junit.xml"))
 def run(file: str, verify_options: tuple[str, ...], *, form: str, output: str | None, opens: bool, **flags: Any) -> int:
     """Start a real program, inject faults into its nodes, and verify its log, until a run fails.
@@ -127,7 +131,8 @@ def _perform(
         inspect: is called before that, while the files of the run still exist.
     """
     is_interrupted = False
-    with interrupts(), Series(options, Verifier(parse_verify_options), inspect) as series:
+    verifier = Verifier(parse_verify_options)
+    with interrupts(), Series(options, verifier, inspect) as series:
         if target is not None:
             target.protect(series.config.inputs())
         try:
@@ -135,7 +140,22 @@ def _perform(
                 observe(finished)
         except KeyboardInterrupt:
             is_interrupted = True
-    return series.report(is_interrupted=is_interrupted)
+    report = series.report(is_interrupted=is_interrupted)
+    return _with_shrunk_script(report, series, verifier) if options.shrink and not is_interrupted else report
+
+
+def _with_shrunk_script(report: RunReport, series: Series, verifier: Verifier) -> RunReport:
+    """Shrink the failure of a report, if it has one that came after a fault. Ctrl-C keeps the best script so far."""
+    failed = report.failed_run
+    if failed is None or not faults_to_shrink(failed):
+        return report
+    with interrupts(), _status_display() as show_status:
+        shrinking = Shrinking(series, failed, verifier, show_status)
+        try:
+            shrinking.perform()
+        except KeyboardInterrupt:
+            report = replace(report, interrupted=True)
+    return replace(report, shrunk=shrinking.best)
 
 
 def _rendered(options: SeriesOptions, target: OutputFile | None, form: str) -> tuple[RunReport, str]:
@@ -156,12 +176,18 @@ def _rendered(options: SeriesOptions, target: OutputFile | None, form: str) -> t
 
 def _next_run(series: Series) -> RunResult | None:
     """Show the status until a run ends. The live line is erased before that run is printed."""
+    with _status_display() as show_status:
+        return series.next_run(show_status)
+
+
+@contextmanager
+def _status_display() -> Iterator[Callable[[str], None]]:
     with progress_display(silent=False) as observe:
 
         def show(status: str) -> None:
             observe(Progress(states=0, transitions=0, queue=0, depth=0, seconds=0, memory_bytes=0, check=status))
 
-        return series.next_run(show)
+        yield show
 
 
 def parse_verify_options(arguments: Sequence[str]) -> VerifyOptions:

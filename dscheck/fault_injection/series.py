@@ -27,20 +27,26 @@ from dscheck.fault_injection.judging.coverage import coverage_of
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.messages import LOG_NAME, ControlRun, Finished, Job, Status, VerifyRequest
 from dscheck.fault_injection.run_file.reading import read_config
+from dscheck.fault_injection.run_file.scripts import script_of
 from dscheck.host.channel import readable
 from dscheck.host.child import Child
+from dscheck.report.text.runs_as_text import script_as_toml
 from dscheck.traces.run_results import AbandonedRun, RunOutcome, RunReport, RunResult, RunVerdict
 from dscheck.version import VERSION
 
 _STATUS_SECONDS = 0.5
 _CONFIRMING_SECONDS = 10  # A run whose violation is known already may exceed `--timeout` by this much, to report it.
 _CONTROL_FOLDER = ".control"  # No process can have this name.
+_SCRIPT_NAME = "run.faults.toml"
 _CONTINUING = (RunOutcome.ACCEPTED, RunOutcome.UNKNOWN)
 
 
 @record
 class SeriesOptions:
-    """The arguments of `dscheck run`. `verify` holds those after `--`, and `settings` those of `--set`."""
+    """The arguments of `dscheck run`. `verify` holds those after `--`, and `settings` those of `--set`.
+
+    A series that `is_trial` only counts failures for `--shrink`: it goes on after one, and keeps no files.
+    """
 
     file: str
     runs: int = 10
@@ -50,6 +56,8 @@ class SeriesOptions:
     keep: str | None = None
     verify: Sequence[str] = ()
     settings: Sequence[str] = ()
+    shrink: bool = False
+    is_trial: bool = False
 
 
 class _Worker:
@@ -121,6 +129,7 @@ class Series:
 
     Attributes:
         config: the run file.
+        deadline: when `--timeout` expires, by `time.monotonic`.
         finished: the runs that have an outcome, in the order in which they ended.
         workers: the runs in progress.
 
@@ -133,7 +142,7 @@ class Series:
         self, options: SeriesOptions, verifier: Verifier, inspect: Callable[[RunConfig, RunResult], None] | None = None
     ) -> None:
         self._inspect = inspect
-        self._deadline = time.monotonic() + (options.timeout or inf)
+        self.deadline = time.monotonic() + (options.timeout or inf)
         _require_valid(options)
         config = read_config(options.file, options.verify, verifier, options.settings)
         self.config = replace(config, private_network=config.private_network or options.jobs > 1)
@@ -174,7 +183,7 @@ class Series:
             worker.join()
             del self.workers[0]
             log = worker.folder / LOG_NAME
-            if is_decided or self._has_failed() or not log.exists():
+            if is_decided or self.options.is_trial or self._has_failed() or not log.exists():
                 self._discard(worker.folder)
             else:
                 self._abandoned.append(AbandonedRun(str(log), worker.status))
@@ -203,12 +212,12 @@ class Series:
         if self._has_failed() or len(self.finished) == self.options.runs:
             return True
         extension = _CONFIRMING_SECONDS if any(worker.is_doomed for worker in self.workers) else 0
-        return time.monotonic() >= self._deadline + extension
+        return time.monotonic() >= self.deadline + extension
 
     @property
     def has_unstarted_run(self) -> bool:
         """Whether another run may start."""
-        return self._started < self.options.runs and time.monotonic() < self._deadline
+        return self._started < self.options.runs and time.monotonic() < self.deadline
 
     def next_run(self, show_status: Callable[[str], None]) -> RunResult | None:
         """Wait until another run has ended, and return it. Return None if the series is over."""
@@ -226,7 +235,7 @@ class Series:
         self._started += 1
         folder = self._root / f"run-{self._started}"
         folder.mkdir()
-        job = Job(self.config, self.options.seed + self._started - 1, folder.absolute(), self._deadline)
+        job = Job(self.config, self.options.seed + self._started - 1, folder.absolute(), self.deadline)
         self.workers.append(_Worker(self._started, job, folder))
 
     def serve(self) -> RunResult | None:
@@ -246,13 +255,15 @@ class Series:
         return None
 
     def _has_failed(self) -> bool:
+        if self.options.is_trial:
+            return False
         return bool(self.finished) and self.finished[-1].verdict.outcome not in _CONTINUING
 
     def _verify(self, worker: _Worker, request: VerifyRequest) -> None:
         seconds = None
         if self.options.timeout:
             seconds = max(
-                self._deadline - time.monotonic(), _CONFIRMING_SECONDS if worker.is_doomed else _STATUS_SECONDS
+                self.deadline - time.monotonic(), _CONFIRMING_SECONDS if worker.is_doomed else _STATUS_SECONDS
             )
         verification = self._verifier.answer(self.config, worker.folder_of_log, request, seconds)
         worker.is_doomed |= any(violation.is_irreparable for violation in verification.violations)
@@ -267,9 +278,13 @@ class Series:
         run = RunResult(
             worker.number, worker.seed, message.verdict, message.faults, log, trace, seconds, message.workload
         )
+        run = replace(run, script=script_of(message.faults, self.config.nodes))
+        if log and run.script:
+            (worker.folder / _SCRIPT_NAME).write_text(f"{script_as_toml(run.script)}\n", "utf-8")
         if self._inspect:
             self._inspect(self.config, run)
-        if message.verdict.outcome is RunOutcome.ACCEPTED or not any(worker.folder.glob("*")):
+        is_needless = message.verdict.outcome is RunOutcome.ACCEPTED or self.options.is_trial
+        if is_needless or not any(worker.folder.glob("*")):
             self._discard(worker.folder)
         if not worker.folder.exists():
             run = replace(run, log="", trace="")

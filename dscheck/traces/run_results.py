@@ -31,7 +31,7 @@ from dscheck.results.verdict import (
     EXIT_NOT_MET,
     EXIT_UNKNOWN,
 )
-from dscheck.traces.finding import TraceFinding
+from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.verdict import TraceReport
 
 ALL_NODES = "all nodes"  # the `victim` of a fault that hits all of the run file's `victims`
@@ -222,6 +222,11 @@ class RunVerdict:
         traces = () if self.verification is None else self.verification.traces
         return tuple(finding for trace in traces for finding in trace.findings)
 
+    @property
+    def violated_rules(self) -> tuple[str, ...]:
+        """The names of the rules and checks that were violated."""
+        return tuple(finding.check for finding in self.findings if finding.outcome is TraceOutcome.REJECTED)
+
 
 @record
 class NodeOperations:
@@ -265,6 +270,7 @@ class RunResult:
     Attributes:
         log: the path of its `run.log`; empty if nothing was started, or if it was accepted and deleted.
         trace: the path of the file that was verified instead of the log, likewise.
+        script: its faults as entries of `faults.script`.
     """
 
     number: int
@@ -275,6 +281,7 @@ class RunResult:
     trace: str = ""
     seconds: float = 0.0
     workload: WorkloadSummary | None = None
+    script: tuple[str, ...] = ()
 
 
 @record
@@ -307,6 +314,22 @@ class Coverage:
 
 
 @record
+class ShrunkScript:
+    """The best script that `--shrink` has found.
+
+    Attributes:
+        script: the entries of `faults.script`.
+        failures: how many of its `runs` have repeated the failure.
+        original_count: the number of faults that preceded the original failure.
+    """
+
+    script: tuple[str, ...]
+    failures: int
+    runs: int
+    original_count: int
+
+
+@record
 class RunReport:
     """The results of the runs of one run file.
 
@@ -316,6 +339,7 @@ class RunReport:
         runs: those that have an outcome, in the order in which they ended. Only the last can have failed.
         repeat: the arguments of `dscheck run` that repeat the worst run, after the file.
         interrupted: Ctrl-C has ended the command.
+        shrunk: the result of `--shrink`, if a run has failed after a fault.
     """
 
     version: str
@@ -326,6 +350,7 @@ class RunReport:
     abandoned: tuple[AbandonedRun, ...] = ()
     repeat: tuple[str, ...] = ()
     interrupted: bool = False
+    shrunk: ShrunkScript | None = None
 
     @property
     def failed_run(self) -> RunResult | None:

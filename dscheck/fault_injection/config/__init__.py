@@ -52,6 +52,21 @@ class Service:
 
 
 @record
+class ScriptedFault:
+    """An entry of `script`, such as "pause of 3 for 2s after acked".
+
+    Attributes:
+        seconds: None if the fault is permanent, or its duration is drawn.
+        trigger: the line to await, which is among `FaultSettings.after`.
+    """
+
+    kind: str
+    victims: tuple[str, ...]
+    seconds: float | None
+    trigger: str | None
+
+
+@record
 class FaultSettings:
     """The table `[faults]`.
 
@@ -65,6 +80,7 @@ class FaultSettings:
         victims: the nodes that faults may hit.
         after: the lines that may trigger a fault.
         commands: for each kind that the user defines, the shell commands that begin and end it.
+        script: if not empty, exactly these faults are injected. `kinds`, `count`, `victims` and `after` follow from it.
     """
 
     kinds: tuple[str, ...]
@@ -76,6 +92,12 @@ class FaultSettings:
     victims: tuple[str, ...]
     after: tuple[LinePattern, ...]
     commands: Mapping[str, tuple[str, str]]
+    script: tuple[ScriptedFault, ...] = ()
+
+    @property
+    def longest(self) -> float:
+        """The longest duration of a drawn or scripted fault."""
+        return max([self.length, *(fault.seconds or 0 for fault in self.script)])
 
 
 @record

@@ -123,16 +123,18 @@ class Injector:
 
         `verified_before` is only recorded; see `InjectedFault`.
         """
-        longest_wait = self._settings.length + self._config.patience
+        longest_wait = self._settings.longest + self._config.patience
         if fault.kind.hits_all or not self._wait(self._has_room, longest_wait):
             self.recover()
-        if fault.seconds is None:  # The plan fixes the victim of a permanent fault, so await its recovery.
+        if self._has_fixed_victim(fault):
             self._wait(lambda: not self._will_be_free(fault.victims[0]), longest_wait)
-        self._wait(lambda: False, fault.delay)
+        is_first_of_scripted_line = isinstance(fault.trigger, str) and not self._triggers.was_printed(fault.trigger)
+        if not is_first_of_scripted_line:  # It may be printed only once.
+            self._wait(lambda: False, fault.delay)
         trigger, printer = self._await_trigger(fault)
         free = self._free(fault.victims)
         if fault.kind.hits_all:
-            victims = self._free(self._settings.victims)
+            victims = [node for node in self._settings.victims if node in free]
         else:
             victims = [printer] if printer in free else free[:1]
         if victims:
@@ -197,6 +199,10 @@ class Injector:
         """Return whether a node is down only for the time being."""
         return self._active[node].due < inf if node in self._active else node in self._starting()
 
+    def _has_fixed_victim(self, fault: PlannedFault) -> bool:
+        """Return whether the plan has chosen the victim, as it does for a script or a permanent fault."""
+        return bool(self._settings.script) or fault.seconds is None
+
     def _has_room(self) -> bool:
         """Return whether no node is down, or `max_down` allows one more and a possible victim is free."""
         down = {*self._active, *self._starting()}
@@ -205,26 +211,31 @@ class Injector:
         return len(down) < self._settings.max_down and bool(self._free(self._settings.victims))
 
     def _await_trigger(self, fault: PlannedFault) -> tuple[str | None, str | None]:
-        """Choose an entry of `after`, and wait for at most `gap` until it is printed.
+        """Choose an entry of `after`, and wait until it is printed: for at most `gap`, or `patience` if it is scripted.
 
         Returns:
             The entry, and the process that the fault should hit because of it. Both are None if nobody printed the
-            entry, and the second is None for a permanent fault.
+            entry, and the second is None if the victim is fixed.
         """
         triggers = self._triggers
-        if fault.trigger is None or triggers.is_silent:
+        seconds = self._settings.gap
+        if isinstance(fault.trigger, str):
+            text = triggers.choose(fault.trigger)
+            seconds = max(seconds, self._config.patience)
+        elif fault.trigger is None or triggers.is_silent:
             return None, None
-        text = triggers.draw(fault.trigger)
+        else:
+            text = triggers.draw(fault.trigger)
         free = self._free(fault.victims)
-        is_permanent = fault.seconds is None  # The plan has chosen its victim, which may never print the entry.
-        awaited = triggers.least_hit(text, free[:1] if is_permanent else free)
+        is_fixed = self._has_fixed_victim(fault)  # That victim may never print the entry.
+        awaited = triggers.least_hit(text, free[:1] if is_fixed and not fault.kind.hits_all else free)
 
         def printer() -> str | None:
-            others = self._config.nodes if is_permanent else self._free(fault.victims)
+            others = self._config.nodes if is_fixed else self._free(fault.victims)
             return triggers.printer(text, [awaited] if awaited else others)
 
-        if self._wait(printer, self._settings.gap):
-            return text, None if is_permanent else awaited or printer()
+        if self._wait(printer, seconds):
+            return text, None if is_fixed else awaited or printer()
         triggers.give_up(text, awaited)
         return None, None
 

@@ -24,7 +24,7 @@ from typing import TypeVar
 from dscheck.base.record import record
 from dscheck.fault_injection.config import FaultSettings
 from dscheck.fault_injection.fault import Kind
-from dscheck.fault_injection.faults.kinds import listed_kinds
+from dscheck.fault_injection.faults.kinds import known_kinds, listed_kinds
 
 _TRIGGERED_SHARE = 0.75
 _SEEDS_PER_OMITTED_KILL = 4
@@ -38,7 +38,8 @@ class PlannedFault:
     Attributes:
         delay: the seconds to wait, from the time at which the run file's `max_down` allows one more node to be down.
         trigger: after that delay, most faults wait until the program prints one of the lines in the run file's `after`.
-            This number, from 0 to below 1, selects the line. It is None if the fault waits for none.
+            This number, from 0 to below 1, selects the line; a scripted fault has the line itself. It is None if the
+            fault waits for none.
         seconds: how long it lasts; None if it is permanent.
         victims: the possible victims in order of preference. A node that prints the trigger takes precedence.
         seed: for the further choices of its kind, such as the links to cut.
@@ -47,7 +48,7 @@ class PlannedFault:
 
     kind: Kind
     delay: float
-    trigger: float | None
+    trigger: float | str | None
     seconds: float | None
     victims: tuple[str, ...]
     seed: str
@@ -55,7 +56,7 @@ class PlannedFault:
 
 
 def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) -> list[PlannedFault]:
-    """Return the faults of a run in order. Each listed kind occurs, as far as the number of faults allows.
+    """Return the faults of a run in order. Without a script, each listed kind occurs, as far as `count` allows.
 
     The victim of a permanent fault rotates with the seed, so that consecutive runs kill different nodes.
 
@@ -64,6 +65,26 @@ def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) ->
         seed: that of the run.
         can_rest: the log can be verified between the faults; see `RunConfig.can_rest`.
     """
+    plan = _scripted(settings, seed) if settings.script else _random(settings, seed, can_rest=can_rest)
+    for position in _interim_positions(plan, seed):
+        plan[position] = replace(plan[position], verifies_before=True)
+    return plan
+
+
+def _scripted(settings: FaultSettings, seed: int) -> list[PlannedFault]:
+    """Plan the faults of `script`. Only the waits between them, and what an entry leaves open, are drawn."""
+    random = Random(seed)  # noqa: S311 - it must be repeatable
+    kinds = known_kinds(settings)
+    plan = []
+    for number, entry in enumerate(settings.script, 1):
+        kind = kinds[entry.kind]
+        delay = _delay_before_trigger(settings, random) if entry.trigger else random.uniform(0, settings.gap)
+        seconds = _duration(kind, settings, random) if entry.seconds is None else entry.seconds
+        plan.append(PlannedFault(kind, delay, entry.trigger, seconds, entry.victims, f"{seed}/{number}"))
+    return plan
+
+
+def _random(settings: FaultSettings, seed: int, *, can_rest: bool) -> list[PlannedFault]:
     kinds = listed_kinds(settings)
     earlier_kills = seed - 1
     temporary_kinds = tuple(kind for kind in kinds if kind.end)
@@ -76,10 +97,7 @@ def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) ->
     for position, kind in _amendments([fault.kind for fault in plan], kinds, seed, random).items():
         plan[position] = replace(plan[position], kind=kind, seconds=_duration(kind, settings, random))
     victims = _rotated(settings.victims, earlier_kills)
-    plan = [replace(fault, victims=victims) if fault.seconds is None else fault for fault in plan]
-    for position in _interim_positions(plan, seed):
-        plan[position] = replace(plan[position], verifies_before=True)
-    return plan
+    return [replace(fault, victims=victims) if fault.seconds is None else fault for fault in plan]
 
 
 def _interim_positions(plan: list[PlannedFault], seed: int) -> list[int]:
@@ -109,8 +127,7 @@ def _drawn(settings: FaultSettings, kinds: tuple[Kind, ...], seed: int) -> list[
         trigger = None
         if settings.after and random.random() < _TRIGGERED_SHARE:
             trigger = random.random()
-            # A third of these do not wait, so that they can hit the recovery from the previous fault.
-            delay = max(0, random.uniform(-settings.gap / 2, settings.gap))
+            delay = _delay_before_trigger(settings, random)
         victims = tuple(random.sample(settings.victims, len(settings.victims)))
         seconds = _duration(kind, settings, random)
         plan.append(PlannedFault(kind, delay, trigger, seconds, victims, f"{seed}/{number}"))
@@ -141,6 +158,11 @@ def _amendments(drawn: list[Kind], kinds: tuple[Kind, ...], seed: int, random: R
             counts[kind] -= 1
             changes[position] = missing.pop()
     return changes
+
+
+def _delay_before_trigger(settings: FaultSettings, random: Random) -> float:
+    """Draw the delay of a fault with a trigger. A third have none, so that they can hit a recovery."""
+    return max(0, random.uniform(-settings.gap / 2, settings.gap))
 
 
 def _rotated(items: tuple[_Item, ...], steps: int) -> tuple[_Item, ...]:

@@ -46,9 +46,16 @@ class Triggers:
         """Return the trigger to await from now on. `share` is a random number from 0 to below 1, which selects it."""
         # An event that has not occurred since the previous fault, such as a vote, would mostly be awaited in vain.
         texts = [text for text in self._texts if self._recent[text]] or self._texts
-        text = texts[int(share * len(texts))]
+        return self.choose(texts[int(share * len(texts))])
+
+    def choose(self, text: str) -> str:
+        """Await a given trigger from now on, and return it."""
         self._recent[text].clear()
         return text
+
+    def was_printed(self, text: str) -> bool:
+        """Return whether a process that may do so again has printed a trigger."""
+        return bool(self._candidates[text])
 
     def least_hit(self, text: str, free: Sequence[str]) -> str | None:
         """Return the node to await: the least often hit of the `free` ones that have printed the trigger before.

@@ -44,6 +44,8 @@ def apply_setting(values: dict[str, Any], setting: str, fault_keys: Collection[s
         values = values.setdefault(name, {})
         if not isinstance(values, dict):
             raise UserError(f"`{name}` in `{key}` is not a table", f"name a key of the run file, {_EXAMPLE}")
+    if key == "faults.kinds":  # A script of the file would override it.
+        values.pop("script", None)
     if (key in _LISTS or tables == ["ports"]) and not text.startswith("["):
         values[last] = [_value(item.strip()) for item in text.split(",") if item.strip()]
     else:

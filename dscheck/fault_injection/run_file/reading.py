@@ -13,11 +13,20 @@ import re
 import shlex
 import tomllib
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from dscheck.base.diagnostics import UserError
 from dscheck.base.wording import closest, hint
-from dscheck.fault_injection.config import DEFAULT_COUNT, FINALLY, FaultSettings, LinePattern, RunConfig, Service
+from dscheck.fault_injection.config import (
+    DEFAULT_COUNT,
+    FINALLY,
+    FaultSettings,
+    LinePattern,
+    RunConfig,
+    ScriptedFault,
+    Service,
+)
 from dscheck.fault_injection.config.workload import DRIVER, WorkloadSettings
 from dscheck.fault_injection.fault import Need
 from dscheck.fault_injection.faults.kinds import (
@@ -31,6 +40,7 @@ from dscheck.fault_injection.faults.kinds import (
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.output.own_lines import DOWN, OWN_EVENTS, STOPPED, own_line_problem
 from dscheck.fault_injection.run_file.overrides import apply_setting, is_of_rules
+from dscheck.fault_injection.run_file.scripts import SCRIPT, read_script
 from dscheck.fault_injection.run_file.toml_table import Table
 from dscheck.fault_injection.run_file.workload_table import implied_keys, read_workload, with_default_check
 from dscheck.language.rules.templates import problem_of, template_of
@@ -39,11 +49,11 @@ from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 _VALUE_KEYS = ("verify", "ready", "progress", "fail_on", "rest", "patience", "may_exit", "private_network", "trace")
 _PROCESS_TABLES = ("services", "nodes", "clients")
 _TABLES = (*_PROCESS_TABLES, "ports", "faults", "workload")
-_FAULT_KEYS = ("kinds", "count", "max_down", "gap", "length", "skew", "victims", "after", "commands")
+_FAULT_KEYS = ("kinds", "count", "max_down", "gap", "length", "skew", "victims", "after", "commands", SCRIPT)
 _PATH_OPTIONS = ("--rules", "--spec", "--mapping", "--model")
 _NAME = re.compile(r"\w[\w.:@-]{0,99}", re.ASCII)  # It names a folder, and is one word of a line.
 _DURATION = re.compile(r"[\d.]+ ?[a-z]*")
-_RESERVED_NAMES = (RUNNER, "run.log")
+_RESERVED_NAMES = (RUNNER, "run.log", "run.faults.toml")
 _MAX_FAULTS = 100_000
 _MAX_NODES = 250  # With network faults, each node needs its own share of the ephemeral ports.
 _MAX_SKEW_DAYS = 3650  # The library that shifts clocks recognizes a wall-clock deadline only if it is after 2001.
@@ -256,7 +266,7 @@ def _pattern(table: Table, key: str, text: str, events: Events) -> LinePattern:
         return events[text]
     if problem := problem_of(text):
         raise table.error(key, f"is neither an event nor a template: {problem[0]}", problem[1])
-    if key in ("progress", "after") and text.isidentifier():
+    if key in ("progress", "after", SCRIPT) and text.isidentifier():
         words = {word for event in events.values() for template in event.templates for word in template.words}
         meant = closest(text, events, _TYPO_SIMILARITY)
         if meant and text not in words:
@@ -294,14 +304,29 @@ def _faults(table: Table, nodes: Collection[str], events: Events) -> FaultSettin
         if kind not in known:
             remedy = f'the kinds are {", ".join(known)}; commands.{kind} = ["BEGIN", "END"] defines another'
             raise table.error("kinds", f"has the unknown kind `{kind}`", hint(kind, known, remedy))
-    if "kinds" not in table.values and faults.commands:
+    if script := read_script(table, known, nodes):
+        faults = _scripted(table, faults, script, events)
+    elif "kinds" not in table.values and faults.commands:
         raise table.error("kinds", "is required with `commands`", f"list the kinds to inject, of {', '.join(known)}")
     if (between_peers := kind_that_needs(faults, Need.PEERS)) and len(nodes) < 2:
         remedy = "add a node, or use `isolate`, which also separates a node from the clients and services"
-        raise table.error("kinds", f"has `{between_peers.name}`, which needs two nodes", remedy)
-    if faults.count:
+        raise table.error(SCRIPT if script else "kinds", f"has `{between_peers.name}`, which needs two nodes", remedy)
+    if faults.count and not script:
         _require_possible_faults(table, faults)
     return faults
+
+
+def _scripted(table: Table, faults: FaultSettings, script: tuple[ScriptedFault, ...], events: Events) -> FaultSettings:
+    """Replace the settings from which faults would be drawn by those that the script implies."""
+    triggers = dict.fromkeys(fault.trigger for fault in script if fault.trigger)
+    return replace(
+        faults,
+        kinds=tuple(dict.fromkeys(fault.kind for fault in script)),
+        count=len(script),
+        victims=tuple(dict.fromkeys(node for fault in script for node in fault.victims)),
+        after=tuple(_pattern(table, SCRIPT, text, events) for text in triggers),
+        script=script,
+    )
 
 
 def _fault_commands(table: Table) -> dict[str, tuple[str, str]]:

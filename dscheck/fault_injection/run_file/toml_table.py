@@ -5,7 +5,7 @@ from typing import Any
 
 from dscheck.base.diagnostics import UserError
 from dscheck.base.wording import hint
-from dscheck.traces.events.durations import NANOSECONDS, has_unit, in_unit
+from dscheck.traces.events.durations import has_unit, in_unit
 
 
 class KeyProblem(UserError):
@@ -82,12 +82,16 @@ class Table:
 
     def seconds(self, key: str, default: str) -> float:
         """Return a positive duration, which must have a unit."""
-        value = self.values.get(key, default)
-        try:
-            nanoseconds = in_unit(value, "ns") if isinstance(value, str) and has_unit(value) else 0
-        except ValueError:
-            nanoseconds = 0
-        if not nanoseconds:
+        seconds = seconds_of(self.values.get(key, default))
+        if not seconds:
             remedy = f'write a number and a unit in quotes, as in {key} = "{default}" or "500ms"'
             raise self.error(key, "must be a duration above 0", remedy)
-        return float(nanoseconds / NANOSECONDS["s"])
+        return seconds
+
+
+def seconds_of(value: object) -> float | None:
+    """Return the seconds of a duration with a unit, such as "500ms", or None for any other value."""
+    try:
+        return float(in_unit(value, "s")) if isinstance(value, str) and has_unit(value) else None
+    except ValueError:
+        return None

@@ -16,7 +16,6 @@ from dataclasses import replace
 from dscheck.fault_injection.config import FaultSettings
 from dscheck.fault_injection.faults.kinds import known_kinds
 from dscheck.fault_injection.judging.verdicts import MAY_BE_UNTESTED
-from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.run_results import ProblemKind, RunOutcome, RunReport, RunVerdict
 from dscheck.traces.survival_results import RowOutcome, SurvivalRow
 
@@ -58,17 +57,11 @@ def notes_of(report: RunReport, outcome: RowOutcome) -> tuple[str, ...]:
     return (*warnings, *report.coverage.warnings, *report.coverage.notes)
 
 
-def violated_rules(verdict: RunVerdict) -> list[str]:
-    """Return the names of the rules and checks that a run has violated."""
-    traces = () if verdict.verification is None else verdict.verification.traces
-    return [one.check for trace in traces for one in trace.findings if one.outcome is TraceOutcome.REJECTED]
-
-
 def has_only_stalled(report: RunReport) -> bool:
     """Return whether a row has failed only because no work succeeded after the faults, without violating a rule."""
     failed = report.failed_run
     return (
-        failed is not None and failed.verdict.problem_kind is ProblemKind.STALLED and not violated_rules(failed.verdict)
+        failed is not None and failed.verdict.problem_kind is ProblemKind.STALLED and not failed.verdict.violated_rules
     )
 
 
@@ -88,7 +81,7 @@ def after_repeating(earlier: SurvivalRow, alone: SurvivalRow, *, is_made_for_pri
     worst = earlier.report.worst_run if earlier.report else None
     if earlier.report is None or worst is None or alone.outcome is RowOutcome.FAILED:
         return alone
-    is_violated = bool(violated_rules(worst.verdict))
+    is_violated = bool(worst.verdict.violated_rules)
     is_proven = earlier.outcome is RowOutcome.FAILED and not may_be_overloaded(earlier.report)
     if is_violated and alone.outcome is not RowOutcome.ACCEPTED:
         return earlier
@@ -106,7 +99,7 @@ def after_repeating(earlier: SurvivalRow, alone: SurvivalRow, *, is_made_for_pri
 
 
 def _reason(verdict: RunVerdict, *, has_faults: bool) -> str:
-    parts = [", ".join(violated_rules(verdict))] if verdict.outcome is RunOutcome.FAILED else []
+    parts = [", ".join(verdict.violated_rules)] if verdict.outcome is RunOutcome.FAILED else []
     if verdict.problem_kind is ProblemKind.STALLED:
         parts.append("progress has stopped")
     elif verdict.problem:

@@ -7,7 +7,8 @@ with `dscheck run --set`. The first row has no faults. Then each kind of fault h
     long pause    faults.kinds=pause  faults.length=5s  faults.count=4
     kill          faults.kinds=kill  faults.count=1
 
-With `--vary KEY=VALUES`, the rows after the first are the combinations of those values instead.
+A `script` in the run file has a row too. With `--vary KEY=VALUES`, the rows after the first are the combinations
+of those values instead.
 """
 
 import re
@@ -68,6 +69,8 @@ def plan_rows(faults: FaultSettings, given: Mapping[str, str], varied: Mapping[s
 
 
 def _rows_of_kinds(faults: FaultSettings, *, is_restricted: bool) -> Iterator[PlannedRow]:
+    if faults.script:  # The other rows set `kinds`, which removes it.
+        yield PlannedRow("script", {})
     for name, kind in known_kinds(faults).items():
         if is_restricted and name not in faults.kinds:
             continue

@@ -25,6 +25,7 @@ def control_run(resources: Iterable[Resource], seconds: float) -> ControlRun | N
 def _without(resource: type[Resource], faults: FaultSettings, seconds: float) -> FaultSettings:
     kinds = [kind for kind in listed_kinds(faults) if kind.resource is not resource]
     names = tuple(kind.name for kind in kinds)
+    faults = replace(faults, script=())
     if any(kind.end for kind in kinds):
         return replace(faults, kinds=names)
     # The program works for `gap` after the faults, and so for as long as in the failed run.

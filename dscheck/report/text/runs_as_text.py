@@ -11,6 +11,7 @@ A run is judged by its log, or by a *trace*: a separate file, such as the histor
 itself is the client of a data store. The *core* of a violation is the lines that prove it.
 """
 
+import json
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import PurePath
@@ -73,7 +74,7 @@ def ending_as_text(report: RunReport, style: Style = plain) -> str:
     """Render what follows the lines of the runs."""
     lines = list(_replies(report, style))
     if worst := report.worst_run:
-        lines += ["", *details_of(worst, report, style), ""]
+        lines += ["", *details_of(worst, report, style), *_shrunk(report, style), ""]
     elif report.runs:
         lines += _remarks("assumed", report.assumptions, style)
         for label, text in coverage_lines(report):
@@ -124,6 +125,18 @@ def fault_as_text(fault: InjectedFault) -> str:
     if fault.effect is not None:
         text += f", {counted(fault.effect, fault.unit)}"
     return f"{text}, after `{fault.trigger}`" if fault.trigger else text
+
+
+def script_as_toml(script: Sequence[str]) -> str:
+    """Return the line of a run file that injects these faults."""
+    return f"script = {json.dumps(script, ensure_ascii=False)}"
+
+
+def _shrunk(report: RunReport, style: Style) -> Iterator[str]:
+    if shrunk := report.shrunk:
+        size = f"{counted(len(shrunk.script), 'fault')} instead of {shrunk.original_count}"
+        summary = f"{size}: this failed in {shrunk.failures} of {counted(shrunk.runs, 'run')}. Put it into [faults]:"
+        yield _rows("shrunk", [summary, printable(script_as_toml(shrunk.script))], style)
 
 
 def _replies(report: RunReport, style: Style) -> Iterator[str]:

@@ -1,0 +1,83 @@
+"""Reads `faults.script`, which lists the faults of a run instead of drawing them, and writes faults in that form.
+
+    script = ["partition of 3 for 13s", "restart of 2 after acked", "restart_all of all nodes for 0s"]
+
+A string with commas between the entries is such a list too.
+"""
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+
+from dscheck.base.wording import hint
+from dscheck.fault_injection.config import ScriptedFault
+from dscheck.fault_injection.fault import Kind
+from dscheck.fault_injection.run_file.toml_table import Table, seconds_of
+from dscheck.traces.run_results import ALL_NODES, InjectedFault
+
+SCRIPT = "script"
+_EXAMPLE = "pause of 3 for 2s after acked"
+_ENTRY = re.compile(r"(?P<kind>\S+) of (?P<nodes>.+?)(?: for (?P<duration>.+?))?(?: after (?P<trigger>.+))?")
+_SEPARATOR = re.compile(r",(?=\s*(?:\S+ of |$))")  # The template of a trigger may contain commas too.
+
+
+def read_script(table: Table, kinds: Mapping[str, Kind], nodes: Collection[str]) -> tuple[ScriptedFault, ...]:
+    """Validate the key `script` of the table `[faults]`. The result is empty if there is none.
+
+    Raises:
+        UserError: an entry is malformed, or names an unknown kind or node.
+    """
+    value = table.values.get(SCRIPT)
+    entries = _SEPARATOR.split(value) if isinstance(value, str) else table.strings(SCRIPT, (), _EXAMPLE)
+    script = []
+    killed: set[str] = set()
+    for entry in filter(None, map(str.strip, entries)):
+        fault = _fault(table, entry, kinds, nodes)
+        if not kinds[fault.kind].hits_all and killed.intersection(fault.victims):
+            raise table.error(SCRIPT, f"has `{entry}`, but that node is killed before", "use `restart` there")
+        if kinds[fault.kind].end is None:
+            killed.update(fault.victims)
+        script.append(fault)
+    return tuple(script)
+
+
+def _fault(table: Table, entry: str, kinds: Mapping[str, Kind], nodes: Collection[str]) -> ScriptedFault:
+    parts = _ENTRY.fullmatch(entry)
+    if parts is None:
+        remedy = f'write KIND of NODE [for DURATION] [after EVENT], as in "{_EXAMPLE}"'
+        raise table.error(SCRIPT, f"has `{entry}`, which is no fault", remedy)
+    if parts["kind"] not in kinds:
+        remedy = hint(parts["kind"], kinds, f"the kinds are {', '.join(kinds)}")
+        raise table.error(SCRIPT, f"has the unknown kind `{parts['kind']}`", remedy)
+    kind = kinds[parts["kind"]]
+    victims = tuple(nodes if parts["nodes"] == ALL_NODES else dict.fromkeys(parts["nodes"].split(" and ")))
+    for victim in victims:
+        if victim not in nodes:
+            remedy = f"the nodes are {', '.join(nodes)}"
+            raise table.error(SCRIPT, f"has `{entry}`, but `{victim}` is not in [nodes]", remedy)
+    if len(victims) > 1 and not kind.hits_all:
+        remedy = "write an entry for each node; with `max_down` above 1, they may overlap"
+        raise table.error(SCRIPT, f"has `{entry}`, but `{kind.name}` hits one node", remedy)
+    seconds = None
+    if parts["duration"]:
+        if kind.end is None:
+            raise table.error(SCRIPT, f"has `{entry}`, but `{kind.name}` is permanent", "use `restart`, or omit `for`")
+        seconds = seconds_of(parts["duration"])
+        if seconds is None:
+            remedy = "write a number and a unit, as in `for 2s` or `for 500ms`"
+            raise table.error(SCRIPT, f"has `{entry}`, but `{parts['duration']}` is no duration", remedy)
+    return ScriptedFault(kind.name, victims, seconds, parts["trigger"])
+
+
+def script_of(faults: Sequence[InjectedFault], nodes: Collection[str]) -> tuple[str, ...]:
+    """Return the entries that repeat the faults of a run. `nodes` are all those of the run file."""
+    entries = []
+    for fault in faults:
+        is_everybody = len(fault.nodes) == len(nodes) > 1
+        entry = f"{fault.kind} of {ALL_NODES if is_everybody else ' and '.join(fault.nodes)}"
+        if fault.seconds is not None:
+            digits = 2 if fault.seconds >= 0.1 else 6
+            entry += f" for {fault.seconds:.{digits}f}".rstrip("0").rstrip(".") + "s"
+        if fault.trigger:
+            entry += f" after {fault.trigger}"
+        entries.append(entry)
+    return tuple(entries)

@@ -1,0 +1,141 @@
+"""`dscheck run --shrink`: looks for the shortest script of faults that repeats a failure.
+
+Most failures need only one or two of a run's dozen faults, and usually the last. So the *candidates* are the last fault
+alone, then that fault three times, and then what delta debugging chooses (Zeller and Hildebrandt, "Simplifying and
+Isolating Failure-Inducing Input", 2002). A real program's timing varies, so each candidate gets up to three runs. It is
+*reliable* if two of them fail, and a reliable script is preferred to a shorter one that has failed only once.
+"""
+
+import json
+import re
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from math import ceil
+
+from dscheck.fault_injection.judging.verifier import Verifier
+from dscheck.fault_injection.series import Series
+from dscheck.traces.run_results import RunOutcome, RunResult, RunVerdict, ShrunkScript
+
+Script = tuple[str, ...]
+
+_TRIES = 3  # of each candidate
+_RELIABLE = 2  # failures among those tries
+_MAX_RUNS = 30  # No candidate begins after so many.
+_NUMBER = re.compile(r"\d+")
+
+
+class Search:
+    """The choice of candidates. `attempt` runs one, and returns for each try whether it has repeated the failure.
+
+    Attributes:
+        best: the best script so far. At first it is the given one, which has failed once.
+    """
+
+    def __init__(self, script: Script, attempt: Callable[[Script], Iterator[bool]]) -> None:
+        self._attempt = attempt
+        self._tried: dict[Script, ShrunkScript] = {}
+        self._runs = 0
+        self._script = script
+        self.best = ShrunkScript(script, failures=1, runs=1, original_count=len(script))
+
+    def perform(self, *, is_last_repeatable: bool) -> None:
+        """Try candidates until no shorter one remains, or the runs are used up. A kill is not repeatable."""
+        last = self._script[-1:]
+        if self._failures(last) >= _RELIABLE:
+            return
+        if is_last_repeatable and self._failures(last * 3) >= _RELIABLE:
+            return
+        self._delta_debugging(self._script)
+
+    def _delta_debugging(self, script: Script) -> None:
+        """Remove ever smaller parts of the script, earliest first, for as long as it still fails."""
+        size = ceil(len(script) / 2)
+        while len(script) > 1 and self._runs < _MAX_RUNS:
+            complements = (script[:start] + script[start + size :] for start in range(0, len(script), size))
+            if shorter := next(filter(self._failures, complements), None):
+                script = shorter
+                size = min(size, ceil(len(script) / 2))
+            elif size == 1:
+                return
+            else:
+                size = ceil(size / 2)
+
+    def _failures(self, script: Script) -> int:
+        """Return how often a candidate fails. It is tried only once, and only until its reliability is known."""
+        if script not in self._tried and self._runs < _MAX_RUNS:
+            result = replace(self.best, script=script, failures=0, runs=0)
+            best_before = self.best
+            for has_failed in self._attempt(script):
+                self._runs += 1
+                result = replace(result, failures=result.failures + has_failed, runs=result.runs + 1)
+                if result.failures:
+                    self.best = min(result, best_before, key=_rank)
+                if result.failures == _RELIABLE:
+                    break
+            self._tried[script] = result
+        return self._tried[script].failures if script in self._tried else 0
+
+
+def _rank(result: ShrunkScript) -> tuple[bool, int]:
+    return result.failures < _RELIABLE, len(result.script)
+
+
+class Shrinking:
+    """Shrinks the failure of a series, which must have come after a fault; see `faults_to_shrink`.
+
+    Args:
+        show_status: is called several times a second.
+    """
+
+    def __init__(
+        self, series: Series, failed: RunResult, verifier: Verifier, show_status: Callable[[str], None]
+    ) -> None:
+        self._series = series
+        self._failed = failed
+        self._verifier = verifier
+        self._show_status = show_status
+        self._search = Search(faults_to_shrink(failed), self._attempt)
+
+    @property
+    def best(self) -> ShrunkScript:
+        """The best script so far. It is valid after Ctrl-C too."""
+        return self._search.best
+
+    def perform(self) -> None:
+        """Search until the runs, or the time of `--timeout`, are used up."""
+        last = self._failed.faults[self.best.original_count - 1]
+        self._search.perform(is_last_repeatable=last.seconds is not None)
+
+    def _attempt(self, script: Script) -> Iterator[bool]:
+        options = self._series.options
+        timeout = None
+        if options.timeout:
+            timeout = self._series.deadline - time.monotonic()
+            if timeout <= 0:
+                return
+        settings = (*options.settings, f"faults.script={json.dumps(script, ensure_ascii=False)}")
+        if self._series.config.private_network:  # A network fault that is now omitted may have asked for it.
+            settings += ("private_network=true",)
+        options = replace(options, runs=_TRIES, seed=self._failed.seed, timeout=timeout, keep=None, settings=settings)
+
+        def show(status: str) -> None:
+            self._show_status(f"shrinking {len(self.best.script)} faults to {len(script)}; {status}")
+
+        with Series(replace(options, is_trial=True), self._verifier) as trial:
+            while run := trial.next_run(show):
+                yield is_same_failure(run.verdict, self._failed.verdict)
+
+
+def faults_to_shrink(run: RunResult) -> Script:
+    """Return the script of the faults that may have caused the failure of a run. It is empty if there are none."""
+    return run.script[: run.verdict.faults_before] if run.verdict.outcome is RunOutcome.FAILED else ()
+
+
+def is_same_failure(verdict: RunVerdict, original: RunVerdict) -> bool:
+    """Return whether a run has violated a rule that the original did, or else has its problem, on whichever node."""
+    if verdict.outcome is not RunOutcome.FAILED or verdict.faults_before == 0:
+        return False
+    if original.violated_rules:
+        return not set(original.violated_rules).isdisjoint(verdict.violated_rules)
+    return _NUMBER.sub("", verdict.problem) == _NUMBER.sub("", original.problem)

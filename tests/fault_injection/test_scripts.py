@@ -1,0 +1,126 @@
+"""`faults.script` names the faults of a run, and `--shrink` looks for the shortest one that repeats a failure."""
+
+from itertools import cycle
+from types import SimpleNamespace
+
+import pytest
+
+from dscheck.base.diagnostics import UserError
+from dscheck.cli.run import parse_verify_options
+from dscheck.fault_injection.faults.schedule import plan_faults
+from dscheck.fault_injection.judging.verifier import Verifier
+from dscheck.fault_injection.run_file.scripts import script_of
+from dscheck.fault_injection.shrinking import Search, is_same_failure
+from dscheck.fault_injection.sweep.running import Sweep, SweepOptions
+from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.run_results import RunOutcome, RunVerdict
+from tests.support.fixtures.run_files import config_of, needs_linux, write_run_file
+from tests.support.fixtures.simulated_clusters import Simulation
+
+NODES = {"1": "ready; every 0.1 works", "2": "ready; sleep 0.5; asks for 1, please; gets 1; every 0.1 works"}
+
+
+def scripted(tmp_path, script, **keys):
+    return config_of(tmp_path, nodes=NODES, faults={"script": script, "kinds": ["loss"], "victims": ["1"]}, **keys)
+
+
+@needs_linux
+def test_run_injects_its_script_and_saves_it_in_that_form(tmp_path, monkeypatch):
+    script = ("pause of 2 for 0.25s after asks for {_}, please", "restart of 1 for 0s", "kill of 2 after works")
+    config = scripted(tmp_path, ", ".join(script))
+    _, faults = Simulation(config, tmp_path, monkeypatch).perform()
+    assert script_of(faults, config.nodes) == script
+    assert (faults[0].start > 0.5, config.private_network) == (True, False)
+
+
+def test_script_is_verified_before_its_kill_and_never_omits_it(tmp_path):
+    faults = scripted(tmp_path, ["pause of 1", "kill of 2"]).faults
+    pause, kill = plan_faults(faults, 4, can_rest=False)
+    assert (0 < pause.seconds <= faults.length, kill.victims, kill.verifies_before) == (True, ("2",), True)
+
+
+@pytest.mark.parametrize(
+    "script",
+    [
+        "pause 1",
+        "paws of 1",
+        "pause of 3",
+        "pause of 1 and 2",
+        "pause of all nodes",
+        "pause of 1 for 2",
+        "pause of 1 for -2s",
+        "kill of 1 for 2s",
+        "kill of 1, pause of 1",
+        "pause of 1 after work",
+        [1.5],
+    ],
+)
+def test_invalid_script_is_refused(tmp_path, script):
+    with pytest.raises(UserError, match="`script`"):
+        scripted(tmp_path, script)
+
+
+@needs_linux
+def test_script_of_a_run_file_has_one_row_of_a_sweep(tmp_path):
+    file = write_run_file(tmp_path, nodes=NODES, faults={"script": "pause of 1"})
+    sweep = Sweep(SweepOptions(file), Verifier(parse_verify_options), print, print)
+    assert sum(bool(config.faults.script) for config in sweep.configs) == 1
+
+
+def shrunk(script, fails, *, is_last_repeatable=True):
+    runs = []
+
+    def attempt(candidate):
+        for _ in range(3):
+            runs.append(candidate)
+            yield fails("".join(candidate))
+
+    search = Search(tuple(script), attempt)
+    search.perform(is_last_repeatable=is_last_repeatable)
+    assert len(runs) < 33
+    return "".join(search.best.script), search.best.failures, search.best.runs
+
+
+@pytest.mark.parametrize(
+    ("fails", "result"),
+    [
+        (lambda script: "h" in script, ("h", 2, 2)),
+        (lambda script: script.count("h") > 1, ("hhh", 2, 2)),
+        (lambda script: "b" in script, ("b", 2, 2)),
+        (lambda script: "f" in script and "h" in script, ("fh", 2, 2)),
+        (lambda _: False, ("abcdefgh", 1, 1)),
+    ],
+    ids=["last", "last thrice", "early", "pair", "never again"],
+)
+def test_shortest_script_is_found(fails, result):
+    assert shrunk("abcdefgh", fails) == result
+
+
+def test_reliable_script_is_preferred_to_a_shorter_one():
+    rare = cycle([True, False, False])
+    assert shrunk("abc", lambda script: next(rare) if len(script) == 1 else True) == ("ccc", 2, 2)
+
+
+def test_kill_is_not_repeated():
+    assert shrunk("ak", lambda script: len(script) > 1, is_last_repeatable=False)[0] == "ak"
+
+
+def failure(rule=None, problem="", **fields):
+    findings = [SimpleNamespace(check=rule, outcome=TraceOutcome.REJECTED)] * bool(rule)
+    verification = SimpleNamespace(traces=[SimpleNamespace(findings=findings)])
+    return RunVerdict(fields.pop("outcome", RunOutcome.FAILED), problem, verification=verification, **fields)
+
+
+@pytest.mark.parametrize(
+    ("verdict", "original", "is_same"),
+    [
+        (failure("one"), failure("one"), True),
+        (failure("other"), failure("one"), False),
+        (failure("one", faults_before=0), failure("one"), False),
+        (failure("one", outcome=RunOutcome.UNKNOWN), failure("one"), False),
+        (failure(problem="node 1 exited"), failure(problem="node 2 exited"), True),
+        (failure(problem="progress has stopped"), failure(problem="node 2 exited"), False),
+    ],
+)
+def test_only_the_same_failure_counts(verdict, original, is_same):
+    assert is_same_failure(verdict, original) == is_same
