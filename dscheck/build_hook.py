@@ -72,7 +72,7 @@ class RuntimeBuildHook(BuildHookInterface[Any]):
         """Build the libraries for this machine, and warn of the first that fails."""
         recipes = {"native runtime": runtime_recipe()}
         if sys.platform == "linux":
-            recipes["library for clock faults"] = wall_clock_recipe()
+            recipes["library that shifts clocks"] = wall_clock_recipe()
         libraries = []
         for title, recipe in recipes.items():
             try:

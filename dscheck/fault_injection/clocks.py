@@ -15,10 +15,6 @@ meanwhile may be gone by the end, so its parent records the program and whether 
 
 import mmap
 import os
-import re
-import shutil
-import stat
-import tempfile
 import time
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
@@ -28,16 +24,15 @@ from pathlib import Path, PurePath
 from typing import TYPE_CHECKING, NamedTuple
 
 from dscheck.base.diagnostics import UserError
+from dscheck.fault_injection import preloading
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.fault import Hit
+from dscheck.fault_injection.idle_time import run_clock
 from dscheck.fault_injection.messages import Job, RunEnded
 from dscheck.fault_injection.output.run_log import Line
 from dscheck.fault_injection.processes.resource import ConfigProblem, Launch, Resource
 from dscheck.host.executables import OTHER_PROCESSOR, PRIVILEGED, STATIC, obstacle_to_preloading
 from dscheck.report.text.columns import printable
-from dscheck.runtime.cache import load_library
-from dscheck.runtime.errors import CompilerProblem
-from dscheck.runtime.recipes import wall_clock_recipe
 from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome, RunVerdict
 
 if TYPE_CHECKING:  # They need Linux.
@@ -51,8 +46,6 @@ _PID_LIMIT = 1 << 22  # Linux assigns no higher process id.
 _FIELDS_OF_START = 4  # in each record of the starts file, separated by NUL
 _LOADING_SECONDS = 2.0  # A process that has just been started may need a while to load its libraries.
 _LOADING_POLL_SECONDS = 0.01
-_OTHER_TEMPORARY_FOLDERS = ("/tmp", "/var/tmp", "/dev/shm")  # noqa: S108 - they only hold a folder from mkdtemp
-_UNFIT_FOR_PRELOAD = re.compile(r"[\s:$]")  # LD_PRELOAD has no quoting.
 
 _NOT_PASSED_ON = "is started without dscheck's library in LD_PRELOAD"
 _NOT_LOADED = "has not loaded dscheck's library"
@@ -70,19 +63,6 @@ class UnshiftedProgram(NamedTuple):
 
     name: str
     reason: str
-
-
-def clock_library() -> Path:
-    """Return the library from the package or the cache, and compile it if it is in neither.
-
-    Raises:
-        UserError: it cannot be compiled.
-    """
-    try:
-        return Path(load_library(wall_clock_recipe())._name)  # Outside a node's folder, loading it has no effect.
-    except CompilerProblem as problem:
-        remedy = 'install a wheel of dscheck or a C compiler, or remove "clock" from `kinds`'
-        raise UserError(f"clocks cannot be shifted without a library, but {problem}", remedy) from None
 
 
 class Clocks(Resource):
@@ -123,7 +103,7 @@ class Clocks(Resource):
     @classmethod
     def prepare(cls) -> None:
         """Compile the library, if that is necessary."""
-        clock_library()
+        preloading.library()
 
     @contextmanager
     def launching(self, name: str, launch: Launch) -> Iterator[None]:
@@ -212,15 +192,15 @@ class NodeClock:
 
     def __init__(self) -> None:
         with ExitStack() as cleanup:
-            self._library = cleanup.enter_context(_public_folder()) / "wall_clock.so"
+            self._library = cleanup.enter_context(preloading.public_copy())
             self._state_file = self._library.with_suffix(".so.state")
             self._starts_file = self._library.with_suffix(".so.starts")
-            shutil.copyfile(clock_library(), self._library)
+            if run_file := run_clock.path_of_clock():  # This copy of the library then follows the run's clock too.
+                self._library.with_suffix(preloading.RUN_SUFFIX).symlink_to(run_file)
             self._starts_file.touch()
             with self._state_file.open("w+b") as file:
                 file.truncate(_CLOCK_BYTES + _PID_LIMIT)
                 self._state = cleanup.enter_context(mmap.mmap(file.fileno(), 0))
-            self._library.chmod(0o755)
             self._starts_file.chmod(0o666)
             self._state_file.chmod(0o666)
             # An item is written in one step, so no process sees half of an offset.
@@ -240,11 +220,7 @@ class NodeClock:
 
     def variables(self) -> dict[str, str]:
         """Return the environment variables that make the node load the library."""
-        return {
-            "LD_PRELOAD": f"{self._library} {os.environ.get('LD_PRELOAD', '')}".strip(),
-            # By default, AddressSanitizer refuses to run after a preloaded library.
-            "ASAN_OPTIONS": f"verify_asan_link_order=0:{os.environ.get('ASAN_OPTIONS', '')}".rstrip(":"),
-        }
+        return preloading.variables_for(self._library)
 
     def shift(self, seconds: float, pids: Iterable[int]) -> None:
         """Put the clock ahead, or back if `seconds` is negative. `pids` are the processes that the node has now."""
@@ -333,33 +309,3 @@ def _find_program(name: str, working_folder: Path, search_path: str) -> Path | N
         if os.access(file, os.X_OK) and file.is_file():
             return file
     return None
-
-
-@contextmanager
-def _public_folder() -> Iterator[Path]:
-    """Provide a temporary folder that a node can reach after changing its user. Other users cannot list its name."""
-    with tempfile.TemporaryDirectory(prefix="dscheck-clock-", dir=_temporary_root()) as outer:
-        inner = Path(tempfile.mkdtemp(dir=outer))
-        inner.chmod(0o711)
-        inner.parent.chmod(0o711)
-        yield inner
-
-
-def _temporary_root() -> Path:
-    """Return a folder from which a library can be preloaded, if possible by any user."""
-    candidates = [Path(name).resolve() for name in (tempfile.gettempdir(), *_OTHER_TEMPORARY_FOLDERS)]
-    usable = list(filter(_allows_preloading, candidates))
-    if not usable:
-        remedy = "set TMPDIR to a folder that is not mounted with noexec, and has no space, `:` or `$` in its path"
-        raise UserError("clocks cannot be shifted, because no temporary folder can hold the library", remedy)
-    return next(filter(_is_open_to_all, usable), usable[0])
-
-
-def _allows_preloading(folder: Path) -> bool:
-    if _UNFIT_FOR_PRELOAD.search(str(folder)) or not os.access(folder, os.W_OK | os.X_OK):
-        return False
-    return not os.statvfs(folder).f_flag & os.ST_NOEXEC
-
-
-def _is_open_to_all(folder: Path) -> bool:
-    return all(part.stat().st_mode & stat.S_IXOTH for part in (folder, *folder.parents))

@@ -16,7 +16,7 @@ import os
 import signal
 import sys
 import warnings
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from importlib import import_module
 from typing import Protocol, Self
@@ -48,7 +48,15 @@ class Child(Channel):
         self._process = process
 
     @classmethod
-    def start(cls, module: str, function: str, *, new_session: bool = False, is_repeatable: bool = False) -> Self:
+    def start(
+        cls,
+        module: str,
+        function: str,
+        *,
+        new_session: bool = False,
+        is_repeatable: bool = False,
+        variables: Mapping[str, str] | None = None,
+    ) -> Self:
         """Call `function` with its `Channel` in a new interpreter, which Ctrl-C does not reach.
 
         Its standard input and output are the null device, and its own children do not inherit the channel.
@@ -60,6 +68,7 @@ class Child(Channel):
                 standard error, since the parent may not be there to report its failure.
             is_repeatable: whether to set `PYTHONHASHSEED`, so that its work is the same each time. Otherwise it has the
                 environment of this process.
+            variables: these are added to its environment.
 
         Raises:
             OSError: It cannot be started.
@@ -67,6 +76,9 @@ class Child(Channel):
         import subprocess
 
         is_posix = sys.platform != "win32"  # Windows passes on no other descriptors than the standard streams.
+        environment = {**os.environ, **(variables or {})}
+        if is_repeatable:
+            environment["PYTHONHASHSEED"] = "0"
         with _pipes() as (ours, theirs):
             descriptors = theirs if is_posix else (0, 1)
             process = subprocess.Popen(  # noqa: S603 - no shell is involved
@@ -75,7 +87,7 @@ class Child(Channel):
                 stdout=subprocess.DEVNULL if is_posix else theirs[1],
                 stderr=None if new_session else subprocess.DEVNULL,
                 pass_fds=theirs if is_posix else (),
-                env={**os.environ, "PYTHONHASHSEED": "0"} if is_repeatable else None,
+                env=environment,
                 start_new_session=new_session,
                 process_group=0 if is_posix and not new_session else None,
             )

@@ -18,7 +18,11 @@ from pathlib import Path
 from typing import NamedTuple
 
 _PR_SET_CHILD_SUBREAPER = 36
+LISTS_CHILDREN = Path("/proc/thread-self/children").exists()  # CONFIG_PROC_CHILDREN
 _START_TIME_FIELD = 19  # the index of `starttime` in /proc/PID/stat, if the state has index 0
+_CPU_TIME_FIELDS = slice(11, 15)  # from `utime` to `cstime`
+_CAUGHT_SIGNALS_FIELD = 31  # `sigcatch`
+_MAX_READINGS = 2
 _AWAITING_STATES = {"tcp": "0A", "tcp6": "0A", "udp": "07", "udp6": "07"}  # listening TCP, unconnected UDP
 
 
@@ -74,6 +78,37 @@ def _state_of(thread: Path) -> bytes:
 
 def descendants(ancestor: int) -> list[Process]:
     """Return the descendants of a process, including zombies. Each comes after its parent."""
+    if not LISTS_CHILDREN:
+        return _descendants_in_table(ancestor)
+    # A list of children may omit one while another exits, and an orphan may move to a parent that was read already.
+    # So the tree is read until two readings agree.
+    found = _listed_descendants(ancestor)
+    for _ in range(_MAX_READINGS):
+        earlier, found = found, _listed_descendants(ancestor)
+        if [row.id for row in earlier] == [row.id for row in found]:
+            return found
+    return _descendants_in_table(ancestor)
+
+
+def _listed_descendants(ancestor: int) -> list[Process]:
+    found = _children_of(ancestor)
+    for row in found:  # The list grows meanwhile.
+        found += _children_of(row.id)
+    return found
+
+
+def _children_of(pid: int) -> list[Process]:
+    """Ask each thread of a process. That is much faster than reading the process table of a busy machine."""
+    numbers: list[bytes] = []
+    with suppress(OSError):
+        for thread in os.listdir(f"/proc/{pid}/task"):  # noqa: PTH208 - likewise
+            path = f"/proc/{pid}/task/{thread}/children"
+            with suppress(OSError), open(path, "rb", buffering=0) as file:  # noqa: PTH123 - likewise
+                numbers += file.read().split()
+    return [row for number in numbers if (row := process(int(number)))]
+
+
+def _descendants_in_table(ancestor: int) -> list[Process]:
     children: dict[int, list[Process]] = {}
     for name in os.listdir("/proc"):  # noqa: PTH208 - likewise
         if name.isdecimal() and (row := process(int(name))):
@@ -93,17 +128,34 @@ def command_line(pid: int) -> tuple[str, ...]:
     return tuple(map(os.fsdecode, text.split(b"\0"))) if text else ()
 
 
-def current_tick() -> int:
-    """Return the time since the system's start, in the unit of `start_tick`."""
-    return int(time.clock_gettime(time.CLOCK_BOOTTIME) * os.sysconf("SC_CLK_TCK"))
+def current_tick(ahead: float = 0) -> int:
+    """Return the time since the system's start, in the unit of `start_tick`. Our clock is `ahead` seconds fast."""
+    return int((time.clock_gettime(time.CLOCK_BOOTTIME) - ahead) * os.sysconf("SC_CLK_TCK"))
 
 
 def start_tick(pid: int) -> int:
     """Return `starttime` of proc_pid_stat(5), which usually counts hundredths of a second; 0 if the process is gone."""
+    fields = _fields_of(pid)
+    return int(fields[_START_TIME_FIELD]) if fields else 0
+
+
+def cpu_seconds(pid: int) -> float:
+    """Return the CPU time of a process and of the children that it has awaited; 0 if it is gone."""
+    return sum(map(int, _fields_of(pid)[_CPU_TIME_FIELDS])) / os.sysconf("SC_CLK_TCK")
+
+
+def catches_signal(pid: int, number: int) -> bool:
+    """Return whether a process has a handler for a signal below 32."""
+    fields = _fields_of(pid)
+    return bool(fields and int(fields[_CAUGHT_SIGNALS_FIELD]) >> (number - 1) & 1)
+
+
+def _fields_of(pid: int) -> list[bytes]:
+    """Return the fields of proc_pid_stat(5) from the state on, or none if the process is gone."""
     try:
-        return int(Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()[_START_TIME_FIELD])
-    except (OSError, IndexError):
-        return 0
+        return Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()
+    except OSError:
+        return []
 
 
 def reads_pipe(pid: int) -> bool:

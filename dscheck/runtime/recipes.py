@@ -1,4 +1,4 @@
-"""The sources and compiler flags of the runtime library, and of the library that shifts a wall clock."""
+"""The sources and compiler flags of the runtime library, and of the library that shifts clocks."""
 
 import os
 from functools import cache
@@ -29,7 +29,7 @@ def runtime_recipe() -> Recipe:
 
 
 def wall_clock_recipe() -> Recipe:
-    """Return the recipe of the library that `dscheck run` preloads into nodes. It builds only for Linux."""
+    """Return the recipe of the library that `dscheck run` preloads into processes. It builds only for Linux."""
 
     def files(pattern: str) -> tuple[tuple[str, str], ...]:
         return tuple((path.name, path.read_text("utf-8")) for path in sorted(_WALL_CLOCK.glob(pattern)))

@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from dscheck.base.diagnostics import UserError
-from dscheck.fault_injection import clocks
+from dscheck.fault_injection import clocks, preloading
 from dscheck.fault_injection.clocks import NodeClock
 from dscheck.host.executables import OTHER_PROCESSOR, PRIVILEGED, STATIC, obstacle_to_preloading
 from tests.support.fixtures.run_files import needs_linux
@@ -290,7 +290,7 @@ def test_unfit_temporary_folder_is_avoided(name, start, tmp_path, monkeypatch):
 def test_no_fit_temporary_folder_is_an_error(name, tmp_path, monkeypatch):
     (tmp_path / "a b").mkdir()
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path / name))
-    monkeypatch.setattr(clocks, "_OTHER_TEMPORARY_FOLDERS", ())
+    monkeypatch.setattr(preloading, "_OTHER_TEMPORARY_FOLDERS", ())
     with pytest.raises(UserError):
         NodeClock()
 
@@ -319,7 +319,7 @@ def test_closing_deletes_the_files():
 
 
 def test_obstacles_to_preloading(tmp_path, monkeypatch):
-    library = clocks.clock_library()
+    library = preloading.library()
     shell = Path("/bin/sh").read_bytes()
 
     def obstacle(content: bytes, mode: int = 0o755):

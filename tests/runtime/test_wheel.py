@@ -18,7 +18,7 @@ WITHOUT_ZIG = pytest.mark.skipif(bool(find_spec("ziglang")), reason="ziglang rep
 ROOT = Path(__file__).parents[2]
 REQUIREMENTS = "import hatchling.build; print(hatchling.build.get_requires_for_build_wheel())"
 WHERE = "from dscheck.engines.native.library import runtime_library; print(runtime_library().functions._name)"
-WHERE_IS_CLOCK = "from dscheck.fault_injection.clocks import clock_library; print(clock_library())"
+WHERE_IS_CLOCK = "from dscheck.fault_injection.preloading import library; print(library())"
 
 
 def python(folder: Path, *arguments: str, **variables: str) -> str:

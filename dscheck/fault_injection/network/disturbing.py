@@ -16,6 +16,7 @@ from random import Random
 
 from dscheck.fault_injection.network.links import Action, Disturbance, Link
 from dscheck.fault_injection.network.packets import TCP, UDP, Flow, Packet, has_data, opposite, turn_into_reset
+from dscheck.fault_injection.network.retransmissions import Retransmissions
 
 SHARE = 0.3  # the probability that a packet on a faulty link is lost, duplicated or turned into a reset
 MAX_HELD_BYTES = 256 << 20  # Beyond this, a packet is not delayed, unless it must follow one that is.
@@ -25,13 +26,17 @@ _MAX_BROKEN_FLOWS = 10_000
 class Disturber:
     """The current faults, and the packets that they delay. All times are in seconds.
 
+    Args:
+        retransmissions: is told of each loss, in a run that skips idle time.
+
     Attributes:
         is_idle: there is no fault and no delayed packet, so packets may bypass `passing`.
         broken_flows: both flows of each TCP connection that has lost a packet to a fault, each with its sender. After
             the faults, the switch waits until these have retransmitted their data.
     """
 
-    def __init__(self, random: Random) -> None:
+    def __init__(self, random: Random, retransmissions: Retransmissions | None = None) -> None:
+        self._retransmissions = retransmissions
         self._random = random
         self._faults: dict[str, Disturbance] = {}
         self._affected: dict[str, int] = {}
@@ -51,7 +56,7 @@ class Disturber:
     def end(self, victim: str) -> int:
         """End the fault of a victim, and return how many packets it has affected. Delayed ones still wait."""
         self._faults.pop(victim, None)
-        self.is_idle = not (self._faults or self._held)
+        self.is_idle = not (self._faults or self._held or self._retransmissions)
         return self._affected.pop(victim, 0)
 
     def passing(self, packet: Packet, flow: Flow, transport: int, link: Link, now: float) -> int:
@@ -66,7 +71,22 @@ class Disturber:
                 delays = self._apply(fault, delays, packet, transport)
                 if flow[0] == TCP and fault.action is not Action.DELAY:
                     self._note_broken(flow, link)
+                    if self._retransmissions is not None:
+                        is_data = not delays and has_data(packet, transport)
+                        self._retransmissions.note_loss(flow, link, now, is_data=is_data)
+        if self._retransmissions and delays and flow[0] == TCP and has_data(packet, transport):
+            backoff = self._retransmissions.delay_of(flow, link, now)
+            delays = [delay + backoff for delay in delays]
         return sum(not self._hold(packet, flow, link[1], now, delay) for delay in delays)
+
+    def awaits_retransmission(self, now: float) -> bool:
+        """Hold the clock of the run while TCP is about to resend what a fault has dropped, and return whether it is."""
+        if not self._retransmissions:
+            return False
+        return self._retransmissions.update(now, self._is_cut, self._last_held.__contains__)
+
+    def _is_cut(self, link: Link) -> bool:
+        return any(fault.action is Action.CUT and link in fault.links for fault in self._faults.values())
 
     def next_time(self) -> float | None:
         """Return when the next delayed packet is due, or None if none waits."""
@@ -81,7 +101,7 @@ class Disturber:
             if self._last_held.get(flow) == (time, number):
                 del self._last_held[flow]
             released.append((receiver, packet))
-        self.is_idle = not (self._faults or self._held)
+        self.is_idle = not (self._faults or self._held or self._retransmissions)
         return released
 
     def _affects(self, action: Action, packet: Packet, flow: Flow, transport: int) -> bool:

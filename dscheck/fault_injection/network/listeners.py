@@ -44,10 +44,12 @@ class Socket(NamedTuple):
     Attributes:
         is_connected: it has one peer, instead of awaiting any.
         is_retransmitting: its peer has failed to acknowledge data in time, and has not done so since.
+        awaits_acknowledgement: its retransmission timer runs.
     """
 
     is_connected: bool
     is_retransmitting: bool
+    awaits_acknowledgement: bool = False
 
 
 class Listener(NamedTuple):
@@ -89,7 +91,8 @@ class SocketTable:
         if not _describes_socket(reply, 0):
             return None
         _, state, timer, retransmissions, _, _ = _SOCKET.unpack_from(reply, _HEADER.size)
-        return Socket(state != _AWAITING_STATE[protocol], timer == _RETRANSMISSION_TIMER and retransmissions > 0)
+        is_timed = timer == _RETRANSMISSION_TIMER
+        return Socket(state != _AWAITING_STATE[protocol], is_timed and retransmissions > 0, is_timed)
 
     def listeners(self) -> list[Listener]:
         """Return the listening TCP sockets, and the UDP sockets without a peer."""

@@ -20,6 +20,7 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
 
+from dscheck.fault_injection.idle_time import run_clock
 from dscheck.fault_injection.messages import RunEnded
 from dscheck.fault_injection.network.listeners import finds_sockets
 from dscheck.fault_injection.network.taps import CARRIED
@@ -27,6 +28,7 @@ from dscheck.host.loopback import equip_loopback
 from dscheck.host.network_namespaces import enter_new_network, lending_network_rights
 from dscheck.traces.run_results import ProblemKind, RunOutcome
 
+IMPOSSIBLE = "network faults are impossible on this system: "  # The cause follows.
 _ASSIGNED_PORTS = range(32768, 61000)  # the kernel's default
 _SETTINGS_FOLDER = Path("/proc/sys/net")  # It shows those of the current network namespace.
 _SETTINGS = {
@@ -42,6 +44,7 @@ _SETTINGS = {
     "ipv4/tcp_no_metrics_save": 1,
 }
 _IPV6_SETTINGS = {"ipv6/icmp/ratelimit": 0, "ipv6/conf/default/addr_gen_mode": 1}  # The new devices get no address.
+_HURRIED = "quickack 1 rto_min 20ms"  # options of a route; see ip-route(8)
 
 # The input of `ip -batch`. The rule for local addresses comes first by default, and would deliver all packets here.
 # So it is moved behind a rule that sends each unmarked packet to the device `exit`.
@@ -105,8 +108,7 @@ def enter_new_place(ports: range) -> bool:
         RunEnded: the system does not allow that.
     """
     enter_private_network()
-    addresses = Path("/proc/self/net/if_inet6")
-    has_ipv6 = addresses.exists() and bool(addresses.read_bytes())
+    has_ipv6 = _has_ipv6()
     try:
         _configure({**_SETTINGS, "ipv4/ip_local_port_range": f"{ports[0]} {ports[-1]}"})
         if has_ipv6:
@@ -119,8 +121,34 @@ def enter_new_place(ports: range) -> bool:
             _run_ip("-6", _IPV6_COMMANDS)
         except RunEnded:  # The kernel of WSL 2 has no routing rules for IPv6. Without ::1, `localhost` is 127.0.0.1.
             _configure({"ipv6/conf/all/disable_ipv6": 1})
-            return True
-    return False
+    if run_clock.path_of_clock():
+        hurry_tcp(is_place=True)
+    return has_ipv6 and not _has_ipv6()
+
+
+def hurry_tcp(*, is_place: bool) -> None:
+    """Shorten the timers of TCP in the current private network, for a run that skips idle time.
+
+    They stay in true time. While the kernel delays an acknowledgement by 40 ms, such a run would skip many seconds.
+
+    Raises:
+        RunEnded: the system does not allow that.
+    """
+    routes = [f"local {target} dev lo table local src 127.0.0.1" for target in ("127.0.0.0/8", "127.0.0.1")]
+    if is_place:
+        routes.append("127.0.0.0/8 dev exit src 127.0.0.1 table 1000")
+    _run_ip("-4", "".join(f"route replace {route} {_HURRIED}\n" for route in routes))
+    if _has_ipv6():  # The kernel's own route has the metric 0, which no other can have.
+        commands = f"route add local ::1 dev lo table local metric 1 {_HURRIED}\n"
+        commands += "route del local ::1 dev lo table local proto kernel\n"
+        if is_place:
+            commands += f"route replace ::1 dev exit table 1000 {_HURRIED}\n"
+        _run_ip("-6", commands)
+
+
+def _has_ipv6() -> bool:
+    addresses = Path("/proc/self/net/if_inet6")
+    return addresses.exists() and bool(addresses.read_bytes())
 
 
 def require_socket_tables() -> None:
@@ -156,5 +184,5 @@ def _run_ip(family: str, commands: str) -> None:
 
 
 def _unsupported(cause: str, remedy: str) -> RunEnded:
-    problem = f"network faults are impossible on this system: {cause}"
+    problem = IMPOSSIBLE + cause
     return RunEnded(RunOutcome.INVALID, problem, remedy, kind=ProblemKind.UNSUPPORTED)

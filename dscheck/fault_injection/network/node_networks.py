@@ -10,11 +10,11 @@ UDP port that receives broadcasts or multicasts may be shared, which is known at
 """
 
 import os
-import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager
 from typing import TypeVar
 
+from dscheck.fault_injection.idle_time.run_clock import true_monotonic
 from dscheck.fault_injection.messages import RunEnded
 from dscheck.fault_injection.network.links import HUB, Disturbance
 from dscheck.fault_injection.network.listeners import Listener, SharedPort, SocketTable, shared_ports
@@ -93,12 +93,12 @@ class NodeNetworks:
 
     def watch(self) -> None:
         """Call `require_working` now and then. Call this as often as you like."""
-        if time.monotonic() >= self._next_watch_time:
+        if true_monotonic() >= self._next_watch_time:
             self.require_working()
 
     def require_working(self) -> None:
         """Raise `RunEnded` if the switch has failed, or two places listen on one port. Either may break the program."""
-        self._next_watch_time = time.monotonic() + _WATCH_SECONDS_PER_PLACE * len(self._namespaces)
+        self._next_watch_time = true_monotonic() + _WATCH_SECONDS_PER_PLACE * len(self._namespaces)
         self._call(Switch.ping)
         listeners = self._listeners()
         self._reserve_ports_of(listeners)

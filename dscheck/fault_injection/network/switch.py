@@ -19,11 +19,13 @@ import time
 import traceback
 from collections.abc import Callable, Mapping
 from contextlib import suppress
+from math import inf
 from multiprocessing.connection import Connection, Pipe
 from random import Random
 from typing import NoReturn, TypeVar
 
 from dscheck.base.record import record
+from dscheck.fault_injection.idle_time import run_clock
 from dscheck.fault_injection.network.disturbing import Disturber
 from dscheck.fault_injection.network.links import Disturbance
 from dscheck.fault_injection.network.listeners import SocketTable
@@ -39,12 +41,14 @@ from dscheck.fault_injection.network.packets import (
     is_on_loopback,
     opposite,
 )
+from dscheck.fault_injection.network.retransmissions import Retransmissions
 from dscheck.fault_injection.network.routing import Router
 from dscheck.fault_injection.network.taps import Tap
 from dscheck.host.linux import close_descriptors_except
 from dscheck.host.network_namespaces import enter_network
 
 _TURN = 32  # the packets of one place that are forwarded before the others are looked at
+_RETRANSMISSION_POLL_SECONDS = 0.01  # A connection that is closed meanwhile sends nothing.
 _REPLY_SECONDS = 60  # Only a switch that somebody has stopped takes so long.
 
 _Reply = TypeVar("_Reply")
@@ -61,7 +65,8 @@ class Switch:
             self._taps[place] = Tap()
             self._tables[place] = SocketTable()
         self._router = Router({place: table.receiver_of for place, table in self._tables.items()})
-        self._disturber = Disturber(Random(seed))  # noqa: S311 - it must be repeatable
+        retransmissions = Retransmissions(self._awaits_acknowledgement) if run_clock.path_of_clock() else None
+        self._disturber = Disturber(Random(seed), retransmissions)  # noqa: S311 - it must be repeatable
         self._overflow = Overflow(self._taps)
         self._busy: dict[str, Tap] = {}  # the places that have a backlog
         self._group_ports: set[int] = set()
@@ -130,8 +135,15 @@ class Switch:
     def _idle_seconds(self) -> float | None:
         if self._busy:
             return 0
+        now = time.monotonic()
         due = self._disturber.next_time()
-        return None if due is None else max(0, due - time.monotonic())
+        if self._disturber.awaits_retransmission(now):
+            due = min(due or inf, now + _RETRANSMISSION_POLL_SECONDS)
+        return None if due is None else max(0, due - now)
+
+    def _awaits_acknowledgement(self, sender: str, flow: Flow) -> bool:
+        found = self._tables[sender].receiver_of(opposite(flow))
+        return bool(found and found.awaits_acknowledgement)
 
     def _read(self, place: str) -> None:
         tap = self._busy[place] = self._taps[place]

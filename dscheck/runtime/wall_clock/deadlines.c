@@ -1,85 +1,95 @@
-/* Translates absolute deadlines to the kernel's clock.
+/* Translates absolute deadlines to the kernel's clock, and publishes the waits for them.
  *
  * A program whose clock is 10 s ahead waits for one second by passing `now + 1 s`. The kernel would take 11 s. */
-#include "wall_clock.h"
+#include "run_clock.h"
 
 #include <errno.h>
-#include <sys/timerfd.h>
-
-/* The clock of a condition variable or a timer cannot be queried, but the value reveals it. Monotonic clocks count
- * from the boot, so a deadline between the years 2001 and 2223 is by the wall clock. A later one means "never". */
-#define FIRST_DATE INT64_C(1000000000)
-#define LAST_DATE INT64_C(8000000000)
-
-const struct timespec *translated(const struct timespec *deadline, struct timespec *buffer)
-{
-    if (!deadline || deadline->tv_sec < FIRST_DATE || deadline->tv_sec > LAST_DATE) return deadline;
-    if (deadline->tv_nsec < 0 || deadline->tv_nsec >= NANOSECONDS_PER_SECOND) return deadline; /* It stays invalid. */
-    struct timespec offset = shifted((struct timespec){0, 0}, current_offset());
-    *buffer = (struct timespec){deadline->tv_sec - offset.tv_sec, deadline->tv_nsec - offset.tv_nsec};
-    if (buffer->tv_nsec < 0) *buffer = (struct timespec){buffer->tv_sec - 1, buffer->tv_nsec + NANOSECONDS_PER_SECOND};
-    return buffer;
-}
-
-#define TRANSLATED(deadline) translated(deadline, &(struct timespec){0})
-
-/* Wraps a function with the parameter `until`. A program may find it here although the C library is too old for it. */
-#define WAIT(type, name, parameters, ...)                                                                              \
-    WRAP(type, name, parameters)                                                                                       \
-    {                                                                                                                  \
-        if (!ORIGINAL(name)) return errno = ENOSYS;                                                                    \
-        until = TRANSLATED(until);                                                                                     \
-        return original_##name(__VA_ARGS__);                                                                           \
-    }
 
 typedef const struct timespec *deadline;
 
-WAIT(int, pthread_cond_timedwait, (void *condition, void *mutex, deadline until), condition, mutex, until)
-WAIT(int, pthread_cond_clockwait, (void *condition, void *mutex, clockid_t clock, deadline until), condition, mutex,
-     clock, until)
-WAIT(int, pthread_mutex_timedlock, (void *mutex, deadline until), mutex, until)
-WAIT(int, pthread_mutex_clocklock, (void *mutex, clockid_t clock, deadline until), mutex, clock, until)
-WAIT(int, pthread_rwlock_timedrdlock, (void *lock, deadline until), lock, until)
-WAIT(int, pthread_rwlock_timedwrlock, (void *lock, deadline until), lock, until)
-WAIT(int, pthread_rwlock_clockrdlock, (void *lock, clockid_t clock, deadline until), lock, clock, until)
-WAIT(int, pthread_rwlock_clockwrlock, (void *lock, clockid_t clock, deadline until), lock, clock, until)
-WAIT(int, pthread_timedjoin_np, (uintptr_t thread, void **result, deadline until), thread, result, until)
-WAIT(int, pthread_clockjoin_np, (uintptr_t thread, void **result, clockid_t clock, deadline until), thread, result,
-     clock, until)
-WAIT(int, sem_timedwait, (void *semaphore, deadline until), semaphore, until)
-WAIT(int, sem_clockwait, (void *semaphore, clockid_t clock, deadline until), semaphore, clock, until)
-WAIT(int, cnd_timedwait, (void *condition, void *mutex, deadline until), condition, mutex, until)
-WAIT(int, mtx_timedlock, (void *mutex, deadline until), mutex, until)
-WAIT(int, mq_timedsend, (int queue, const char *text, size_t size, unsigned priority, deadline until), queue, text,
-     size, priority, until)
-WAIT(long, mq_timedreceive, (int queue, char *text, size_t size, unsigned *priority, deadline until), queue, text, size,
-     priority, until)
-
-WRAP(int, clock_nanosleep, (clockid_t clock, int flags, deadline until, struct timespec *remaining))
+static bool is_date(deadline time)
 {
-    return ORIGINAL(clock_nanosleep)(clock, flags, flags & TIMER_ABSTIME ? TRANSLATED(until) : until, remaining);
+    return time->tv_sec >= FIRST_DATE;
 }
 
-const struct itimerspec *translated_timer(const struct itimerspec *setting, struct itimerspec *buffer)
+deadline translated(deadline time, struct timespec *buffer)
 {
-    if (!setting) return NULL;
-    *buffer = (struct itimerspec){setting->it_interval, *TRANSLATED(&setting->it_value)};
+    int64_t nanoseconds = nanoseconds_of(time);
+    if (nanoseconds <= 0 || nanoseconds == NEVER) return time;
+    if (is_date(time)) {
+        struct timespec offset = shifted((struct timespec){0, 0}, current_offset());
+        nanoseconds -= offset.tv_sec * NANOSECONDS_PER_SECOND + offset.tv_nsec;
+    }
+    nanoseconds -= skipped_time();
+    *buffer = timespec_of(nanoseconds > 0 ? nanoseconds : 1); /* 0 would disarm a timer. */
     return buffer;
 }
 
-WRAP(int, timerfd_settime, (int timer, int flags, const struct itimerspec *setting, struct itimerspec *previous))
+int64_t time_until(deadline time)
 {
-    struct itimerspec buffer;
-    if (flags & TFD_TIMER_ABSTIME) setting = translated_timer(setting, &buffer);
-    return ORIGINAL(timerfd_settime)(timer, flags, setting, previous);
+    int64_t end = nanoseconds_of(time);
+    if (end == NEVER) return NEVER;
+    int64_t length = end - true_time(is_date(time) ? CLOCK_REALTIME : CLOCK_MONOTONIC);
+    return length > 0 ? length : 1;
 }
 
-/* Before glibc 2.34, the original is in librt. A linker may drop a library to which nothing refers. */
-__attribute__((visibility("default"))) int (*const dscheck_needs_librt)(timer_t) = timer_delete;
+/* These two wrap a function with the parameter `until`. A program may find it here although the C library is too old
+ * for it. The first is for functions that fail with EINTR, and the second for those that a signal does not end. */
+#define WAIT(type, name, parameters, ...)                                                                              \
+    WRAP(type, name, parameters)                                                                                       \
+    {                                                                                                                  \
+        if (!ORIGINAL(name)) return (type)with_errno(-ENOSYS);                                                         \
+        until = translated(until, &(struct timespec){0});                                                              \
+        bool is_published = begin_wait_until(&until, RETURNS);                                                         \
+        type result = original_##name(__VA_ARGS__);                                                                    \
+        if (!end_wait(is_published) || result != -1 || errno != EINTR) return result;                                  \
+        until = &(struct timespec){0, 0};                                                                              \
+        return original_##name(__VA_ARGS__);                                                                           \
+    }
 
-WRAP(int, timer_settime, (void *timer, int flags, const struct itimerspec *setting, struct itimerspec *previous))
+#define LOCK(name, parameters, ...)                                                                                    \
+    WRAP(int, name, parameters)                                                                                        \
+    {                                                                                                                  \
+        if (!ORIGINAL(name)) return ENOSYS;                                                                            \
+        until = translated(until, &(struct timespec){0});                                                              \
+        bool is_published = begin_wait_until(&until, READS_DEADLINE_AGAIN);                                            \
+        int result = original_##name(__VA_ARGS__);                                                                     \
+        end_wait(is_published);                                                                                        \
+        return result;                                                                                                 \
+    }
+
+WAIT(int, sem_timedwait, (void *semaphore, deadline until), semaphore, until)
+WAIT(int, sem_clockwait, (void *semaphore, clockid_t clock, deadline until), semaphore, clock, until)
+WAIT(int, mq_timedsend, (int queue, const char *text, size_t size, unsigned priority, deadline until),
+     queue, text, size, priority, until)
+WAIT(long, mq_timedreceive, (int queue, char *text, size_t size, unsigned *priority, deadline until),
+     queue, text, size, priority, until)
+
+LOCK(pthread_cond_timedwait, (void *condition, void *mutex, deadline until), condition, mutex, until)
+LOCK(pthread_cond_clockwait, (void *condition, void *mutex, clockid_t clock, deadline until),
+     condition, mutex, clock, until)
+LOCK(pthread_mutex_timedlock, (void *mutex, deadline until), mutex, until)
+LOCK(pthread_mutex_clocklock, (void *mutex, clockid_t clock, deadline until), mutex, clock, until)
+LOCK(pthread_rwlock_timedrdlock, (void *lock, deadline until), lock, until)
+LOCK(pthread_rwlock_timedwrlock, (void *lock, deadline until), lock, until)
+LOCK(pthread_rwlock_clockrdlock, (void *lock, clockid_t clock, deadline until), lock, clock, until)
+LOCK(pthread_rwlock_clockwrlock, (void *lock, clockid_t clock, deadline until), lock, clock, until)
+LOCK(pthread_timedjoin_np, (uintptr_t thread, void **value, deadline until), thread, value, until)
+LOCK(pthread_clockjoin_np, (uintptr_t thread, void **value, clockid_t clock, deadline until),
+     thread, value, clock, until)
+LOCK(cnd_timedwait, (void *condition, void *mutex, deadline until), condition, mutex, until)
+LOCK(mtx_timedlock, (void *mutex, deadline until), mutex, until)
+
+WRAP(int, clock_nanosleep, (clockid_t clock, int flags, deadline until, struct timespec *remaining))
 {
-    struct itimerspec buffer;
-    if (flags & TIMER_ABSTIME) setting = translated_timer(setting, &buffer);
-    return ORIGINAL(timer_settime)(timer, flags, setting, previous);
+    if (is_cpu_clock(clock)) return ORIGINAL(clock_nanosleep)(clock, flags, until, remaining);
+    bool is_common = clock == CLOCK_MONOTONIC || clock == CLOCK_REALTIME;
+    if (!(flags & TIMER_ABSTIME)) {
+        if (run && is_common) return sleep_for(until, remaining);
+        return ORIGINAL(clock_nanosleep)(clock, flags, until, remaining);
+    }
+    until = translated(until, &(struct timespec){0});
+    bool is_published = is_common && begin_wait_until(&until, RETURNS);
+    int error = ORIGINAL(clock_nanosleep)(clock, flags, until, remaining);
+    return end_wait(is_published) && error == EINTR ? 0 : error;
 }

@@ -3,10 +3,11 @@
  * Each node has its own name for this library, LIBRARY, so LD_PRELOAD is all that a process must inherit.
  *
  * - LIBRARY.state is a `struct node_file`. A process maps it only if its clock follows the offset.
+ * - LIBRARY.run is a `struct run_file`, if the run skips idle time.
  * - LIBRARY.starts lists the programs that were started while the clock was shifted, since they may have exited
  *   before the runner looks. A record has four strings, each ended by a zero byte: "1" if LD_PRELOAD is passed on, the
  *   working folder, the search path, and the program. */
-#include "wall_clock.h"
+#include "run_clock.h"
 
 #include <dlfcn.h>
 #include <errno.h>
@@ -62,19 +63,11 @@ static void after_fork(void)
     mark_connected(true);
 }
 
-static void connect_to_node(char **initial_environment)
+static void connect_to_node(const char *state_path)
 {
-    Dl_info self;
-    char state_path[PATH_MAX];
-    if (!dladdr(&unshifted, &self)) return;
-    library = self.dli_fname;
-    snprintf(state_path, sizeof state_path, "%s.state", library);
-    snprintf(starts_path, sizeof starts_path, "%s.starts", library);
     int file = open(state_path, O_RDWR | O_CLOEXEC);
     if (file < 0) return;
-    void *mapped = MAP_FAILED;
-    if (!is_go_program() || substitute_vdso(initial_environment))
-        mapped = mmap(NULL, sizeof *node, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+    void *mapped = mmap(NULL, sizeof *node, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
     close(file);
     if (mapped == MAP_FAILED) return;
     node = mapped;
@@ -83,13 +76,29 @@ static void connect_to_node(char **initial_environment)
     pthread_atfork(NULL, NULL, after_fork);
 }
 
+static void connect_to_clocks(char **initial_environment)
+{
+    Dl_info self;
+    char state_path[PATH_MAX], run_path[PATH_MAX];
+    if (!dladdr(&unshifted, &self)) return;
+    library = self.dli_fname;
+    snprintf(state_path, sizeof state_path, "%s.state", library);
+    snprintf(starts_path, sizeof starts_path, "%s.starts", library);
+    snprintf(run_path, sizeof run_path, "%s.run", library);
+    if (access(state_path, F_OK) && access(run_path, F_OK)) return;
+    bool is_go = is_go_program();
+    if (is_go && !substitute_vdso(initial_environment)) return;
+    connect_to_node(state_path);
+    join_run(run_path, is_go);
+}
+
 __attribute__((constructor)) static void start(int count, char **arguments)
 {
     int saved_error = errno;
 #ifdef __GLIBC__
-    connect_to_node(arguments + count + 1);
+    connect_to_clocks(arguments + count + 1);
 #else /* Other C libraries pass no arguments to a constructor. */
-    connect_to_node(NULL);
+    connect_to_clocks(NULL);
 #endif
     errno = saved_error;
 }

@@ -1,5 +1,5 @@
-/* Shifts and counts the readings of the wall clock. Monotonic clocks stay as they are. */
-#include "wall_clock.h"
+/* Shifts the readings of clocks, and counts those of a wall clock that has an offset. */
+#include "run_clock.h"
 
 #include <sys/syscall.h>
 #include <sys/timex.h>
@@ -26,10 +26,18 @@ static bool is_wall_clock(clockid_t clock)
            clock == CLOCK_TAI;
 }
 
-static inline void shift_reading(struct timespec *time)
+int64_t true_time(clockid_t clock)
 {
+    struct timespec time;
+    return original_gettime(clock, &time) ? -1 : nanoseconds_of(&time);
+}
+
+static inline void shift_reading(clockid_t clock, struct timespec *time)
+{
+    int64_t skipped = skipped_time();
+    if (skipped && !is_cpu_clock(clock)) *time = timespec_of(nanoseconds_of(time) + skipped);
     int64_t offset = current_offset();
-    if (offset == 0) return;
+    if (offset == 0 || !is_wall_clock(clock)) return;
     *time = shifted(*time, offset);
     /* An atomic increment is too slow. */
     int64_t readings = atomic_load_explicit(&node_clock->readings, memory_order_relaxed);
@@ -39,7 +47,7 @@ static inline void shift_reading(struct timespec *time)
 int read_clock(clockid_t clock, struct timespec *time)
 {
     int result = original_gettime(clock, time);
-    if (result == 0 && is_wall_clock(clock)) shift_reading(time);
+    if (result == 0) shift_reading(clock, time);
     return result;
 }
 
@@ -71,10 +79,10 @@ REPLACE(int, timespec_get, (struct timespec *time, int base))
 
 time_t read_seconds(time_t *result)
 {
-    if (current_offset() == 0 && original_time) return original_time(result);
+    if (!run && current_offset() == 0 && original_time) return original_time(result);
     struct timespec now;
     original_gettime(CLOCK_REALTIME_COARSE, &now); /* The kernel's `time` reads this clock too. */
-    shift_reading(&now);
+    shift_reading(CLOCK_REALTIME, &now);
     if (result) *result = now.tv_sec;
     return now.tv_sec;
 }
@@ -107,7 +115,7 @@ int read_clock_status(clockid_t clock, struct timex *status)
     if (state < 0 || !is_wall_clock(clock)) return state;
     long unit = status->status & STA_NANO ? 1 : 1000;
     struct timespec now = {status->time.tv_sec, status->time.tv_usec * unit};
-    shift_reading(&now);
+    shift_reading(clock, &now);
     status->time = (struct timeval){now.tv_sec, now.tv_nsec / unit};
     return state;
 }

@@ -1,5 +1,5 @@
 /* Replaces syscall(2), through which a program can read a clock or wait without naming a function. */
-#include "wall_clock.h"
+#include "run_clock.h"
 
 #include <errno.h>
 #include <linux/futex.h>
@@ -46,7 +46,23 @@ static int position_of_deadline(long number, const long *a)
     return is_locking || command == FUTEX_WAIT_BITSET || command == FUTEX_WAIT_REQUEUE_PI ? 3 : -1;
 }
 
+static long call(long number, const long *a)
+{
+    return with_errno(raw_system_call(number, a[0], a[1], a[2], a[3], a[4], a[5]));
+}
+
 /* Rust, the futures of libstdc++ and the mutexes of Abseil wait for a futex in this way. */
+static long call_futex(const long *a)
+{
+    const struct timespec *time = (const struct timespec *)a[3];
+    int command = (int)a[1] & FUTEX_CMD_MASK;
+    if (command == FUTEX_WAIT) return TIMED(nanoseconds_of(time), call(SYS_futex, a), with_errno(-ETIMEDOUT));
+    bool is_published = command == FUTEX_WAIT_BITSET && begin_wait_until(&time, RETURNS);
+    long result = call(SYS_futex, a);
+    if (end_wait(is_published) && result == -1 && errno == EINTR) errno = ETIMEDOUT;
+    return result;
+}
+
 REPLACE(long, syscall, (long number, ...))
 {
     long a[6];
@@ -65,7 +81,7 @@ REPLACE(long, syscall, (long number, ...))
     struct itimerspec buffer;
     int position = position_of_deadline(number, a);
     if (position >= 0) a[position] = (long)translated((const struct timespec *)a[position], &buffer.it_value);
-    if ((number == SYS_timerfd_settime || number == SYS_timer_settime) && a[1] & TIMER_ABSTIME)
-        a[2] = (long)translated_timer((const struct itimerspec *)a[2], &buffer);
-    return with_errno(raw_system_call(number, a[0], a[1], a[2], a[3], a[4], a[5]));
+    if (number == SYS_timerfd_settime || number == SYS_timer_settime)
+        a[2] = (long)armed_timer(number, (int)a[0], (int)a[1], (const struct itimerspec *)a[2], &buffer);
+    return number == SYS_futex ? call_futex(a) : call(number, a);
 }

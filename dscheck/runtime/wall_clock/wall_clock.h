@@ -1,15 +1,22 @@
-/* A library that `dscheck run` preloads into the processes of a node, to shift their wall clock.
+/* A library that `dscheck run` preloads into processes, to shift the wall clock of a node and to skip idle time.
  *
- * A time namespace shifts only the monotonic clocks, so this library replaces functions of the C library instead:
+ * A time namespace shifts only the monotonic clocks, and only once, so this library replaces functions of the C library
+ * instead. A clock shows the true time, plus what the run has skipped (see run_clock.h), plus the node's offset if it
+ * is the wall clock.
  *
- *   readings.c      adds an offset to each reading of the wall clock
- *   deadlines.c     subtracts it from absolute deadlines, so that a wait keeps its length
- *   system_calls.c  does both for calls by number
+ *   readings.c      adds both to each reading of a clock
+ *   deadlines.c     subtracts them from absolute deadlines, so that a wait keeps its length
+ *   timeouts.c      wraps the waits whose timeout is a duration
+ *   timers.c        wraps the timers of the kernel
+ *   system_calls.c  does all that for calls by number
  *   go.c            reaches Go, which bypasses the C library
- *   processes.c     finds the node's files, and records which programs the node starts
+ *   processes.c     finds the files of the node and the run, and records which programs the node starts
+ *   sleepers.c      publishes the deadline of each wait, and ends the wait when the timekeeper signals
+ *   timekeeper.c    runs in one process above the run, and makes the jumps
+ *   idleness.c      finds out for it whether all threads sleep
  *
- * The other side is fault_injection/clocks.py. A reading must neither allocate nor lock: allocators and signal
- * handlers read clocks. */
+ * The other side is in fault_injection. A reading must neither allocate nor lock: allocators and signal handlers read
+ * clocks. */
 #ifndef WALL_CLOCK_H
 #define WALL_CLOCK_H
 
@@ -26,6 +33,12 @@
 #endif
 
 #define NANOSECONDS_PER_SECOND INT64_C(1000000000)
+#define EXPORTED __attribute__((visibility("default")))
+
+/* The clock of a condition variable or a timer cannot be queried, but the value reveals it. Monotonic clocks count
+ * from the boot, so a deadline between the years 2001 and 2223 is by the wall clock. A later one means "never". */
+#define FIRST_DATE INT64_C(1000000000)
+#define LAST_DATE INT64_C(8000000000)
 
 /* An offset is one word, so that it changes atomically, and needs no division, which would cost more than a coarse
  * reading does. The low bits hold nanoseconds, and the others signed seconds: -0.25 s is -1 s and 750,000,000 ns. */
@@ -72,9 +85,19 @@ time_t read_seconds(time_t *result);
 struct timex;
 int read_clock_status(clockid_t clock, struct timex *status);
 
-/* These return their first argument, or its translation to the kernel's clock in `buffer`. */
+static inline bool is_cpu_clock(clockid_t clock)
+{
+    return clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID;
+}
+
+/* Returns `deadline` itself, or its translation to the kernel's clock in `buffer`. */
 const struct timespec *translated(const struct timespec *deadline, struct timespec *buffer);
-const struct itimerspec *translated_timer(const struct itimerspec *setting, struct itimerspec *buffer);
+
+/* Returns the nanoseconds until a valid deadline by the kernel's clock; at least 1. */
+int64_t time_until(const struct timespec *deadline);
+
+/* Like nanosleep(2), but the result is 0 or the error. */
+int sleep_for(const struct timespec *time, struct timespec *remaining);
 
 bool is_go_program(void);
 
@@ -84,7 +107,7 @@ bool substitute_vdso(char **initial_environment);
 /* Begins the definition of a function that replaces one of the C library. Its name in C is another, because the
  * headers of different versions disagree on the types, and declare pointers as non-null that the kernel lets be null. */
 #define REPLACE(type, name, parameters)                                                                                \
-    __attribute__((visibility("default"))) type replaced_##name parameters __asm__(#name);                             \
+    EXPORTED type replaced_##name parameters __asm__(#name);                                                           \
     type replaced_##name parameters
 
 /* Like REPLACE, for a function that calls ORIGINAL(name). That is looked up early, since dlsym is unsafe after fork. */

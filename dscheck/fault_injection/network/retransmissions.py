@@ -1,0 +1,86 @@
+"""Makes up for the timers of TCP in a run that skips idle time, since the kernel counts true time.
+
+A partition of 13 s may take 0.3 s of true time. Left alone, the kernel would resend the lost data a little later, and
+that would be wrong in two ways:
+
+- All threads sleep until then, so the run would skip many seconds, and a correct program could time out. So the clock
+  is held until the kernel has sent again whatever a fault has dropped.
+- After 13 s of losses, the kernel would pause for up to 13 s more, and such late messages expose bugs. So the switch
+  delays the first retransmission until the kernel would have sent it: 0.2, 0.6, 1.4, 3 s … after the first loss.
+"""
+
+from collections.abc import Callable
+from math import inf
+
+from dscheck.base.record import mutable
+from dscheck.fault_injection.idle_time.run_clock import Hold
+from dscheck.fault_injection.network.links import Link
+from dscheck.fault_injection.network.packets import Flow, opposite
+
+_FIRST_PAUSE = 0.2  # seconds; TCP_RTO_MIN of Linux. Each further pause is twice as long,
+_MAX_PAUSE = 120.0  # up to TCP_RTO_MAX.
+
+
+@mutable
+class _Loss:
+    """When a flow first lost data, if it has, and when its link worked again."""
+
+    first_time: float = inf
+    healed_time: float = inf
+
+
+class Retransmissions:
+    """The TCP flows that may have to send again what a fault has dropped. Times are in seconds of the run's clock.
+
+    Args:
+        awaits_acknowledgement: returns whether the sender of a flow, in a place, has unacknowledged data.
+    """
+
+    def __init__(self, awaits_acknowledgement: Callable[[str, Flow], bool]) -> None:
+        self._awaits_acknowledgement = awaits_acknowledgement
+        self._losses: dict[Link, dict[Flow, _Loss]] = {}
+        self._hold = Hold()
+
+    def note_loss(self, flow: Flow, link: Link, now: float, *, is_data: bool) -> None:
+        """Note that a packet was dropped or turned into a reset. `is_data` says that a payload was dropped."""
+        loss = self._losses.setdefault(link, {}).setdefault(flow, _Loss())
+        loss.healed_time = inf
+        if is_data:
+            loss.first_time = min(loss.first_time, now)
+        # A lost acknowledgement stalls the other end.
+        self._losses.setdefault((link[1], link[0]), {}).setdefault(opposite(flow), _Loss())
+
+    def delay_of(self, flow: Flow, link: Link, now: float) -> float:
+        """Return by how much to delay a packet with a payload that no fault drops."""
+        loss = self._losses.get(link, {}).get(flow)
+        if loss is None or loss.first_time == inf:
+            return 0.0
+        pause = _FIRST_PAUSE
+        due = loss.first_time + pause
+        while due < min(loss.healed_time, now):
+            pause = min(2 * pause, _MAX_PAUSE)
+            due += pause
+        loss.first_time = inf
+        return max(0.0, due - now)
+
+    def __bool__(self) -> bool:
+        """Return whether any flow may still have to send again."""
+        return bool(self._losses)
+
+    def update(self, now: float, is_cut: Callable[[Link], bool], is_delayed: Callable[[Flow], bool]) -> bool:
+        """Hold the clock if only a timer of the kernel keeps a flow from going on, and return whether it is held."""
+        is_awaited = False
+        for link, losses in list(self._losses.items()):
+            if is_cut(link) or is_cut((link[1], link[0])):
+                continue
+            for flow, loss in list(losses.items()):
+                loss.healed_time = min(loss.healed_time, now)
+                if is_awaited or is_delayed(flow) or is_delayed(opposite(flow)):
+                    continue
+                is_awaited = self._awaits_acknowledgement(link[0], flow)
+                if not is_awaited:
+                    del losses[flow]
+            if not losses:
+                del self._losses[link]
+        self._hold.set(is_awaited)
+        return is_awaited

@@ -1,0 +1,168 @@
+"""The clock of a run jumps only while all its threads sleep, and each wait ends at its deadline."""
+
+import json
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+from functools import cache
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+
+from dscheck.fault_injection.preloading import worker_variables
+from tests.support.fixtures.run_files import needs_linux, require_idle_time
+
+pytestmark = needs_linux
+
+PROGRAMS = Path(__file__).with_name("programs")
+PYTHON = shlex.quote(sys.executable)
+WAIT = 1000  # seconds, as in the programs
+LOAD = 100  # seconds; far more than a loaded machine delays a process
+ROUNDING = 0.002  # Node.js and Java count milliseconds.
+BUILDS = {
+    "c": "cc -pthread waits.c -lrt -o {}",
+    "fortified": "cc -O2 -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -pthread waits.c -lrt -o {}",
+    "static": "cc -static -pthread waits.c -lrt -o {}",
+    "go": "CGO_ENABLED=0 go build -buildmode=pie -o {} waits.go",
+    "static-go": "CGO_ENABLED=0 go build -o {} waits.go",
+}
+INTERPRETED = {
+    "python": f"{PYTHON} waits.py",
+    "node": "node waits.js",
+    "java": "java -XX:-UsePerfData -XX:+UseSerialGC -XX:TieredStopAtLevel=1 Waits.java",
+}
+UNLOADED = "is linked statically, or was started without LD_PRELOAD"
+TIMER = "has armed a timer of the kernel"
+
+
+class Outcome(NamedTuple):
+    code: int
+    lines: list[str]
+    skipped: float
+    obstacle: str
+
+    def durations(self) -> dict[str, list[float]]:
+        assert (self.code, bool(self.lines)) == (0, True)
+        return {name: list(map(float, values)) for name, *values in map(str.split, self.lines)}
+
+
+def kept(*commands: str) -> list[Outcome]:
+    """Run the commands one after another, under one timekeeper."""
+    require_idle_time()
+    done = subprocess.run(
+        [sys.executable, "keep.py", *commands],
+        cwd=PROGRAMS,
+        env=os.environ | worker_variables(),
+        stdout=subprocess.PIPE,
+        timeout=WAIT / 2,
+        check=True,
+    )
+    return [Outcome(*fields) for fields in json.loads(done.stdout)]
+
+
+@pytest.fixture(scope="module")
+def command_of(tmp_path_factory):
+    """Return the command of a program in `BUILDS` or `INTERPRETED`, or skip the test."""
+    folder = tmp_path_factory.mktemp("built")
+
+    @cache
+    def command_of(name: str) -> str:
+        tool = {"python": sys.executable, "node": "node", "java": "javac"}.get(name, "go" if "go" in name else "cc")
+        if not shutil.which(tool):
+            pytest.skip(f"`{tool}` is not installed")
+        if name in INTERPRETED:
+            return INTERPRETED[name]
+        program = shlex.quote(str(folder / name))
+        done = subprocess.run(BUILDS[name].format(program), shell=True, cwd=PROGRAMS, capture_output=True, check=False)
+        if done.returncode and name == "static":
+            pytest.skip("there is no static C library")
+        assert done.returncode == 0, done.stderr
+        return program
+
+    return command_of
+
+
+def tiered(mark, *values):
+    return [pytest.param(*(value if isinstance(value, tuple) else [value]), marks=mark) for value in values]
+
+
+@pytest.mark.parametrize("rounds", [300, *tiered(pytest.mark.slow, 30_000)])
+def test_work_never_looks_slower(rounds):
+    (outcome,) = kept(f"{PYTHON} work.py {rounds}")
+    assert {name: seconds for name, (seconds,) in outcome.durations().items() if seconds > WAIT / 2} == {}
+
+
+@pytest.mark.parametrize(
+    "language",
+    ["python", *tiered(pytest.mark.second_tier, "c", "fortified", "node"), *tiered(pytest.mark.slow, "java")],
+)
+def test_each_wait_ends_at_its_deadline(language, command_of):
+    (outcome,) = kept(command_of(language))
+    for name, by_both_clocks in outcome.durations().items():
+        assert all(WAIT - ROUNDING <= seconds < WAIT + LOAD for seconds in by_both_clocks), name
+
+
+def test_paused_sleeper_neither_stops_the_clock_nor_wakes_early():
+    script = """
+    date +%s; (sleep {sleep}; date +%s) & sleeper=$!
+    sleep 1; all="$sleeper $(cat /proc/$sleeper/task/$sleeper/children)"
+    kill -STOP $all; sleep 2000; kill -CONT $all; wait $sleeper
+    """
+    short, long = kept(script.format(sleep=1000), script.format(sleep=3000))
+    assert 2000 <= int(short.lines[1]) - int(short.lines[0]) < 2000 + LOAD
+    assert 3000 <= int(long.lines[1]) - int(long.lines[0]) < 3000 + LOAD
+
+
+@pytest.mark.parametrize(
+    ("program", "way", "obstacle"),
+    [
+        *tiered(
+            pytest.mark.second_tier,
+            ("c", "sigtimedwait", "waits with a timeout"),
+            ("c", "stdio", "waits with a socket timeout"),
+            ("c", "alarm", TIMER),
+            ("c", "setitimer", TIMER),
+            ("c", "timer", TIMER),
+            ("c", "timerfd", TIMER),
+            ("c", "sigurg", "uses the signal SIGURG"),
+            ("static", "sleep", UNLOADED),
+        ),
+        *tiered(pytest.mark.slow, ("go", "", "is written in Go"), ("static-go", "", UNLOADED)),
+    ],
+)
+def test_wait_that_cannot_be_shortened_keeps_the_run_in_true_time(program, way, obstacle, command_of):
+    beside_sleeper = f"sleep {WAIT} > /dev/null & {command_of(program)} {way}; kill $!"
+    outcome, afterwards = kept(beside_sleeper, f"sleep {WAIT}")
+    ((seconds, _),) = outcome.durations().values()
+    assert 0.29 < seconds < LOAD
+    assert outcome.skipped < 0.1
+    assert f"`{program}` {obstacle}" in outcome.obstacle
+    assert afterwards.skipped > WAIT - LOAD
+
+
+def test_program_without_the_library_keeps_the_run_in_true_time(tmp_path):
+    """The shell waits without a timeout, and has had the library before its `exec`."""
+    fifo = shlex.quote(str(tmp_path / "fifo"))
+    shell = f"sleep 1; exec env -i /bin/sh -c 'echo > {fifo}; read line < {fifo}'"
+    true_clock = "cut -d ' ' -f 1 /proc/uptime"
+    (outcome,) = kept(f"mkfifo {fifo}; ({shell}) & read line < {fifo}; {true_clock}; sleep 0.2; {true_clock}; kill $!")
+    assert float(outcome.lines[1]) - float(outcome.lines[0]) > 0.18
+    assert outcome.obstacle == f"`sh` {UNLOADED}"
+
+
+@pytest.mark.second_tier
+def test_dropped_connection_request_is_repeated_in_time():
+    code = """
+import socket, threading, time
+server = socket.create_server(("127.0.0.1", 0), backlog=0)
+first = socket.create_connection(server.getsockname())
+threading.Timer(0.1, server.accept).start()
+start = time.monotonic()
+socket.create_connection(server.getsockname(), timeout=1000)
+print("connect", time.monotonic() - start)
+"""
+    (outcome,) = kept(f"{PYTHON} -c {shlex.quote(code)}")
+    assert outcome.durations()["connect"][0] < LOAD
