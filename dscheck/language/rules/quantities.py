@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import chain
 from typing import NamedTuple
 
-from dscheck.language.rules.template_patterns import DISCARD, PHRASE, SKIP, VALUE_HOLE, Translator
+from dscheck.language.rules.template_patterns import DISCARD, PHRASE, SKIP, VALUE_HOLE, Translator, has_end_mark
 
 # The spellings of each unit, smallest unit first.
 _SCALES = (
@@ -47,6 +47,8 @@ class LargerUnit(NamedTuple):
 
 def larger_units(template: str) -> Iterator[LargerUnit]:
     """Yield the matchers for each capture whose unit is not the largest of its scale."""
+    if has_end_mark(template):
+        template = template.rstrip()[:-1]
     for quantity in QUANTITY.finditer(template):
         scale, rank = _SCALE_OF[quantity[1]]
         if larger := "|".join(scale[rank + 1 :]):

@@ -5,6 +5,7 @@ A *template* is how a user's rule file recognizes a line of a log. It consists o
     {id}         a *hole*, which captures one value: a word, or a quoted or bracketed text. `{_}` discards it.
     {slot...}    a *phrase*, a hole that captures any number of words.
     ...          skips any text. It divides the template into *segments*.
+    $            at the end of a template with a phrase, the end of the line.
 
 So `job {id} ... took {time}` has two segments, and captures 17 and 3ms from `INFO job 17 on db-1 took 3ms.`
 
@@ -21,6 +22,7 @@ from dscheck.base.level_names import CAPITALS, LEVEL_WORDS
 
 SKIP = "..."
 DISCARD = "{_}"
+END_MARK = "$"
 WHOLE_REST = "...}$"  # ends a template whose last phrase is meant to include any fields of the line
 VALUE_HOLE = re.compile(r"(\{[A-Za-z_]\w*(?:\.\.\.)?\})", re.ASCII)
 PHRASE = re.compile(r"\{[A-Za-z_]\w*\.\.\.\}", re.ASCII)
@@ -56,6 +58,8 @@ _END_OF_VALUE = rf"(?={_END_OF_WORD}|{_NEXT_PAIR})"
 # A last value keeps the brackets that it opens, as in `charge[8f2c]`, just as a value between literal texts does.
 _UNIT = r"\w++|\([^\s()]*+\)|\[[^\s\[\]]*+\]|\{[^\s{}]*+\}|<[^\s<>]*+>"
 _LAST_WORD = rf"(?>{_UNIT}|\S)(?>{_UNIT}|{_CLOSER}+?(?={_NEXT_PAIR})|{_CLOSER}++|\S)*?"
+_END_OF_LINE = "\x03"  # replaces an `END_MARK` that does not follow a phrase directly
+_AT_END_MARK = r"(?:\$|\.?[^\S\n]*+(?![^\n]))"  # It may be a dollar sign too, as in `{who...} paid {amount}$`.
 _PAIRS = rf"[A-Za-z_][\w.:/-]*+=[^\s=,;](?>{_CLOSER}++|\S)*?(?={_END_OF_WORD})"  # as in `cn=bob,ou=eu`
 
 
@@ -71,8 +75,16 @@ def segments_of(text: str) -> list[str]:
 
 
 def without_end_mark(text: str) -> str:
-    """Remove the `$` of `WHOLE_REST`, which matches no text."""
-    return text.rstrip()[:-1] if text.rstrip().endswith(WHOLE_REST) else text
+    """Remove the `$` of `WHOLE_REST`, which matches no text. Replace any other end mark by a literal of its own."""
+    if not has_end_mark(text):
+        return text
+    text = text.rstrip()
+    return text[:-1] if text.endswith(WHOLE_REST) else text[:-1] + _END_OF_LINE
+
+
+def has_end_mark(text: str) -> bool:
+    """Return whether a template has a phrase, and ends with `$`."""
+    return text.rstrip().endswith(END_MARK) and PHRASE.search(text) is not None
 
 
 def name_of(hole: str) -> str:
@@ -147,11 +159,11 @@ class Translator:
             literal = self._literal(parts, at + 1)
             if PHRASE.fullmatch(parts[at]):
                 pieces.append(expression + r"(?=\S)")
-                expression = _group(parts[at], self._phrase_before(parts, at + 1)) + literal
+                expression = _group(parts[at], f"{self._quoted_words}|{self._phrase_before(parts, at + 1)}") + literal
                 continue
             # Trying the literal at every character would take several times as long as skipping to its first one.
             first = re.escape(parts[at + 1][:1].strip().replace("'", "'\""))
-            shortest = rf"\S[^\s{first}]*+\S*?" if literal else r"\S+?"
+            shortest = rf"\S[^\s{first}]*+\S*?" if literal and parts[at + 1] != _END_OF_LINE else r"\S+?"
             word = rf"(?>(?:{_QUOTED_WORD}|{shortest})(?={literal})){self._extension(parts, at + 1)}"
             expression += _group(parts[at], f"{self._several_words(parts, at)}|{word}|{_OBJECT}") + literal
         return [*pieces, expression]
@@ -207,7 +219,7 @@ class Translator:
             words[0] += rf"(?<!\w{words[0]})"  # The engine searches much faster for a pattern that begins with text.
         if self._whole_words and at == len(parts) - 1 and re.match(r"\w", text[-1:], re.ASCII):
             words[-1] += r"(?!\w)"
-        return r"\s++".join(words)
+        return r"\s++".join(words).replace(_END_OF_LINE, _AT_END_MARK)
 
 
 def _is_last(parts: list[str], at: int) -> bool:

@@ -19,7 +19,7 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import TEXT
 from dscheck.traces.logs.templates.message_keys import MessageKeys
 from dscheck.traces.logs.templates.near_matches import near_match_remedy, quoted_near_match
 from dscheck.traces.logs.templates.needs import OF_LINE, Needs
-from dscheck.traces.logs.templates.trailing_fields import read_phrase, trailing_field, trailing_field_remedy
+from dscheck.traces.logs.templates.unclear_phrases import UnclearPhrases
 
 
 class Matches(NamedTuple):
@@ -37,7 +37,7 @@ class Matches(NamedTuple):
     def values(self, name: str) -> list[str]:
         """Return one capture of each match."""
         values = [match[name] for match in self.matches]
-        if _may_be_trimmed(values):
+        if name == self.template.rest or _may_be_trimmed(values):
             return [self.template.captures(match)[name] for match in self.matches]
         return values
 
@@ -60,7 +60,7 @@ class TemplateMatcher:
         self._has_fields = rules.has_fields
         needs = Needs(rules)
         self._shadowed = needs.shadowed
-        self._phrases = {one: name for one in rules.templates if (name := read_phrase(one, needs.fields))}
+        self._phrases = UnclearPhrases(rules, needs.fields)
         self._doubts: dict[str, Doubt] = {}
         self._in_fields: dict[Template, Doubt] = {}
         self._literals = [(max(one.words, key=len, default=""), one) for one in rules.templates]
@@ -93,19 +93,20 @@ class TemplateMatcher:
         matched = []
         missed = []
         with_larger_unit = []
-        with_fields = []
+        with_unclear_value = []
         for template in templates:
             texts = entry.texts
             is_logfmt = TEXT in entry.record and entry.text not in texts
             if is_logfmt and "=" in template.text:  # The template `msg=done id={id}` spans several pairs.
                 texts = [*texts, _own_pairs(entry.text, template)]
             if match := next(filter(None, map(template.exact.search, texts)), None):
-                captures: dict[str, Any] = template.captures(_unescaped(match, entry))
-                phrase = self._phrases.get(template) if self._phrases else None
-                if phrase and (field := trailing_field(captures[phrase])):
-                    with_fields.append((template, field))  # It is no event, since a wrong value can cause any verdict.
+                decoded = _unescaped(match, entry)
+                if template in self._phrases.templates and (unclear := self._phrases.of(template, decoded)):
+                    if template.event not in found:  # It is no event, since a wrong value can cause any verdict.
+                        with_unclear_value.append((template, unclear))
                     self.unmatched.discard(template)
                     continue
+                captures: dict[str, Any] = template.captures(decoded)
                 if self._has_fields:
                     captures = declared_captures(template, captures, entry.fields(), process_id(entry.record))
                 for part in self._shadowed:
@@ -129,9 +130,10 @@ class TemplateMatcher:
                 missed.append(template)
             elif template in self.unmatched and template not in self._in_fields:
                 self._search_fields(template, entry, Place(file, entry.line))
-        for template, field in with_fields:
-            if template.event not in found:  # Another wording may end the phrase before its fields.
-                self._doubt_fields(template, field, Place(file, entry.line))
+        for template, unclear in with_unclear_value:
+            # A later wording may end the phrase in the right place, but not by ignoring some of the words.
+            if all(one.is_shorter_than(template) for one in matched if one.event == template.event):
+                self.doubt(template.event, Place(file, entry.line), *unclear)
         for template in missed:
             # `job 7 not done` is no near miss of `job {id} done` if the template `job {id} not done` matches it.
             has_longer_match = any(map(template.is_shorter_than, matched))
@@ -147,12 +149,6 @@ class TemplateMatcher:
                 problem = f"has the words of `{template.event}`, but a larger unit: {shortened(entry.texts[0])}"
                 self.doubt(template.event, Place(file, entry.line), problem, unit_remedy(template.text))
         return found
-
-    def _doubt_fields(self, template: Template, field: re.Match[str], place: Place) -> None:
-        """Report a line whose last phrase has taken in a field."""
-        name = self._phrases[template]
-        problem = f"has fields that `{{{name}...}}` of `{template.event}` captures too: {shortened(field.string)}"
-        self.doubt(template.event, place, problem, trailing_field_remedy(name, field))
 
     def _search_fields(self, template: Template, entry: LogEntry, place: Place) -> None:
         """Remember a template that matches a field other than the message, such as the level or the exception."""
@@ -184,9 +180,10 @@ class TemplateMatcher:
                 if is_repeated or is_near_miss:
                     block.irregular.add(at)
             found.append(Matches(template, list(compress(indices, matches)), list(filter(None, matches))))
-            if template in self._phrases:
-                phrases = found[-1].values(self._phrases[template])
-                block.irregular.update(compress(found[-1].indices, map(trailing_field, phrases)))
+            if template in self._phrases.templates:
+                regular = found[-1].without(block.irregular)
+                problems = (self._phrases.of(template, match) for match in regular.matches)
+                block.irregular.update(compress(regular.indices, problems))
             if not self._shadowed.isdisjoint(template.exact.groupindex):
                 block.irregular.update(found[-1].indices)
             if template in self.unmatched:

@@ -1,0 +1,98 @@
+"""Where a *phrase*, the `{job...}` of a message template, ends.
+
+A template's regular expression gives a phrase the shortest text that fits, or the rest of the line if nothing follows
+it. That is not always the value:
+
+    ran {job...}                  ran send mail.                 The full stop ends the sentence, and is dropped.
+    ran {job...}$                 ran DELETE\\nWHERE id < 9       The value goes on in the next line of the message.
+    starts {job...} on {worker}   starts turn on lights on w1    The line can be split in two ways.
+"""
+
+import re
+from collections.abc import Iterator
+from itertools import count
+
+from dscheck.base.lazy_pattern import lazy_pattern
+from dscheck.language.rules.template_patterns import PHRASE, Translator, name_of, without_end_mark
+
+MARKS = ".,;:!?"
+QUOTES = "\"'"
+_OPENERS = {")": "(", "]": "[", "}": "{"}
+_CLOSERS = {opener: closer for closer, opener in _OPENERS.items()}
+# What loggers append to a message: a stack trace of Python, Java, JavaScript, .NET or Go.
+_STACK_TRACE = lazy_pattern(
+    r"\n(?:Traceback \(most recent|Stack \(most recent|[ \t]++at \S[^\n]*[(:]|goroutine \d++ \["
+    r"|[\w.$]*(?:Exception|Error)(?::|$))",
+    re.MULTILINE,
+)
+_START = "\0"  # anchors the search for a later end of a phrase
+
+
+def without_closing_marks(phrase: str) -> str:
+    """Remove the punctuation after the last word of a phrase, except for the brackets that the phrase has opened."""
+    end = len(phrase)
+    unopened: dict[str, int] = {}
+    while end:
+        last = phrase[end - 1]
+        if last in _OPENERS:
+            unopened.setdefault(last, phrase.count(last) - phrase.count(_OPENERS[last]))
+            if unopened[last] <= 0:
+                break
+            unopened[last] -= 1
+        elif last not in MARKS and last not in QUOTES:
+            break
+        end -= 1
+    is_word_of_its_own = not end or phrase[end - 1].isspace()  # `WHERE id = ?`
+    return phrase if is_word_of_its_own else phrase[:end]
+
+
+def further_lines(message: str, end: int) -> str:
+    """Return what follows a position in a message, without a stack trace and the white space at the end."""
+    trace = _STACK_TRACE.search(message, end)
+    return message[end : trace.start() if trace else None].rstrip()
+
+
+class Splits:
+    """Finds the other ways in which a message can be split among the holes of a template."""
+
+    def __init__(self, text: str) -> None:
+        numbers = count()
+        named = re.sub(r"\{_\.\.\.\}", lambda _: f"{{_phrase{next(numbers)}...}}", text)
+        self._named = None if named == text else re.compile(Translator().for_search(named), re.DOTALL)
+        # For each phrase that text follows: the character before it, and the template from the phrase on.
+        self._tails: dict[str, tuple[str, re.Pattern[str]]] = {}
+        for phrase in PHRASE.finditer(named):
+            if without_end_mark(named)[phrase.end() :].strip():
+                tail = re.compile(Translator().for_search(_START + named[phrase.start() :]), re.DOTALL)
+                self._tails[name_of(phrase[0])] = (named[phrase.start() - 1], tail)
+
+    def __bool__(self) -> bool:
+        return bool(self._tails)
+
+    def others(self, match: re.Match[str]) -> Iterator[tuple[str, str, dict[str, str]]]:
+        """Yield each longer text that a phrase could take in a match, and the values that then change.
+
+        Each item has the phrase's text in the match, its longer text, and the new values by their names.
+        """
+        message = match.string
+        first = self._named.search(message) or match if self._named else match
+        for name, (before, tail) in self._tails.items():
+            start, end = first.span(name)
+            rest = further_lines(message, end) if "\n" in message else message[end:]
+            limit = end + len(rest)
+            while later := tail.match(_START + rest.lstrip()):
+                if end == first.end(name) and _is_enclosed(before, first[name], rest):
+                    break
+                rest = later.string[later.end(name) :]
+                end = limit - len(rest)
+                values = {**later.groupdict(), name: message[start:end]}
+                yield first[name], values[name], {key: text for key, text in values.items() if text != first[key]}
+
+
+def _is_enclosed(before: str, value: str, after: str) -> bool:
+    """Return whether quotes or brackets delimit a value, whether they are in the template or in the value."""
+    if before in QUOTES:
+        return after[0] in QUOTES and not after[1:2].isalnum()  # not `'it's done'`
+    if before in _CLOSERS:
+        return after[0] == _CLOSERS[before] and value.count(before) == value.count(after[0])
+    return value[0] in QUOTES and len(value) > 1 and value[-1] == value[0]

@@ -1,0 +1,125 @@
+"""A phrase must not make equal values differ, or different values agree, by ending in the wrong place."""
+
+import pytest
+
+from dscheck.base.source import SourceFile
+from dscheck.language.rules.lowering import read_rules
+from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
+from dscheck.traces.logs.templates.unclear_phrases import read_captures
+from tests.support.rule_logs import verdict, verified
+
+ONCE = "rule once: forall a, b in ran: a.job == b.job implies a == b"
+
+
+@pytest.mark.parametrize(
+    ("template", "line", "expected"),
+    [
+        ("ran {job...}", "@# ran send mail took=#ms", "unreadable"),
+        ("ran {job...}", "@# ran send mail (try=#)", "unreadable"),
+        ("ran {job...}", '@# ran send mail\t{"took": #}', "unreadable"),
+        ("ran {job...}", '{"what": "ran send mail", "took": #}', "unreadable"),
+        ("job={job...}", "msg=ran job=mail took=#", "unreadable"),
+        ("ran {job...} took={_}", "@# ran send mail took=#ms", "rejected"),
+        ("ran {job...}", '{"msg": "ran send mail", "took": #}', "rejected"),
+        ("ran {job...}", "@# took=#ms ran send mail", "rejected"),
+        ("ran {job...}", "@# ran send mail #", "accepted"),
+        ("ran {job...}", '@# ran {"op": "put", "key": #}', "accepted"),
+        ("ran {job...}$", "@# ran SET x=#", "accepted"),
+        ("ran {job...}$", "@# ran SET x=1", "rejected"),
+        ("ran {job} {rest...}", "@# ran j# slowly took=3ms", "accepted"),
+        ("ran {job...}", "@# ran send mail | #ms", "unreadable"),
+        ("ran {job...}", "@#|main|ran send mail|#ms", "unreadable"),
+        ("ran {job...}", "@# ran send mail\t#ms", "unreadable"),
+        ("ran {job...}", "@# ran send mail   #ms", "unreadable"),
+        ("ran {job...}", '@# "ran send mail" 20#', "unreadable"),
+        ("ran {job...}", "@# ran slot Feb  #", "accepted"),
+        ("ran {job...} |", "@# ran send mail | #ms", "rejected"),
+        ("ran {job...}", r'{"msg": "ran DELETE\nWHERE id < #"}', "unreadable"),
+        ("ran {job...}$", r'{"msg": "ran DELETE\nWHERE id < #"}', "accepted"),
+        ("ran {job...}$", r'level=info msg="ran DELETE\nWHERE id < #"', "accepted"),
+        ("ran {job...}", r'{"msg": "ran a b\njava.io.IOException: #\n\tat A.b(A.java:1)"}', "rejected"),
+        ("ran {job...} on {worker}", "@# ran turn on lamp # on w1", "unreadable"),
+        ("ran {job...} on {worker}$", "@# ran turn on lamp # on w1", "accepted"),
+        ("ran {job...} on {worker}", "@# ran 'turn on lamp #' on w1", "accepted"),
+        ("ran {_...} on {job}", "@# ran turn on lamp# on w1", "unreadable"),
+        ("ran {_...} on ... as {job}", "@# ran turn on lamp on w1 as j#", "accepted"),
+        ("ran '{job...}'", "@# ran 'job #' for 'ann'", "accepted"),
+        ("ran '{job...}'", "@# ran 'ann's job #'", "unreadable"),
+        ("ran [{job...}]", "@# ran [job #] for [ann]", "accepted"),
+        ("ran [{job...}]", "@# ran [job[1] #]", "unreadable"),
+    ],
+)
+def test_phrase_without_a_clear_end_is_in_doubt(tmp_path, template, line, expected):
+    log = " ; ".join(line.replace("#", number) for number in "12")
+    assert verdict(verified(tmp_path, f'event ran = "{template}"\n{ONCE}', log)) == expected
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("endings", [("", " took={_}"), (" took={_}", "")])
+def test_another_template_may_end_the_phrase(tmp_path, endings):
+    events = "".join(f'event ran = "ran {{job...}}{ending}"\n' for ending in endings)
+    assert verdict(verified(tmp_path, events + ONCE, "@1 ran my job ; @2 ran my job took=2")) == "rejected"
+
+
+def test_shorter_wording_does_not_settle_a_split(tmp_path):
+    events = 'event ran = "ran {job...} on {_}"\nevent ran = "ran {job...}"\n'
+    assert verdict(verified(tmp_path, events + ONCE, "@1 ran a on b on w1 ; @2 ran a on b on w2")) == "unreadable"
+
+
+def test_declared_event_is_in_doubt_too(tmp_path):
+    rules = 'event takes = "{node} takes {name...}" as "lock={name} hold=true"'
+    assert (
+        verified(tmp_path, rules, "@1 a takes my lock wait=1 ; @2 b takes my lock wait=2", complete=True).outcome
+        == "unknown"
+    )
+    assert verified(tmp_path, rules, "@1 a takes my lock ; @2 b takes my lock", complete=True).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("name", "declared"), [("node", ""), ("ts", ""), ("name", ' as "lock={name} hold=true"')])
+def test_phrase_counts_as_read_although_no_rule_names_it(name, declared):
+    (template,) = read_rules(
+        SourceFile("rules.dsc", f'event e = "by {{{name}...}}"{declared}\nrule r: len(e) < 2')
+    ).templates
+    assert read_captures(template, ()) == {name}
+
+
+def test_phrase_with_fields_causes_no_rejection(tmp_path):
+    rules = 'event ran = "ran {job...}"\nrule same: forall a, b in ran: a.job == b.job'
+    assert verified(tmp_path, rules, "@1 ran my job took=1 ; @2 ran my job took=2").outcome == "unknown"
+
+
+NEVER_RUNS = """event cancelled = "cancelled {job...} for {user}"
+event ran = "ran {job...}"
+rule never: forall c in cancelled: not exists r in ran: r.job == c.job
+"""
+
+
+@pytest.mark.parametrize("is_long", [False, True])
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        (["cancelled a b for ann.", "ran a b."], "rejected"),
+        (["cancelled a b for ann.", "ran a c."], "accepted"),
+        (["cancelled a Inc. for ann", "ran a Inc."], "unreadable"),
+        (["ran a Inc.", "cancelled a Inc. for ann"], "unreadable"),
+        (["ran a b!", "ran a b?"], "unreadable"),
+        (["cancelled wait for b for ann", "ran wait for b"], "unreadable"),
+        (["cancelled a b for ann", "ran a b took=1"], "unreadable"),
+        (["cancelled a b for ann", "ran a b | 3ms"], "unreadable"),
+    ],
+)
+def test_block_of_lines_is_read_like_single_lines(tmp_path, lines, expected, is_long):
+    start = ["cancelled x y for bob", "took=1 ran first job"]
+    padding = ["idle"] * (THRESHOLDS.get().lines + 50) * is_long
+    log = " ; ".join(f"@1 INFO {line}" for line in (*start, *padding, "took=1 ran second job", *lines, "idle"))
+    assert verdict(verified(tmp_path, NEVER_RUNS, log)) == expected
+
+
+def test_mark_that_a_rule_names_is_not_dropped(tmp_path):
+    rules = 'event e = "failed: {why...}"\nrule r: forall x in e: x.why != "disk full."'
+    assert verdict(verified(tmp_path, rules, "@1 failed: disk full.")) == "unreadable"
+
+
+def test_larger_unit_is_noticed_before_an_end_mark(tmp_path):
+    rules = 'event ran = "ran {job...} in {time}ms$"\nrule r: forall x in ran: x.time < 9'
+    assert verdict(verified(tmp_path, rules, "@1 ran a b in 1ms ; @2 ran a c in 1.2s")) == "unreadable"
