@@ -71,3 +71,62 @@ def test_a_gap_may_hide_both_halves_of_a_write(tmp_path, result, expected):
 def test_rejection_of_a_workload_is_not_revised_for_gaps(tmp_path, monkeypatch):
     monkeypatch.setattr(histories, "confirmed", lambda *_: pytest.fail("the check has allowed for the gaps"))
     assert outcome(tmp_path, generated("0i 0o41 1i 1o41"), workload="unique-ids", gaps=True) == "rejected"
+
+
+def operations(text):
+    """Expand `0 invoke write 1, …`."""
+    events = (event.split(" ", 3) for event in text.split(", "))
+    return [f":process {process} :type :{kind} :f :{f} :value {value}" for process, kind, f, value in events]
+
+
+@pytest.mark.parametrize(
+    ("first", "written", "completion", "expected"),
+    [
+        (1, 2, "fail write 3", "accepted"),
+        (1, 2, "ok write 3, 0 invoke write 4, 0 ok write 4", "accepted"),
+        (1, 2, "ok write 2, 0 invoke write 4, 0 ok write 4", "rejected"),
+        (1, 2, "fail write 2", "rejected"),
+        (1, 2, "fail write nil", "rejected"),
+        (1, 2, 'fail write "timeout"', "rejected"),
+        ('"v1"', '"v9"', 'fail write "v10"', "accepted"),
+        ('"v1"', '"v2"', 'fail write "timeout"', "rejected"),
+    ],
+)
+def test_completion_with_another_argument_is_of_another_operation(tmp_path, first, written, completion, expected):
+    text = f"0 invoke write {first}, 0 ok write {first}, 0 invoke write {written}, 0 {completion}"
+    lines = operations(f"{text}, 1 invoke read nil, 1 ok read {written}")
+    assert outcome(tmp_path, lines, gaps=True) == expected
+
+
+@pytest.mark.parametrize(
+    ("first", "options", "expected"),
+    [
+        ("0 invoke txn [[:append 4 17]], 0 fail txn [[:append 4 18]]", {"isolation": "read-committed"}, "accepted"),
+        ("0 invoke txn [[:append 4 17]], 0 fail txn [[:append 4 17]]", {"isolation": "read-committed"}, "rejected"),
+        ("0 fail txn [[:append 4 17]]", {"isolation": "read-committed"}, "rejected"),
+        ("0 ok txn [[:append 4 17]]", {"isolation": "read-committed"}, "accepted"),
+        ("0 fail txn [[:append 4 17]]", {}, "rejected"),
+        ("0 ok txn [[:append 4 17]]", {}, "unknown"),
+        ("0 ok txn [[:append 4 17]]", {"isolation": "strict-serializable"}, "unknown"),
+    ],
+)
+def test_completion_of_a_transaction_needs_no_invocation(tmp_path, first, options, expected):
+    assert outcome(tmp_path, operations(f"{first}, 1 ok txn [[:r 4 [17]]]"), gaps=True, **options) == expected
+
+
+@pytest.mark.parametrize(
+    ("update", "read", "result"),
+    [
+        ("txn [[:append 7 41]]", "txn [[:r 7 nil]]", "txn [[:r 7 [41]]]"),
+        ("txn [[:w 7 41]]", "txn [[:r 7 nil]]", "txn [[:r 7 41]]"),
+        ("append 41", "read nil", "read [41]"),
+        ('append "ab"', "read nil", 'read "ab"'),
+        ("add 41", "read nil", "read #{41}"),
+    ],
+)
+def test_failed_update_that_was_read_is_named(tmp_path, update, read, result):
+    lines = operations(f"0 invoke {update}, 0 fail {update}, 1 invoke {read}, 1 ok {result}")
+    (tmp_path / "history.edn").write_text("".join(f"{{{line}}}\n" for line in lines), "utf-8")
+    (finding,) = dscheck.verify(tmp_path / "history.edn", checks=["linearizability"]).traces[0].findings
+    assert "recorded as failed" in finding.reason
+    assert "--initial" not in finding.reason

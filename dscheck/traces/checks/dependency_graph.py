@@ -79,7 +79,7 @@ _SEVERAL_OBJECTS = Doubt(
 )
 _MISSING_WRITER = Doubt(
     Cause.INCOMPLETE,
-    "A value was read that no recorded transaction wrote, and the header declares `gaps`.",
+    "A value was read that no recorded transaction wrote, and the trace has gaps (--gaps, or `gaps` in a header).",
     "Record every transaction.",
 )
 _ASSUMED_ORIGINS = "Values repeat, so these reads may have other origins. Every other choice has an anomaly too."

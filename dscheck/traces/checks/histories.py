@@ -348,7 +348,7 @@ def header_caveats(trace: Trace, *, has_initial: bool, has_variables: bool = Fal
     if (name := _distinguishing_field(trace)) is not None:
         yield f"The operations differ in `{name}`, which is not taken to name an object."
     if trace.header.gaps:
-        yield "The header declares `gaps`, so only the recorded operations are checked."
+        yield "The trace has gaps (--gaps, or `gaps` in a header), so only the recorded operations are checked."
     elif (event := after_skipped_number(trace)) is not None:
         yield f"`seq` skips a number before {event.place}, so operations may be missing."
     is_replaced = has_initial and "value" not in trace.header.initial

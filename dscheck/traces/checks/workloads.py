@@ -55,7 +55,11 @@ from dscheck.traces.histories.workloads.workload import NO_COUNT, NOT_CONVERGED,
 from dscheck.traces.options import WORKLOADS, VerifyOptions
 from dscheck.traces.wording.event_descriptions import listed_values
 
-_GAPS = Doubt(Cause.INCOMPLETE, "The header declares `gaps`, so operations may be missing.", "Record them all.")
+_GAPS = Doubt(
+    Cause.INCOMPLETE,
+    "The trace has gaps (--gaps, or `gaps` in a header), so operations may be missing.",
+    "Record them all.",
+)
 
 _ByKey = dict[Hashable, list[Operation]]
 

@@ -25,7 +25,7 @@ def halves(folder, words, *, has_gaps, node="c", is_service_log=False, **invoked
     path = folder / ("all.log" if is_service_log else "history.jsonl")
     path.write_text("".join(f"{line}\n" for line in lines), "utf-8")
     (trace,) = read_traces([str(path)], None, VerifyOptions().reading)
-    found = _halves_in(trace)
+    found = _halves_in(trace, {})
     return sorted([*found.unanswered, *found.begun])
 
 

@@ -135,7 +135,7 @@ def test_anomalies_are_named(text, levels, anomaly):
             "unfinished transaction",
         ),
         (edited(parsed("w x 1; r x 1"), lambda event: replace(event, key=event.node)), "separate databases"),
-        (replace(parsed("r x 1"), header=TraceHeader("total", gaps=True)), "declares `gaps`"),
+        (replace(parsed("r x 1"), header=TraceHeader("total", gaps=True)), "--gaps"),
     ],
 )
 def test_what_cannot_be_checked_is_unknown(history, phrase):
@@ -468,8 +468,8 @@ def usual_assumptions(level):
 @pytest.mark.parametrize(
     ("history", "options", "phrase"),
     [
-        (with_header("w x 1; r x 1", gaps=True), {}, "declares `gaps`"),
-        (with_header("w x 1; w x 1; r x 1", gaps=True), {}, "declares `gaps`"),
+        (with_header("w x 1; r x 1", gaps=True), {}, "--gaps"),
+        (with_header("w x 1; w x 1; r x 1", gaps=True), {}, "--gaps"),
         (with_header("r x null; w x 1; r x 1", initial={"x": 0}), {}, "`init`"),
         (parsed("r x null; w x 1"), {}, "Every read returned null"),
         (parsed("r x null; w x 1; r x 1"), {"initial": {"X": 0}}, "initial value of `X` belongs to no key"),

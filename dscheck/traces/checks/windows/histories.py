@@ -9,12 +9,13 @@ So the missing half is supplied, in the way that allows the most:
     invoke write 1, restart, invoke …    The write ends with `info`: it may take effect later, or never.
     ok write 3, as a client's first      Its invocation is added, before all other events.
     invoke write 1, gap, ok read 2       These are halves of two operations, so both repairs are made.
+    invoke write 1, gap, fail write 2    Likewise, if such a completion repeats the argument of its operation.
 
 A pass lists these repairs as assumptions. A violation may still be due to operations that the log lacks entirely, so
 `confirmation` examines it.
 """
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterator, KeysView, Mapping, Sequence
 from dataclasses import field, replace
 
@@ -34,14 +35,23 @@ from dscheck.traces.checks.windows.gaps import is_service_log
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.history import (
     ACKNOWLEDGEMENTS,
+    COMPARE,
     READ,
+    TRANSACTION,
     is_operation,
     recorded_id,
 )
 from dscheck.traces.events.packed_events import marks_of, times_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
-from dscheck.traces.options import VerifyOptions
+from dscheck.traces.histories.models.containers import ENQUEUE, PUSH
+from dscheck.traces.histories.models.registers import APPEND, WRITE
+from dscheck.traces.histories.models.transactions import has_other_updates, steps_in
+from dscheck.traces.options import STRICT, VerifyOptions
+
+_WITHOUT_RESULT = WRITE | APPEND | COMPARE | ENQUEUE | PUSH  # A success may repeat their argument.
+_NO_DIGITS = str.maketrans("", "", "0123456789")
+_Echoes = Counter[tuple[str | None, str, bool]]  # by function, kind of completion, and whether it repeats the argument
 
 
 @mutable
@@ -80,19 +90,22 @@ def with_missing_halves(finding: TraceFinding, decide: Decide, trace: Trace, opt
     """
     if finding.kind != MALFORMED and finding.outcome is not TraceOutcome.REJECTED:
         return finding
-    halves = _halves_in(trace) if finding.kind == MALFORMED or trace.header.gaps else _Halves()
+    words = built_in_words(trace, options)
+    halves = _halves_in(trace, words) if finding.kind == MALFORMED or trace.header.gaps else _Halves()
     if finding.kind != MALFORMED and not halves.crossed:
         # The checks of isolation and of workloads allow for the gaps of a trace themselves.
         if not is_service_log(trace) and finding.check != linearizability.CHECK:
             return finding
         halves = _Halves()
-    words = built_in_words(trace, options)
     unread: list[Event] = []  # the completions whose invocation cannot be reconstructed
     if halves.unanswered or halves.begun:
         invocations = {at: _invocation_of(event, halves, words) for at, event in halves.begun.items()}
         unread = [halves.begun[at] for at, invocation in invocations.items() if invocation is None]
         trace = _completed(trace, halves, invocations)
-        finding = decide(trace)
+        malformed, finding = finding, decide(trace)
+        needs_real_time = options.isolation in (None, STRICT)
+        if not halves.keys and needs_real_time and finding.outcome is not TraceOutcome.REJECTED:
+            return malformed  # Without any invocation, no transaction is known to follow that of another client.
         if finding.outcome is TraceOutcome.ACCEPTED and finding.evidence:
             supplied = len(halves.unanswered) + len(halves.crossed) + len(halves.begun) - len(unread)
             logged = finding.evidence.events - supplied + len(unread)
@@ -103,12 +116,13 @@ def with_missing_halves(finding: TraceFinding, decide: Decide, trace: Trace, opt
     return confirmed(finding, decide, trace, options, list(halves.begun.values()))
 
 
-def _halves_in(trace: Trace) -> _Halves:
+def _halves_in(trace: Trace, words: Mapping[str, str]) -> _Halves:
     """Pair the events by client and operation id, and collect the leftovers that an incomplete log can explain."""
     halves = _Halves()
     pending: defaultdict[str, dict[str | None, Event]] = defaultdict(dict)
     latest: defaultdict[str, dict[str | None, int]] = defaultdict(dict)  # positions, by client and id
     has_gaps = trace.header.gaps
+    echoes = _echoes_in(trace) if has_gaps else Counter()
     for at, event in enumerate(trace.events):
         log = trace.node_logs.get(event.node)
         if not is_operation(event) or not (log or has_gaps):
@@ -123,7 +137,7 @@ def _halves_in(trace: Trace) -> _Halves:
             own[identity] = event
             halves.keys[frozen(event.key)] = event.key
         elif invocation := own.pop(identity, None):
-            if has_gaps and _are_of_different_operations(invocation, event):
+            if has_gaps and _are_of_different_operations(invocation, event, echoes, words):
                 halves.crossed[seen[identity]] = invocation
                 halves.begun[at], halves.earliest[at] = event, seen[identity]
             elif event.kind == "ok":
@@ -138,12 +152,45 @@ def _halves_in(trace: Trace) -> _Halves:
             if may_be_cut:
                 halves.begun[at] = event
         seen[identity] = at
-    return halves if halves.keys else _Halves()  # A log without any invocation was not merely cut.
+    # A log without any invocation was not merely cut. But the completion of a transaction says all that it did.
+    has_only_transactions = has_gaps and all(steps_in(frozen(one.value)) for one in halves.begun.values())
+    return halves if halves.keys or has_only_transactions else _Halves()
 
 
-def _are_of_different_operations(invocation: Event, completion: Event) -> bool:
+def _echoes_in(trace: Trace) -> _Echoes:
+    """Count the completions that repeat the argument of the invocation before them, and those with another value."""
+    echoes: _Echoes = Counter()
+    pending: dict[tuple[str, str | None], Event] = {}
+    for event in filter(is_operation, trace.events):
+        caller = (event.node, recorded_id(event))
+        if event.kind == "invoke":
+            pending[caller] = event
+        elif (invocation := pending.pop(caller, None)) and invocation.value is not None:
+            echoes[invocation.function, event.kind, invocation.value == event.value] += 1
+    return echoes
+
+
+def _are_of_different_operations(
+    invocation: Event, completion: Event, echoes: _Echoes, words: Mapping[str, str]
+) -> bool:
+    """Whether a completion has another function, key or argument than the invocation before it."""
     pairs = ((invocation.function, completion.function), (invocation.key, completion.key))
-    return any(None not in (invoked, completed) and invoked != completed for invoked, completed in pairs)
+    if any(None not in (invoked, completed) and invoked != completed for invoked, completed in pairs):
+        return True
+    argument, value = frozen(invocation.value), frozen(completion.value)
+    if argument is None or argument == value or type(argument) is not type(value) or value in ACKNOWLEDGEMENTS:
+        return False
+    if steps_in(argument):
+        return has_other_updates(value, argument)
+    repeating = echoes[invocation.function, completion.kind, True]
+    if completion.kind == "ok":  # The value may be a result, such as the previous value or the length of a list.
+        function = (invocation.function or "").lower()
+        others = echoes[invocation.function, "ok", False] - 1
+        return words.get(function, function) in _WITHOUT_RESULT and repeating > others
+    if repeating or not isinstance(value, str):
+        return True
+    # After `write v2`, the value `v3` is an argument, and `timeout` is an error.
+    return len(value) == len(str(argument)) or value.translate(_NO_DIGITS) == str(argument).translate(_NO_DIGITS)
 
 
 def _may_be_first(identity: str | None, seen: KeysView[str | None]) -> bool:
@@ -166,12 +213,16 @@ def _invocation_of(completion: Event, halves: _Halves, words: Mapping[str, str])
     is_key_unknown = completion.key is None and len(halves.keys) > 1
     if completion.function is None or is_key_unknown:
         return None
-    key = next(iter(halves.keys.values())) if completion.key is None else completion.key
+    key = next(iter(halves.keys.values()), None) if completion.key is None else completion.key
     function = completion.function.lower()
     arguments = halves.arguments.get(completion.function, {"echoed"})
     invocation = counterpart(completion, "invoke", key=key)
     if words.get(function, function) in READ or arguments == {"none"}:
         return invocation
+    if function in TRANSACTION and (steps := steps_in(frozen(completion.value))):
+        pairs = zip(completion.value, steps, strict=True)
+        invoked = [[*step[:2], None] if verb == "read" else step for step, (verb, _, _) in pairs]
+        return replace(invocation, value=invoked)
     if arguments == {"echoed"} and frozen(completion.value) not in ACKNOWLEDGEMENTS:
         return replace(invocation, value=completion.value)
     return None

@@ -6,7 +6,7 @@ from itertools import groupby, islice
 from dscheck.base.limits import WorkBudget
 from dscheck.base.record import record
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.history import OperationTable
+from dscheck.traces.events.history import Operation, OperationTable
 from dscheck.traces.finding import Witness
 from dscheck.traces.histories.linearizability.expectations import call_of, expected_results
 from dscheck.traces.histories.linearizability.formatting import (
@@ -20,7 +20,7 @@ from dscheck.traces.histories.linearizability.order_replay import final_states
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.shrinking import Contradiction
-from dscheck.traces.histories.models.object_type import Call, format_value
+from dscheck.traces.histories.models.object_type import Access, Call, format_value
 from dscheck.traces.histories.models.registers import Cell
 
 _MAX_STATES = 3
@@ -172,27 +172,57 @@ def _role(part: Partition, index: int, deciding: int | None, last: int) -> str:
     return f"ended before {where} began" if item.end < refused.called else f"overlaps {where}"
 
 
-def _ruled_out(part: Partition, last: int, failed: OperationTable) -> Iterator[str]:
-    """Describe the operations that could have supplied the impossible value, and why they did not."""
+def failed_suppliers(part: Partition, last: int, failed: OperationTable) -> OperationTable:
+    """Return the failed operations that would have supplied what an operation has seen: a value, or a part of one."""
     refused = part.item(last)
+    model = part.object
     needed = _value(refused.call, written=False)
-    if not isinstance(needed, tuple) or part.object.is_opaque:
-        return
+    seen = [(at, value) for verb, at, value in model.accesses(refused.call) if verb in ("read", "find")]
+
+    def supplies(operation: Operation) -> bool:
+        call = None if model.is_opaque else call_of(part, operation)
+        if call is None:
+            return False
+        if needed is not None and _value(call, written=True) == needed:
+            return True
+        updates = (update for update in model.accesses(call) if update[0] in ("write", "add", "change"))
+        shown = (update for update in updates for at, value in seen if at == update[1] and _shows(value, update))
+        return not all(map(is_made, shown))
+
+    def is_made(update: Access) -> bool:
+        """Whether another operation has the same effect, as a retry does."""
+        return bool(part.where(lambda call: update in model.accesses(call)).any())
+
     key = part.operations[last].key
     failed = failed.select(failed.calls < refused.end)
     failed = failed.select(failed.grouped_by("key").where(lambda operation: operation.key == key))
+    return failed.select(failed.distinct.where(supplies))
 
-    def writes_needed(call: Call | None) -> bool:
-        return call is not None and _value(call, written=True) == needed
 
-    failed = failed.select(failed.distinct.where(lambda operation: writes_needed(call_of(part, operation))))
+def _shows(value: Hashable, update: Access) -> bool:
+    """Whether a value that was read is, or contains, that of an update."""
+    verb, _, written = update
+    if verb != "write" and isinstance(value, tuple | frozenset):
+        return written in value
+    if verb != "write" and isinstance(value, str) and isinstance(written, str):
+        return bool(written) and written in value
+    return verb != "change" and value is not None and bool(value == written)
+
+
+def _ruled_out(part: Partition, last: int, failed: OperationTable) -> Iterator[str]:
+    """Describe the operations that could have supplied the impossible value, and why they did not."""
+    refused = part.item(last)
+    failed = failed_suppliers(part, last, failed)
     failed_writes = [
         f"{describe_operation(operation)} ({operation.completed})" for operation in failed[-_MAX_FAILED - 1 :]
     ]
     if failed_writes:
         skipped = "… " if len(failed_writes) > _MAX_FAILED else ""
         yield f"ruled out, recorded as failed: {skipped}{', '.join(failed_writes[-_MAX_FAILED:])}"
-    writers = part.where(writes_needed)
+    needed = _value(refused.call, written=False)
+    if not isinstance(needed, tuple) or part.object.is_opaque:
+        return
+    writers = part.where(lambda call: _value(call, written=True) == needed)
     late_writers = np.flatnonzero(writers & (part.called > refused.end))
     if len(late_writers):
         late = part.operations[late_writers.item(0)]

@@ -13,7 +13,7 @@ from dscheck.results.timeline import Timeline
 from dscheck.traces.events.history import OperationTable
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.histories.linearizability.checker import decide
-from dscheck.traces.histories.linearizability.explanation import explain, explain_briefly
+from dscheck.traces.histories.linearizability.explanation import explain, explain_briefly, failed_suppliers
 from dscheck.traces.histories.linearizability.first_violation import earlier_violations, with_reason
 from dscheck.traces.histories.linearizability.order_replay import prefix_order
 from dscheck.traces.histories.linearizability.partitioning import Partition, partition
@@ -75,7 +75,8 @@ def rejection(
         else:
             explanation = explain_briefly(refuted, order, WorkBudget(_WORK_PER_STAGE))
         with suppress(BudgetExhausted):
-            hint = _initial_value_hint(refuted) or _previous_value_hint(refuted.part, WorkBudget(location_work))
+            hint = _initial_value_hint(refuted, history.failed)
+            hint = hint or _previous_value_hint(refuted.part, WorkBudget(location_work))
         timelines = builder.rejected(refuted, explanation, order) if builder else ()
     explanation = explanation or explain_briefly(refuted, None, WorkBudget())
     model = refuted.part.object
@@ -100,10 +101,12 @@ def rejection(
     )
 
 
-def _initial_value_hint(refuted: PartitionResult) -> str:
+def _initial_value_hint(refuted: PartitionResult, failed: OperationTable) -> str:
     """Suggest --initial if the impossible operation is the first to show a value of some register."""
     part = refuted.part
     refused, model = part.item(refuted.culprit), part.object
+    if len(failed_suppliers(part, refuted.culprit, failed)):
+        return ""
 
     def is_untouched(key: Hashable) -> bool:
         touches = part.where(lambda call: any(at == key and value is not None for _, at, value in model.accesses(call)))

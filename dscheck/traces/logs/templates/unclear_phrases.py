@@ -111,7 +111,8 @@ class UnclearPhrases:
 
 
 def _mark_problem(name: str, text: str) -> Unclear:
-    remedy = f"If it does, end the template with `{{{name}...}}$`. If not, write it before the `$`, as in `{{{name}...}}.$`."
+    phrase = f"{{{name}...}}"
+    remedy = f"If it does, end the template with `{phrase}$`. If not, write it before the `$`, as in `{phrase}.$`."
     return Unclear(f"leaves open whether the final punctuation belongs to the value {shortened(text)}", remedy)
 
 
