@@ -1,7 +1,7 @@
 """Takes the steps of a run again under other constants, and describes those that then behave differently."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from math import inf
@@ -10,7 +10,15 @@ from typing import NamedTuple
 from dscheck.base.wording import listed
 from dscheck.explanations.descriptions import Describer
 from dscheck.explanations.disabled_actions import GET_PAST, explain_disabled, quorum_text
-from dscheck.explanations.step_effects import COMPUTE, StepEffect, effects_of, initial_effects, inputs_of
+from dscheck.explanations.step_effects import (
+    COMPUTE,
+    Assignment,
+    StepEffect,
+    assignments_in,
+    effects_of,
+    initial_effects,
+    inputs_of,
+)
 from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Value
 from dscheck.model.effects import Choose
@@ -19,7 +27,7 @@ from dscheck.model.physical_time import holds_times
 from dscheck.model.system import Rule, System
 from dscheck.model.values import show
 from dscheck.results.counterexample import Difference
-from dscheck.semantics.data_flow import flow_of
+from dscheck.semantics.data_flow import Flow, flow_of, initial_flow
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, alternatives, evaluate, scope_of
 from dscheck.semantics.explain import source_of
 from dscheck.semantics.replay import Run
@@ -81,7 +89,8 @@ class _Replay:
     def follow(self, run: Run) -> Iterator[Difference]:
         states = run.states
         effects = initial_effects(self._original, states[0])
-        if text := self._compare(effects, initial_effects(self._other, self.state), states[0], ""):
+        lines = self._differing_lines(initial_flow(self._system, states[0]), initial_flow(self._variant, self.state))
+        if text := self._compare(effects, initial_effects(self._other, self.state), states[0], "", lines):
             yield Difference(0, text)
         for number, (before, step) in enumerate(zip(states, run.steps, strict=False), start=1):
             process = self._original.step(before, step).process
@@ -96,15 +105,24 @@ class _Replay:
                 if self.is_averted:
                     yield Difference(number, _sentence([], match.effects, process))
                 return
+            flows = flow_of(self._system, before, step), flow_of(self._variant, self.state, match.transition)
             self.state = match.transition.successor
             if step.successor is None:
                 self.is_averted = True
                 yield Difference(number, "does not fail")
-            elif text := self._compare(effects, match.effects, step.successor, process):
+            elif text := self._compare(effects, match.effects, step.successor, process, self._differing_lines(*flows)):
                 yield Difference(number, text)
 
-    def _compare(self, original: list[StepEffect], other: list[StepEffect], after: State, process: str) -> str:
-        """Describe how the variant's latest step differs, or return an empty string."""
+    def _differing_lines(self, original: Flow, other: Flow) -> dict[str, int]:
+        """Return for each variable the line at which its assignments in a step differ between the two systems."""
+        ours = assignments_in(self._original, original)
+        theirs = assignments_in(self._other, other)
+        return {name: _differing_line(ours.get(name, []), theirs.get(name, [])) for name in ours | theirs}
+
+    def _compare(
+        self, original: list[StepEffect], other: list[StepEffect], after: State, process: str, lines: Mapping[str, int]
+    ) -> str:
+        """Describe how the variant's latest step differs, or return an empty string. See `_differing_lines`."""
         # After an earlier difference, only one side may have to change a variable to arrive at the same value.
         agreed = {name for name, _ in {*self._original.values(after)} & {*self._other.values(self.state)}}
 
@@ -116,8 +134,11 @@ class _Replay:
                 return all((effect.subject, effect.line) in side for side in origins)
             return effect.verb not in {"set", "stop"} or effect.subject not in agreed
 
-        removed = list(filter(matters, _without(original, other)))
-        added = list(filter(matters, _without(other, original)))
+        def located(effect: StepEffect) -> StepEffect:
+            return replace(effect, line=lines.get(effect.subject, effect.line)) if effect.verb == "set" else effect
+
+        removed = list(map(located, filter(matters, _without(original, other))))
+        added = list(map(located, filter(matters, _without(other, original))))
         self._substitutes.update(effect for effect in added if effect.verb == "send")
         self._unsent.update(effect for effect in removed if effect.verb == "send")
         return _sentence(removed, added, process)
@@ -197,6 +218,19 @@ class _Replay:
             messages = ", ".join(sorted({send.text for send in inputs})) or "a message"
             return f"it needs {messages}, which {'is not sent' if inputs & self._unsent else 'cannot arrive then'}"
         return ""
+
+
+def _differing_line(original: Sequence[Assignment], other: Sequence[Assignment]) -> int:
+    """Return the last assignment that only one side executes, or else the one from which the values stay apart."""
+    for side, opposite in ((other, original), (original, other)):
+        if own := Counter(one.line for one in side) - Counter(one.line for one in opposite):
+            return next(one.line for one in reversed(side) if one.line in own)
+    line = other[-1].line
+    for ours, theirs in zip(reversed(original), reversed(other), strict=True):
+        if ours.stored == theirs.stored:
+            break
+        line = theirs.line
+    return line
 
 
 def _choices(rule: Rule) -> list[str]:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
+from typing import NamedTuple
 
 from dscheck.base.record import record
 from dscheck.base.time_units import time_text
@@ -42,6 +43,13 @@ class StepEffect:
     sender: str = ""
     receiver: str = ""
     line: int = field(default=0, compare=False)
+
+
+class Assignment(NamedTuple):
+    """One execution of an assignment: its 1-based line, and the value that the variable then has."""
+
+    line: int
+    stored: Value
 
 
 def effects_of(describer: Describer, before: State, transition: Transition) -> list[StepEffect]:
@@ -90,6 +98,16 @@ def initial_effects(describer: Describer, state: State) -> list[StepEffect]:
     ]
     notes = next(notes for initial, notes in initial_notes(system) if initial == state)
     return [*effects, *_time_assignments(describer, flow), *starts, *_sends(describer, notes, flow)]
+
+
+def assignments_in(describer: Describer, flow: Flow) -> dict[str, list[Assignment]]:
+    """Return the statements of the spec that have assigned each displayed variable, in order."""
+    names = {slot: name for slot, name, _ in describer.shown_slots()}
+    assignments: dict[str, list[Assignment]] = {}
+    for slot, output in flow.assignments:
+        if slot in names and output.statement is not None:
+            assignments.setdefault(names[slot], []).append(Assignment(_line(describer.system, output), output.stored))
+    return assignments
 
 
 def inputs_of(describer: Describer, transition: Transition) -> set[StepEffect]:

@@ -1,4 +1,4 @@
-"""Explains which subformula of a temporal formula fails where on a lasso."""
+"""Explains which subformula of a temporal formula fails where on a lasso, or on a finite run that refutes it."""
 
 from collections.abc import Iterable, Iterator
 from itertools import islice
@@ -7,7 +7,7 @@ from dscheck.model.expressions import Expression
 from dscheck.model.temporal import Atom, Compound, Formula, range_test
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.explain import explain_formula
-from dscheck.semantics.temporal import InfiniteRun
+from dscheck.semantics.temporal import FinitePrefix, InfiniteRun
 
 _MAX_OPERANDS = 4  # The number of operands that are explained where all of them matter.
 
@@ -25,7 +25,7 @@ class TemporalExplanation:
         missed_goal: the first state predicate that had to become true and never does, if there is one.
     """
 
-    def __init__(self, run: InfiniteRun, formula: Formula) -> None:
+    def __init__(self, run: InfiniteRun | FinitePrefix, formula: Formula) -> None:
         self._run = run
         self._explained: set[tuple[int, int]] = set()
         self.missed_goal: Expression | None = None
@@ -76,7 +76,7 @@ class TemporalExplanation:
     def _is_in_range(self, case: Formula, at: int) -> bool:
         """Return false for the case of a quantifier that stands for a value outside its computed set."""
         test = range_test(case)
-        return test is None or self._run.truths(test)[at]
+        return test is None or bool(self._run.truths(test)[at])
 
     def _temporal(self, formula: Compound, at: int) -> Iterator[Reason]:
         run = self._run
@@ -86,10 +86,10 @@ class TemporalExplanation:
             case "always", True:
                 yield from self._from(last, at)
             case "always", False:
-                yield from self._at(last, next(k for k in run.future(at) if not right[k]), may_recur=True)
+                yield from self._at(last, next(k for k in run.future(at) if right[k] is False), may_recur=True)
             case "eventually" | "until", True:
                 yield from self._at(last, next(k for k in run.future(at) if right[k]), may_recur=True)
-            case "until", False if (ends := next((k for k in run.future(at) if not left[k]), None)) is not None:
+            case "until", False if (ends := next((k for k in run.future(at) if left[k] is False), None)) is not None:
                 yield from self._at(first, ends)
                 yield from self._reason(last, ends, "until then")
             case "eventually" | "until", False:

@@ -58,12 +58,14 @@ class Output:
         reads: the slots of the state before the step from which the value was computed.
         decisions: the enclosing `if` statements, outermost first.
         statement: the location of an assignment or `send` of the spec.
+        stored: the value that an assignment has stored.
     """
 
     value: Expression
     reads: Slots
     decisions: tuple[Decision, ...]
     statement: Span | None = None
+    stored: Value = None
 
 
 @mutable
@@ -231,7 +233,7 @@ class _Tracer:
     def _write(self, write: Write, block: _Block) -> None:
         slot = block.scope.layout.slot(write.variable, tuple(self.value(index, block) for index in write.indices))
         value = self.value(write.value, block)
-        self.flow.writes[slot] = replace(self._output(write.value, block), statement=write.statement)
+        self.flow.writes[slot] = replace(self._output(write.value, block), statement=write.statement, stored=value)
         self.flow.assignments.append((slot, self.flow.writes[slot]))
         self._state = (*self._state[:slot], value, *self._state[slot + 1 :])
 

@@ -261,6 +261,8 @@ def _violation_text(name: str, exploration: Exploration) -> str:
         return what
     if violation.loop is None:
         return f"{what} in {counted(violation.length, 'step')}"
+    if violation.refuted_after is not None:
+        return f"{what} in {counted(violation.refuted_after, 'step')}"
     begins = violation.loop.begins
     after = f"after {counted(begins, 'step')}" if begins else "from the start"
     cycle_length = violation.length - begins

@@ -24,6 +24,7 @@ from dscheck.results.verdict import CheckResult
 from dscheck.search.exploration import Violation
 from dscheck.verdicts.counterexamples import violating_run
 from dscheck.verdicts.expectations import depth_bound
+from dscheck.verdicts.finite_refutations import finite_part
 
 _MAX_DIFFERENCES = 3
 _MAX_PARTNERS = 8  # A sweep may have thousands of members.
@@ -57,7 +58,7 @@ def _contrast(check: ViolatedCheck, violation: Violation) -> Contrast | None:
         variant = _variant(check, partner, is_drift_free=violation.drift_free is not None)
         if variant is None:
             continue
-        run = violating_run(system, violation)
+        run = violating_run(system, violation if violation.refuted_after is None else finite_part(violation))
         comparison = compare(system, run, violation.property, variant)
         if comparison.differences and _is_relevant(check.plan, partner, comparison):
             constants = {name: variant.settings[name] for name in _adopted_constants(check.plan, partner)}

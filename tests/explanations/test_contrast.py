@@ -150,3 +150,27 @@ def test_shipped_runs_do_not_differ_under_their_own_constants(part, monkeypatch)
         dscheck.check(path, checks=failing_checks(path), workers=1, max_states=50_000)
     assert found
     assert {name: steps for name, steps in found.items() if steps} == {}
+
+
+@pytest.mark.parametrize(
+    ("statements", "line"),
+    [
+        ("if not FIX:\n            x += 2\n        x += 1", 8),
+        ("if FIX:\n            x -= 1\n        x += 3", 8),
+        ("x += 1\n        x += STEP\n        x += 1", 8),
+        ("x += 3\n        if FIX:\n            x = 1", 9),
+    ],
+)
+def test_contrast_cites_the_assignment_that_differs(statements, line):
+    spec = f"""protocol Sum
+const FIX = false
+const STEP = 1
+process P:
+    var x: 0..9 = 1
+    action add when x == 1:
+        {statements}
+invariant once: P.x < 4
+final: true
+check fixed: {"STEP = 0" if "STEP" in statements else "FIX = true"} expect holds"""
+    (difference,) = counterexample(spec).contrast.differences
+    assert difference.text.endswith(f"(line {line})")

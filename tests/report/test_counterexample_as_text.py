@@ -177,6 +177,24 @@ def test_an_abridged_explanation_keeps_its_roots_and_the_end_of_a_chain_of_obsta
     assert "link 0" in counterexample_as_text(replace(run, unmatched=True), detail="short")
 
 
+def test_an_abridged_explanation_keeps_the_compared_values_before_many_obstacles():
+    compared = Reason("a == b", "false", (Reason("a", "2"), Reason("b", "1")))
+    obstacles = (Reason(f"obstacle {number}", "") for number in range(12))
+    text = render(why=(Reason("a == b or c", "false from there on", (compared,)), *obstacles), detail="short")
+    assert "a = 2 b = 1 obstacle 0" in " ".join(text.split())
+
+
+def test_an_abridged_explanation_keeps_each_value_with_its_step():
+    chain = ()
+    for step in range(6, 0, -1):
+        atom = Reason("x > 0", f"true after step {step}", (Reason("x", str(step)),))
+        chain = (Reason(f"part {step}", f"false after step {step}", (atom, *chain)),)
+    text = " ".join(render(why=chain, detail="short").split())
+    shown = [step for step in range(1, 7) if f"x = {step}" in text]
+    assert len(shown) >= 3
+    assert all(f"after step {step} x = {step}" in text for step in shown)
+
+
 RESTING = """protocol Resting
 process Node[{size}]:
     var ready: bool = true

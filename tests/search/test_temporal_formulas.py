@@ -194,7 +194,9 @@ def test_quantifiers_over_honest_processes_skip_the_byzantine_one(engine):
 )
 def test_a_premise_that_no_fair_run_satisfies_gets_a_warning(formula, premise):
     warnings = [caution.text for caution in checked(COUNTER, formula).warnings]
-    assert warnings == [f"f: its left side `{premise}` is never true"] * bool(premise)
+    is_at_start = formula.partition(" implies ")[0].count("~>") == 0 and not formula.startswith("always")
+    when = "false at the start of every run, and is evaluated only there" if is_at_start else "never true"
+    assert warnings == [f"f: its left side `{premise}` is {when}"] * bool(premise)
 
 
 @engines
@@ -347,7 +349,9 @@ def test_explanation_of_a_goal_omits_the_test_of_range():
 )
 def test_premise_is_not_exercised_by_another_with_the_same_text(implication, left):
     check = checked(COUNTER, f"(forall n in 1..2: ({implication})) and (forall n in 4..5: ({implication}))")
-    assert [warning.text for warning in check.warnings] == [f"f: its left side `{left}  # number 2` is never true"]
+    assert [warning.text.partition("` is ")[0] for warning in check.warnings] == [
+        f"f: its left side `{left}  # number 2"
+    ]
 
 
 def test_premise_does_not_replace_a_state_implication_with_the_same_left_side():
@@ -360,7 +364,7 @@ def test_premise_does_not_replace_a_state_implication_with_the_same_left_side():
 def test_value_outside_a_computed_set_does_not_satisfy_a_temporal_premise(around):
     left = "not (eventually (owner == none or owner == q))"
     check = checked(PAIRS, around.format(f"forall {DISTINCT}: (({left}) implies eventually false)"))
-    assert [warning.text for warning in check.warnings] == [f"f: its left side `{left}` is never true"]
+    assert [warning.text.partition("` is ")[0] for warning in check.warnings] == [f"f: its left side `{left}"]
 
 
 @engines

@@ -38,6 +38,8 @@ _MAX_FORMULA_WIDTH = WIDTH * 64 // 100
 _MAX_DRAWN_STEPS = 10
 _MAX_REASONS = 8  # In an abridged explanation.
 _MAX_FAULTS = 6  # Likewise.
+_MIN_FORMULA_REASONS = 5  # of a formula and its values, however many obstacles follow
+_AT_POSITION = re.compile(r"(?:true|false) \w")  # the value of a part of a temporal formula: `false after step 2`
 _ABRIDGED = "… (-v shows all)"
 _DEFAULTS = frozenset({"0", "false", "none", "{}", "[]"})
 _MAX_INDENT_DEPTH = 12  # Deeper levels of an explanation are not indented further.
@@ -521,20 +523,35 @@ def _most_telling(reasons: tuple[Reason, ...]) -> tuple[Reason, ...]:
 
     The roots come first. Next are the sentences that begin or end a chain of obstacles, and the counts with their
     bindings. Then come the other values and bindings, and last the inner nodes from the top.
+
+    Two kinds of nodes may exceed the limit: the first values of a formula, and the node that says at which step a
+    kept value was read.
     """
+    bindings = {reason.text for reason in reasons if reason.text.startswith("for ")}
+    dated_by: dict[tuple[int, ...], tuple[int, ...]] = {}  # the nearest node at or above each that names a step
 
     def ranks(nodes: Iterable[Reason], parent: tuple[int, ...]) -> Iterator[tuple[int, tuple[int, ...]]]:
         for index, node in enumerate(nodes):
+            place = (*parent, index)
+            if _AT_POSITION.match(node.value):
+                dated_by[place] = place
+            elif parent in dated_by:
+                dated_by[place] = dated_by[parent]
+            is_dated = _AT_POSITION.match(node.value) and not any(_AT_POSITION.match(one.value) for one in node.because)
             if not parent:
                 rank = 0
+            elif f"for {node.text} = {node.value}" in bindings:
+                rank = sys.maxsize
+            elif is_dated:
+                rank = 2
             elif _is_aggregate(node) or (node.text.startswith("for ") and _has_aggregate(node)):
                 rank = 1
             elif not node.because or node.text.startswith("for ") or (len(parent) == 1 and not node.value):
                 rank = 2 if node.value else 1
             else:
                 rank = 2 + len(parent)
-            yield rank, (*parent, index)
-            yield from ranks(node.because, (*parent, index))
+            yield rank, place
+            yield from ranks(node.because, place)
 
     def pruned(nodes: Iterable[Reason], parent: tuple[int, ...]) -> Iterator[Reason]:
         for index, node in enumerate(nodes):
@@ -542,7 +559,11 @@ def _most_telling(reasons: tuple[Reason, ...]) -> tuple[Reason, ...]:
             yield from [replace(node, because=children)] if (*parent, index) in kept else children
 
     ranked = [place for _, place in sorted(ranks(reasons, ()))]
-    kept = ranked if len(ranked) == _MAX_REASONS + 1 else ranked[:_MAX_REASONS]  # The omission would take a line too.
+    of_formulas = [place for place in ranked if reasons[place[0]].value]
+    kept = {*ranked[:_MAX_REASONS], *of_formulas[:_MIN_FORMULA_REASONS]}
+    kept |= {dated_by[place] for place in kept if place in dated_by}
+    if len(kept) == len(ranked) - 1:  # The omission would take a line too.
+        return reasons
     return tuple(pruned(reasons, ()))
 
 

@@ -29,7 +29,7 @@ from dscheck.results.verdict import Caution, Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.verdicts.vacuity.endless_runs import final_cautions
-from dscheck.verdicts.vacuity.follow_up_searches import MAPPING_CHANGES
+from dscheck.verdicts.vacuity.follow_up_searches import AT_START, MAPPING_CHANGES
 from dscheck.verdicts.vacuity.implicit_premises import HAS_ELEMENT, empty_range_text
 from dscheck.verdicts.vacuity.triggers import Side, elif_after, never_runs, switched_on, triggers_in
 
@@ -37,6 +37,7 @@ if TYPE_CHECKING:
     from dscheck.verdicts.vacuity.near_misses import NearMisses
 
 _MUST_NOT_RUN = "if it must never run, let it set a flag that an invariant forbids"
+_IN_EVERY_STATE = "to require the implication in every state, put it inside `always (…)`"
 _Details = Callable[[], "NearMisses"] | None
 
 
@@ -75,6 +76,11 @@ def cautions(
         line = system.source.line_of(None if item is None else item.span)
         if text == MAPPING_CHANGES:
             warnings.append(Caution("vacuity", f"{name}: no step changes the mapped state", line))
+            continue
+        if text.startswith(AT_START):
+            left = on_one_line(text.removeprefix(AT_START))
+            problem = f"its left side `{left}` is false at the start of every run, and is evaluated only there"
+            warnings.append(Caution("vacuity", f"{name}: {problem}", line, _IN_EVERY_STATE))
             continue
         if item is not None and _switched_off(system, item, dict(item.antecedents).get(text, TRUE)):
             continue

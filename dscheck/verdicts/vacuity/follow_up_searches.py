@@ -1,6 +1,6 @@
 """Additional searches for facts that the transitions of the main search cannot show."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from dscheck.base.limits import SearchEnd
@@ -27,6 +27,7 @@ from dscheck.verdicts.vacuity.implicit_premises import HAS_ELEMENT, range_premis
 from dscheck.verdicts.vacuity.triggers import never_runs
 
 _MAX_GAP = 2**20  # between a count and its limit
+AT_START = "at the start: "  # marks a left side that is false in the initial states, the only ones that test it
 MAPPING_CHANGES = "a step changes the mapped state"
 
 
@@ -143,12 +144,14 @@ def with_vacuous_premises(check: RunningCheck, exploration: Exploration) -> Expl
     }
     if not denials:
         return exploration
+    only_at_start = {(prop.name, text) for prop in system.properties for text in _premises_at_start(prop)}
     result = _search_for_cycles(check, replace(system, properties=tuple(denials.values())))
     for (name, text, parts), denial in denials.items():
         if _is_reported(exploration, name, parts):  # Single premises come before their combinations.
             continue
         if result.outcomes[denial.name] is Outcome.HOLDS:
-            exploration = replace(exploration, unexercised=(*exploration.unexercised, (name, text)))
+            key = (name, AT_START + text if (name, text) in only_at_start else text)
+            exploration = replace(exploration, unexercised=(*exploration.unexercised, key))
         elif result.outcomes[denial.name] is Outcome.UNKNOWN and denial.name not in result.unconfirmed:
             claim = f"no run satisfies `{text}` of {name}"
             exploration = with_possible_vacuity(exploration, claim, system.source.line_of(denial.span))
@@ -167,8 +170,22 @@ def _search_for_cycles(check: RunningCheck, variant: System) -> Exploration:
 
 
 def _is_reported(exploration: Exploration, name: str, premises: tuple[str, ...]) -> bool:
-    """Return whether one of these premises of a property is already known to be never true."""
-    return any((name, text) in exploration.unexercised for text in premises)
+    """Return whether one of these premises of a property is already known to be never true where it is evaluated."""
+    return any((name, prefix + text) in exploration.unexercised for text in premises for prefix in ("", AT_START))
+
+
+def _premises_at_start(prop: Property) -> Iterator[str]:
+    """Yield the left sides that are evaluated only in the initial state, and may be true later although false there."""
+    for instance in prop.instances:
+        if instance.formula is None:
+            continue
+        for premises in premises_in(instance.formula):
+            core = premises.formula
+            if isinstance(core, Compound) and core.operator == "always":
+                core = core.operands[0]
+            stays_false = isinstance(core, Compound) and core.operator == "eventually"
+            if premises.is_initial and not stays_false:
+                yield premises.formula.text
 
 
 def _denied_premises(prop: Property) -> dict[str, tuple[tuple[str, ...], tuple[Instance, ...]]]:
