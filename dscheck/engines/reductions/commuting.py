@@ -42,6 +42,7 @@ class MoveEffect(NamedTuple):
 Moves = Mapping[int, MoveEffect]  # the possible moves of one local state, by their numbers
 Graph = Sequence[Moves]
 _IMPOSSIBLE = MoveEffect((), False, 0)
+_Commuted = tuple[int, set[int]]  # the marks that a prioritised move may lose, and the local states after overtaking
 
 
 class Candidate(NamedTuple):
@@ -74,13 +75,9 @@ def prioritised_moves(
         kept: the coverage that must not be lost.
         fifo: whether the order of the messages in a channel matters.
     """
-    own = {move: [moves.get(move, _IMPOSSIBLE) for moves in graph] for move in candidates}
     lost_marks: dict[int, dict[int, int]] = {move: {} for move in candidates}
     dependants: dict[int, dict[int, list[int]]] = {move: defaultdict(list) for move in candidates}
-    for place, move, rivals in _comparisons(graph, candidates, fifo):
-        if (commuted := _commutes(own[move], place, rivals, candidates[move].behind, fifo)) is None:
-            continue
-        lost, postponed_to = commuted
+    for place, move, (lost, postponed_to) in _commuting_moves(graph, candidates, fifo):
         if not lost & kept:
             lost_marks[move][place] = lost
             for reached in postponed_to:
@@ -97,24 +94,62 @@ def _drop_refuted(lost_marks: dict[int, int], dependants: dict[int, list[int]]) 
         refuted += (earlier for earlier in dependants[place] if lost_marks.pop(earlier, None) is not None)
 
 
-def _comparisons(graph: Graph, candidates: Mapping[int, Candidate], fifo: bool) -> Iterator[tuple[int, int, _Rivals]]:
-    """Yield each local state, in order, with each of its candidates and the moves to compare that with."""
+def _commuting_moves(
+    graph: Graph, candidates: Mapping[int, Candidate], fifo: bool
+) -> Iterator[tuple[int, int, _Commuted]]:
+    """Yield each local state, in order, with each of its candidates that commutes with all moves that overtake it."""
+    own = {move: [moves.get(move, _IMPOSSIBLE) for moves in graph] for move in candidates}
     candidates_in: list[list[int]] = [[] for _ in graph]
     for move, candidate in candidates.items():
         for place in candidate.places:
             candidates_in[place].append(move)
     for place, moves in enumerate(graph):
         report_effort()
-        by_ends = defaultdict(list)
+        neighbours = {end for effect in moves.values() if not effect.fails for end, _ in effect.results}
+        undecided = []
         for move in candidates_in[place]:
-            by_ends[frozenset([end for end, _ in moves[move].results])].append(move)
-        for ends, sharing in by_ends.items():
-            rivals = _Rivals(moves, graph)
-            is_reused = len(sharing) > 1 or len(moves[sharing[0]].results) > 1  # Merging costs about one comparison.
-            if is_reused and len(ends) == 1 and not fifo:
-                rivals = _merged_rivals(graph, place, *ends)
-            for move in sharing:
-                yield place, move, rivals
+            lost = None if fifo else _lost_if_stateless(own[move], place, neighbours)
+            if lost is None:
+                undecided.append(move)
+            else:
+                yield place, move, (lost, neighbours)
+        for move, rivals in _with_rivals(graph, place, undecided, fifo):
+            if commuted := _commutes(own[move], place, rivals, candidates[move].behind, fifo):
+                yield place, move, commuted
+
+
+def _lost_if_stateless(own: Sequence[MoveEffect], place: int, neighbours: Iterable[int]) -> int | None:
+    """Return the lost marks of a move that keeps the local state and sends the same, here and after any other move.
+
+    Most candidates are like this, such as the rejection of an outdated request. Unless channels are FIFO, such a move
+    commutes with every other, so no pairs need comparing. Return None for any other move.
+    """
+    results, _, first_marks = own[place]
+    if not results:
+        return None
+    sent = results[0][1]
+    marks = 0
+    for neighbour in (place, *neighbours):
+        late_results, _, late_marks = own[neighbour]
+        if late_results != ((neighbour, sent),):
+            return None
+        marks |= late_marks
+    return marks & ~first_marks
+
+
+def _with_rivals(graph: Graph, place: int, candidates: Iterable[int], fifo: bool) -> Iterator[tuple[int, _Rivals]]:
+    """Yield each of these candidates of a local state with the moves to compare it with."""
+    moves = graph[place]
+    by_ends = defaultdict(list)
+    for move in candidates:
+        by_ends[frozenset([end for end, _ in moves[move].results])].append(move)
+    for ends, sharing in by_ends.items():
+        rivals = _Rivals(moves, graph)
+        is_reused = len(sharing) > 1 or len(moves[sharing[0]].results) > 1  # Merging costs about one comparison.
+        if is_reused and len(ends) == 1 and not fifo:
+            rivals = _merged_rivals(graph, place, *ends)
+        for move in sharing:
+            yield move, rivals
 
 
 def _merged_rivals(graph: Graph, place: int, end: int) -> _Rivals:
@@ -154,11 +189,10 @@ def _differ_only_in_end(early: MoveEffect, late: MoveEffect) -> bool:
 
 def _commutes(
     own: Sequence[MoveEffect], place: int, rivals: _Rivals, behind: Collection[int], fifo: bool
-) -> tuple[int, set[int]] | None:
+) -> _Commuted | None:
     """Compare one move, whose effect in each local state is `own`, with all that can overtake it in `place`.
 
-    Return None if one does not commute. Otherwise return the lost marks and the local states after overtaking.
-    The loop runs millions of times, so it avoids temporary collections.
+    Return None if one does not commute. The loop runs millions of times, so it avoids temporary collections.
     """
     first_results, _, first_marks = own[place]
     branches = [(rivals.after[reached], sent) for reached, sent in first_results]

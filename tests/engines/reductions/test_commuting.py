@@ -94,7 +94,7 @@ def random_graph(random):
 
 
 @pytest.mark.parametrize("fifo", [False, True])
-def test_merging_moves_changes_no_result(fifo, monkeypatch):
+def test_shortcuts_change_no_result(fifo, monkeypatch):
     def prioritised(graph):
         candidates = {
             move: Candidate([at for at, moves in enumerate(graph) if move in moves and not moves[move].fails], {move})
@@ -103,7 +103,8 @@ def test_merging_moves_changes_no_result(fifo, monkeypatch):
         return prioritised_moves(graph, candidates, 0, fifo=fifo)
 
     graphs = [random_graph(Random(seed)) for seed in range(300)]
-    merged = list(map(prioritised, graphs))
+    shortened = list(map(prioritised, graphs))
     monkeypatch.setattr(commuting, "_merged_rivals", lambda graph, place, _: commuting._Rivals(graph[place], graph))
-    assert merged == list(map(prioritised, graphs))
-    assert any(merged)
+    monkeypatch.setattr(commuting, "_lost_if_stateless", lambda *_: None)
+    assert shortened == list(map(prioritised, graphs))
+    assert any(shortened)
