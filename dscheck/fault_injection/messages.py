@@ -62,7 +62,7 @@ class Job:
         config: the run file.
         seed: determines the faults.
         folder: the absolute path of an existing folder, for the log and the files of the processes.
-        deadline: when `--timeout` abandons the run, by `time.monotonic`, which all processes share.
+        deadline: when `--timeout` abandons the run, by `time.monotonic` of the main process, which is true time.
     """
 
     config: RunConfig
@@ -171,3 +171,5 @@ class Finished:
     faults: tuple[InjectedFault, ...] = ()
     workload: WorkloadSummary | None = None
     control_run: ControlRun | None = None
+    skipped_seconds: float = 0.0
+    time_note: str = ""

@@ -26,6 +26,7 @@ from dscheck.fault_injection.faults.kinds import resources_of
 from dscheck.fault_injection.judging.coverage import coverage_of
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.messages import LOG_NAME, ControlRun, Finished, Job, Status, VerifyRequest
+from dscheck.fault_injection.preloading import worker_variables
 from dscheck.fault_injection.run_file.reading import read_config
 from dscheck.fault_injection.run_file.scripts import script_of
 from dscheck.host.channel import readable
@@ -80,8 +81,9 @@ class _Worker:
 
     def _start(self, job: Job) -> None:
         self.job = job
+        variables = worker_variables() if job.config.skip_idle_time else None
         # In a session of its own, it survives whatever kills this process group, and cleans up.
-        self.child = Child.start("dscheck.fault_injection.worker.main", "main", new_session=True)
+        self.child = Child.start("dscheck.fault_injection.worker.main", "main", new_session=True, variables=variables)
         self.child.send(job)
 
     def start_control_run(self, failure: Finished, control: ControlRun) -> None:

@@ -115,6 +115,7 @@ class RunConfig:
         patience: the longest wait for anything that the program must do, such as printing `ready`.
         may_exit: the nodes that may exit with code 0.
         private_network: whether each run gets a network namespace of its own.
+        skip_idle_time: whether the clock of a run jumps ahead while all its threads sleep, if that is possible.
         trace: a file in the run's folder that the program writes, and that is verified instead of the log.
         nodes: the shell command of each node; likewise `clients`.
         ports: the ports on which each process listens, where the file gives them.
@@ -139,6 +140,7 @@ class RunConfig:
     ports: Mapping[str, tuple[int, ...]]
     faults: FaultSettings
     workload: WorkloadSettings | None = None
+    skip_idle_time: bool = False
     final_command: str | None = None
 
     @property

@@ -22,6 +22,7 @@ from typing import NamedTuple, TypeVar
 
 from dscheck.fault_injection.channel import CommandChannel
 from dscheck.fault_injection.config import FINALLY, STDIN_NAME
+from dscheck.fault_injection.idle_time import run_clock
 from dscheck.fault_injection.messages import Job, RunEnded
 from dscheck.fault_injection.output.observations import Observations
 from dscheck.fault_injection.output.own_lines import DOWN, STARTED, own_line
@@ -43,6 +44,7 @@ from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.run_results import RunOutcome
 
 _POLL_SECONDS = 0.02  # for exits and signals; output ends a wait immediately
+_MAX_LATENESS = 1.0  # seconds, by which skipped time may put off a poll; at most a quarter of `gap` and of `rest`
 _TRACEBACK_SECONDS = 0.2  # for the lines that follow `fail_on`
 _MAX_LINES = 2_000_000
 _MAX_BYTES = 500_000_000
@@ -55,6 +57,10 @@ class Readiness(NamedTuple):
 
     tick: int
     printer: int = 0
+
+
+def _current_tick() -> int:
+    return linux.current_tick(run_clock.skipped_seconds())
 
 
 class Cluster:
@@ -85,6 +91,7 @@ class Cluster:
             self._commands[FINALLY] = config.final_command
         self._last_line_times: dict[str, int] = {}
         self._next_port_check = 0.0
+        self._lateness = min(_MAX_LATENESS, config.faults.gap / 4, config.rest / 4)
         self._cleanup = ExitStack()
         self.log = log
         self.resources = resources
@@ -224,7 +231,7 @@ class Cluster:
             was_ready = line.name in self.seen.ready
             self.seen.add(line)
             if not was_ready and line.name in self.seen.ready:
-                self.readiness[line.name] = Readiness(linux.current_tick(), self.output.last_writer)
+                self.readiness[line.name] = Readiness(_current_tick(), self.output.last_writer)
             self._last_line_times[line.name] = max(line.time, self._last_line_times.get(line.name, 0))
 
     # --- Waiting ---
@@ -254,7 +261,9 @@ class Cluster:
                 return True
             if is_late:
                 return False
-            timeout = max(0, min(_POLL_SECONDS, deadline - time.monotonic()))
+            remaining = max(0, deadline - time.monotonic())
+            timeout = min(_POLL_SECONDS, remaining)
+            run_clock.allow_lateness(min(self._lateness, remaining - timeout))
             select.select([self.output.reader], [], [], timeout)
 
     def _check_ports(self) -> None:
@@ -267,7 +276,7 @@ class Cluster:
             port = config.workload.ports.get(node)
             if port is None or port in linux.awaiting_ports(self.running[node].keeper):
                 self.seen.ready.add(node)
-                self.readiness[node] = Readiness(linux.current_tick())
+                self.readiness[node] = Readiness(_current_tick())
 
     def _check_processes(self) -> None:
         """Raise `RunEnded` if a process has printed the forbidden line `fail_on`, or has exited although it may not."""

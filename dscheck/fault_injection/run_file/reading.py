@@ -46,7 +46,18 @@ from dscheck.fault_injection.run_file.workload_table import implied_keys, read_w
 from dscheck.language.rules.templates import problem_of, template_of
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 
-_VALUE_KEYS = ("verify", "ready", "progress", "fail_on", "rest", "patience", "may_exit", "private_network", "trace")
+_VALUE_KEYS = (
+    "verify",
+    "ready",
+    "progress",
+    "fail_on",
+    "rest",
+    "patience",
+    "may_exit",
+    "private_network",
+    "skip_idle_time",
+    "trace",
+)
 _PROCESS_TABLES = ("services", "nodes", "clients")
 _TABLES = (*_PROCESS_TABLES, "ports", "faults", "workload")
 _FAULT_KEYS = ("kinds", "count", "max_down", "gap", "length", "skew", "victims", "after", "commands", SCRIPT)
@@ -130,6 +141,7 @@ def read_config(file: str, extra_options: Sequence[str], verifier: Verifier, set
         ports=_ports(top, [*services, *nodes, *clients]),
         faults=faults,
         workload=workload,
+        skip_idle_time=top.flag("skip_idle_time"),
         final_command=_final_command(top, [*services, *nodes, *clients]),
     )
     for resource in resources_of(faults):

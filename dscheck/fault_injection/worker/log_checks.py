@@ -11,11 +11,11 @@ undo, such as two leaders in one term. An unanswered request is not one, since t
     3. If the violation is still there, the run ends. Otherwise only the verification at the end decides.
 """
 
-import time
 from dataclasses import replace
 from math import inf
 
 from dscheck.fault_injection.channel import CommandChannel
+from dscheck.fault_injection.idle_time import run_clock
 from dscheck.fault_injection.judging.advice import FLUSH
 from dscheck.fault_injection.messages import LOG_NAME, Job, RunEnded, Verification, VerifyRequest, Violation
 from dscheck.fault_injection.output.own_lines import STOPPED, own_line
@@ -54,7 +54,7 @@ class LogChecks:
             self._is_pending = False
             if verification.violations:
                 return self._confirmed()
-        now = time.monotonic()
+        now = run_clock.true_monotonic()
         if self._next_time is None:
             self._next_time = now + self._interval
         if now >= self._next_time and len(self._cluster.log) > self._checked_lines:
@@ -136,7 +136,8 @@ class LogChecks:
 
     def _await_pending(self) -> None:
         if self._is_pending:
-            self._cluster.wait(lambda: self._channel.verification, checks_processes=False)
+            with run_clock.held():
+                self._cluster.wait(lambda: self._channel.verification, checks_processes=False)
             self._is_pending = False
 
     def _verify(self, request: VerifyRequest) -> Verification:

@@ -5,6 +5,7 @@ go on at once. `series` starts it from the main process, sends a `Job`, and rece
 
 This module sets up what the run needs, lets `phases.Run` perform it, and tears everything down in reverse order:
 
+    Skipping    the clock of the run, and a process that lets it skip idle time, if the run file asks for that
     Guard       a shell that cleans up even if this process is killed
     Resource    what the listed kinds of fault need, such as a network namespace or a wall clock for each node
     Cluster     the user's processes, and their log
@@ -15,6 +16,7 @@ No process outlives the run. Only its folder, with the log, is left.
 import os
 import traceback
 from contextlib import ExitStack, closing
+from dataclasses import replace
 
 from dscheck.fault_injection.channel import CommandChannel
 from dscheck.fault_injection.faults.injector import Injector
@@ -27,6 +29,7 @@ from dscheck.fault_injection.processes.guard import Guard
 from dscheck.fault_injection.processes.sessions import end_orphans
 from dscheck.fault_injection.worker.control_runs import control_run
 from dscheck.fault_injection.worker.phases import Run
+from dscheck.fault_injection.worker.skipping import Skipping
 from dscheck.host.channel import Channel
 from dscheck.traces.run_results import RunOutcome, RunVerdict
 
@@ -50,13 +53,17 @@ def main(parent: Channel) -> None:
 
 
 def _perform(job: Job, channel: CommandChannel) -> Finished:
-    config = job.config
+    skipping = Skipping(job.config)
+    config = skipping.config
+    job = replace(job, config=config)
     if config.private_network:  # This precedes the guard, which may have to undo a user's fault in that network.
         enter_private_network()
     guard = Guard()
     with ExitStack() as cleanup:
         cleanup.callback(guard.dismiss)
+        cleanup.callback(skipping.close)
         cleanup.callback(end_orphans)
+        skipping.start(guard)
         resources = [cleanup.enter_context(closing(kind(job, guard))) for kind in resources_of(config.faults)]
         cluster = Cluster(job, channel, guard, RunLog(job.folder / LOG_NAME), resources)
         cleanup.callback(cluster.close)
@@ -66,4 +73,5 @@ def _perform(job: Job, channel: CommandChannel) -> Finished:
         control = None
         if verdict.outcome is RunOutcome.FAILED:
             control = control_run(resources, cluster.log.end_time() / MICROSECONDS)
-        return Finished(verdict, injector.injected(), run.workload.summary() if run.workload else None, control)
+        result = Finished(verdict, injector.injected(), run.workload.summary() if run.workload else None, control)
+        return skipping.annotated(result, cluster)
