@@ -24,6 +24,7 @@ from dscheck.language.restrictions import check_timers
 from dscheck.language.rounded_factors import warn_about_rounded_factors
 from dscheck.language.scopes import CONSTANT, Context, DeclaredTypes, Usage
 from dscheck.language.shorthands import without_declaration_shorthands, without_shorthands
+from dscheck.language.spellings import with_plain_spellings
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.syntax_errors.edits import with_validated_fixes
 from dscheck.language.typechecking.declared_types import constants_used, type_constants, type_declarations
@@ -84,6 +85,7 @@ def analyse(
     Raises:
         SpecError: The spec is invalid. Holds up to twenty independent errors in source order.
     """
+    written = spec
     findings = Findings()
     time_unit = "" if is_rule_file(source.text) else resolution_of(spec)
     if time_unit:
@@ -97,6 +99,7 @@ def analyse(
     if is_rule_file(source.text):
         collect(spec, findings)
         raise SpecError(source, tuple(error for error in findings.errors() if error.code == "DS0790")[:1])
+    spec = with_plain_spellings(spec, source, decimals, findings)
     spec, measured_lists = with_known_lengths(spec)
     scratch = _context(source, without_shorthands(spec, source, Findings()), Findings())
     with_shorthands = with_constants_as_functions(spec, compound_constants(scratch, decimals))
@@ -145,6 +148,10 @@ def analyse(
     for diagnostic in (*ctx.findings.errors(), *ctx.findings.warnings()):
         findings.add(diagnostic)
     if findings.errors():
+        from dscheck.language.implied_order import with_implied_order
+
+        if ordered := with_implied_order(written, declared, ctx):
+            return analyse(source, ordered, is_referenced=is_referenced, tie_breaker=tie_breaker)
         raise SpecError(source, findings.errors())
     pairs: dict[str, set[tuple[str, str]]] = {name: set() for name in symbols.messages}
     for message, sender, receiver in {**all_sends.places, **ctx.usage.sends}:

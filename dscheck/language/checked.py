@@ -210,6 +210,8 @@ class Tables:
         in_any_order: The collections whose order is discarded. Such a list comprehension is never `types.Unordered`.
         counted: The collections in which a repeated element counts, as in a sum. There `values(m)` is not a set.
         discarded: The expansions that others have replaced. They stay alive, so that no node takes their identity.
+        compared: The types without an order of which `<`, `min`, `max` or `sorted` needs one; see `implied_order`.
+        converted: The expressions whose `core` converts their value, as the `l` of `if l:` becomes a Boolean.
         local_scope: For each `syntax.LocalVariable`, the rest of its block. Its type is in `type_of`.
         accumulators: For each `syntax.For` over unordered IDs, the variables and locals that it only accumulates in.
         skipped_at_first: For each `Accumulation.skipped_at_first` in such a loop, the types of the loops' elements.
@@ -228,6 +230,8 @@ class Tables:
     in_any_order: dict[int, syntax.Expression] = field(default_factory=dict)
     counted: dict[int, syntax.Expression] = field(default_factory=dict)
     discarded: list[syntax.Expression] = field(default_factory=list)
+    compared: set[types.Type] = field(default_factory=set)
+    converted: set[int] = field(default_factory=set)
     local_scope: dict[int, syntax.Block] = field(default_factory=dict)
     accumulators: dict[int, frozenset[str]] = field(default_factory=dict)
     skipped_at_first: dict[int, set[types.Type]] = field(default_factory=dict)

@@ -10,7 +10,7 @@ from dscheck.language.scopes import COMPOUND_CONSTANT, Context
 from dscheck.language.syntax.traversal import substituted, walk
 from dscheck.language.typechecking.declared_types import constants_in_order, type_declarations
 from dscheck.language.typechecking.type_rules import plain
-from dscheck.language.types import Decimal, Empty, Id, List, Map, Record, Set, Unknown
+from dscheck.language.types import Decimal, Empty, Id, List, Map, Record, Set, Tuple, Unknown
 
 
 def compound_constants(scratch: Context, decimals: set[str]) -> set[str]:
@@ -25,7 +25,7 @@ def compound_constants(scratch: Context, decimals: set[str]) -> set[str]:
             continue
         actual = Decimal() if name in decimals else scratch.infer(constant.value)
         scratch.types.constants[name] = actual
-        is_compound = isinstance(plain(actual), Set | Map | List | Empty | Record | Id)
+        is_compound = isinstance(plain(actual), Set | Map | List | Empty | Record | Tuple | Id)
         if isinstance(actual, Unknown):  # As a scalar, `Node.first` would be blamed for `Node`, not for its order.
             names = (node.name for node in walk(constant.value) if isinstance(node, syntax.Name))
             is_compound = any(used in found or used in known.processes for used in names)

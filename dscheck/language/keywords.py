@@ -152,7 +152,7 @@ OPERATORS = frozenset({"and", "or", "not", "implies", "iff", "in"})
 VALUES = frozenset({"true", "false", "none", "self", "others", "now", "quiet", "silence"})
 FIELD_VALUES = frozenset({"true", "false", "none", "self"})
 """The built-in values that a handler can require of a field, as in `on Vote(true)`."""
-FUNCTIONS = frozenset(BUILTINS) | {"all", "any"}
+FUNCTIONS = frozenset(name for name, row in BUILTINS.items() if not row.is_python) | {"all", "any"}
 TYPES = frozenset({"bool", "int", "stamp", "set", "map", "list", "vector"})
 
 RULE_WORDS = frozenset({"rule", "optional", "as", "elapsed", "remaining", "cut_short", "has_ended", "as_node"})
@@ -196,6 +196,8 @@ def _declared(declaration: syntax.Declaration) -> Iterator[tuple[syntax.Identifi
                 yield node.name, TYPES
             case syntax.Message():
                 yield node.name, RESERVED_MESSAGES
+            case syntax.Unpacking():
+                yield from ((name, free) for name in walk(node.targets) if isinstance(name, syntax.Identifier))
             case (
                 syntax.Constant() | syntax.Variable() | syntax.Timer() | syntax.Action() | syntax.Parameter()
                 | syntax.Binder() | syntax.LocalValue() | syntax.LocalVariable() | syntax.Lambda()

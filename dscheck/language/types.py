@@ -81,7 +81,7 @@ class Record:
 
 @record
 class Tuple:
-    """A tuple `(a, b)`, which can only be compared."""
+    """A tuple `(a, b)`."""
 
     items: tuple["Type", ...]
 

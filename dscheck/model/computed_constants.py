@@ -70,6 +70,8 @@ class _Evaluator:
                 return self._extreme("min" if node.name.name == "first" else "max", self._members(base), node)
             case syntax.Index(base, index):
                 return self._entry(base, self.value(index), node)
+            case syntax.Slice():
+                return self._slice(node)
             case syntax.Call():
                 return self._call(node)
             case syntax.Unary(sign, operand):
@@ -144,11 +146,21 @@ class _Evaluator:
                 entries = dict(enumerate(collection))
             case types.Map():
                 entries = dict(collection)
+            case types.Tuple():
+                return collection[key]
             case _:  # `Node[0]`
                 entries = {member: member for member in collection}
         if key not in entries:
             raise NotConstantError(f"`{self.spec.source.words(base.span)}` has no entry {key}", node.span)
         return entries[key]
+
+    def _slice(self, node: syntax.Slice) -> Value:
+        items = self.value(node.base)
+        start = 0 if node.low is None else self.value(node.low)
+        stop = len(items) if node.high is None else self.value(node.high)
+        if not 0 <= start <= stop <= len(items):
+            raise NotConstantError("this slice reaches outside the list", node.span)
+        return items[start:stop]
 
     def _call(self, node: syntax.Call) -> Value:
         meaning = self.tables.call.get(id(node))

@@ -52,6 +52,7 @@ OPERATORS: dict[str, Callable[..., int]] = {
     "-": operator.sub,
     "*": operator.mul,
     "/": operator.floordiv,
+    "//": operator.floordiv,
     "%": operator.mod,
     "and": lambda a, b: bool(a and b),
     "or": lambda a, b: bool(a or b),
@@ -112,6 +113,8 @@ def evaluate_constant(expression: syntax.Expression, constants: Mapping[str, Con
             return abs(value(argument))
         case syntax.Binary("in", number, syntax.Interval(low, high)):
             return value(low) <= value(number) <= value(high)
+        case syntax.Binary("**", base, exponent):
+            return _power(value(base), value(exponent), expression)
         case syntax.Binary(sign, left, right) if sign in OPERATORS:
             try:
                 result = OPERATORS[sign](value(left), value(right))
@@ -120,6 +123,13 @@ def evaluate_constant(expression: syntax.Expression, constants: Mapping[str, Con
             return _limited(result, expression)
         case _:
             raise NotConstantError("this is not a constant expression", expression.span)
+
+
+def _power(base: int, exponent: int, expression: syntax.Expression) -> int:
+    if exponent < 0:
+        raise NotConstantError(f"the exponent {exponent} is negative", expression.span)
+    is_too_large = (abs(base).bit_length() - 1) * exponent > _TOO_LARGE.bit_length()
+    return _limited(_TOO_LARGE if is_too_large else base**exponent, expression)
 
 
 def _limited(number: int, expression: syntax.Expression) -> int:

@@ -79,7 +79,14 @@ class Record:
     fields: tuple[tuple[str, "Domain"], ...]
 
 
-Domain = Nothing | Unknown | Finite | Range | Timestamp | Optional | Set | List | Map | Record
+@record
+class Tuple:
+    """A tuple, which is a sequence of a fixed length."""
+
+    items: tuple["Domain", ...]
+
+
+Domain = Nothing | Unknown | Finite | Range | Timestamp | Optional | Set | List | Map | Record | Tuple
 NOTHING = Nothing()
 UNKNOWN = Unknown()
 EMPTY_SET = Set(NOTHING)
@@ -119,6 +126,8 @@ def includes(outer: Domain, inner: Domain) -> bool:
             return includes(outer.element, element) and (capacity == "0" or _at_most(capacity, outer.capacity))
         case Map(), Map(key, value):
             return includes(outer.element, key) and includes(outer.value, value)
+        case Tuple(), Tuple(items):
+            return all(map(includes, outer.items, items))
         case _:
             return False
 
@@ -128,6 +137,8 @@ def join(first: Domain, second: Domain) -> Domain:
     match first, second:
         case (Optional(), _) | (_, Optional()):
             return Optional(join(present(first), present(second)))
+        case Tuple(), Tuple():
+            return Tuple(tuple(map(join, first.items, second.items)))
         case Set(), Set():
             return Set(join(first.element, second.element))
         case Range(), Range() if all(end.isdecimal() for end in (first.low, first.high, second.low, second.high)):
@@ -164,6 +175,9 @@ def parts(domain: Domain) -> Iterator[Domain]:
     if isinstance(domain, Record):
         for _, field in domain.fields:
             yield from parts(field)
+    if isinstance(domain, Tuple):
+        for item in domain.items:
+            yield from parts(item)
 
 
 def members(domain: Domain, stamps: str = "Nat") -> str:
@@ -186,6 +200,8 @@ def members(domain: Domain, stamps: str = "Nat") -> str:
         case Record(fields):
             listed = ", ".join(f"{name}: {members(field, stamps)}" for name, field in fields)
             return f"[{listed}]" if fields else "{<<>>}"
+        case Tuple(items):
+            return "(" + r" \X ".join(tla.group(members(item, stamps)) for item in items) + ")"
         case _:
             return "{}"
 
@@ -228,5 +244,8 @@ def contains(fresh: Callable[..., str], domain: Domain, value: str, only: type[R
             return tla.disjunction(tla.compare(value, "=", tla.NONE), contains(fresh, element, value, only))
         case Record(fields):
             return tla.conjunction(*(contains(fresh, field, f"{tla.group(value)}.{name}") for name, field in fields))
+        case Tuple(items):
+            places = (f"{tla.group(value)}[{at}]" for at in range(1, len(items) + 1))
+            return tla.conjunction(*(contains(fresh, *pair, only) for pair in zip(items, places, strict=True)))
         case _:
             return tla.member(value, members(domain))

@@ -10,6 +10,7 @@ from functools import reduce
 
 from dscheck.language import checked as meanings
 from dscheck.language import syntax, types
+from dscheck.language.syntax.traversal import literal_integer
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.model.constants import evaluate_exact
 from dscheck.tla import domains
@@ -50,6 +51,10 @@ def _resolve_empty(scope: ExportScope, value: Value, wanted: types.Type | Domain
             return _resolve_empty(scope, value, inner)
         case domains.EMPTY_SET, types.Map() | types.List() | domains.Map() | domains.List():
             return Value(tla.EMPTY, domains.NOTHING)
+        case domains.Tuple(parts), types.Tuple(wanted_items) | domains.Tuple(wanted_items):
+            items = (Value(f"{container}[{at}]", part) for at, part in enumerate(parts, start=1))
+            fields = [_resolve_empty(scope, *pair) for pair in zip(items, wanted_items, strict=True)]
+            return Value(tla.tuple_of(one.text for one in fields), domains.Tuple(tuple(one.domain for one in fields)))
         case domains.Set(part), types.Set(inner) | domains.Set(inner):
             resolved = _resolve_empty(scope, Value(name, part), inner)
             text = tla.image(name, value.text, resolved.text)
@@ -147,7 +152,8 @@ def _translate(scope: ExportScope, node: syntax.Expression) -> Value:
         case syntax.LetBlock(values, result):
             return _let_block(scope, values, result)
         case syntax.TupleOf(items):
-            return Value(tla.tuple_of(text_of(scope, item) for item in items))
+            fields = [translate(scope, item) for item in items]
+            return Value(tla.tuple_of(one.text for one in fields), domains.Tuple(tuple(one.domain for one in fields)))
         case syntax.FunctionBody():
             return Value(scope.context.function_value(scope, node))
         case _:
@@ -239,6 +245,8 @@ def domain_of(context: Context, written: syntax.Type | None) -> Domain:
             return domains.Map(domain_of(context, key), domain_of(context, value))
         case syntax.ListType(element, capacity):
             return domains.List(domain_of(context, element), text_of(scope, capacity))
+        case syntax.TupleType(items):
+            return domains.Tuple(tuple(domain_of(context, item) for item in items))
         case syntax.VectorType(process):
             return domains.Timestamp(context.names[process.name])
         case _:
@@ -372,6 +380,10 @@ def _index(scope: ExportScope, node: syntax.Index) -> Value:
     match scope.type_of(node.base):
         case types.Set(types.Id(role)):
             return stored(scope, node.index, scope.context.ids[role])
+        case types.Tuple(items):
+            at = (literal_integer(node.index) or 0) % len(items)
+            domain = base.domain.items[at] if isinstance(base.domain, domains.Tuple) else domains.UNKNOWN
+            return Value(f"{tla.group(base.text)}[{at + 1}]", domain)
         case types.List():
             return lookup(scope, base, position_of(scope, node.index))
         case _:
@@ -416,7 +428,7 @@ def _scaled(scope: ExportScope, node: syntax.Scaled) -> Value:
 def _binary(scope: ExportScope, node: syntax.Binary) -> Value:
     """Translate a chain of operators from the left, without recursion, since it may be very long."""
     chain = [node]
-    while isinstance(chain[-1].left, syntax.Binary):
+    while isinstance(chain[-1].left, syntax.Binary) and id(chain[-1].left) not in scope.tables.core:
         chain.append(chain[-1].left)
     value = translate(scope, chain[-1].left)
     for link in reversed(chain):
@@ -454,6 +466,10 @@ def apply_operator(scope: ExportScope, sign: str, left: Value, static: types.Typ
             return Value(tla.union([left.text, right.text]), _hull([left, right]))
         case types.Set(), _:
             return Value(tla.infix(left.text, "\\" if sign == "-" else r"\cap", right.text), left.domain)
+        case _, "**":
+            scope.demand(tla.compare(right.text, ">=", "0"), "range")
+            power = f"{tla.group(left.text)} ^ {tla.group(right.text)}"  # TLC leaves 0 ^ 0 undefined.
+            return Value(tla.conditional(tla.compare(right.text, "=", "0"), "1", f"({power})"))
         case _, "/" | "%" if not right.text.isdecimal() or right.text == "0":
             scope.demand(tla.compare(right.text, "#", "0"), "division")
             return Value(tla.call("Div" if sign == "/" else "Mod", left.text, right.text))
@@ -466,9 +482,10 @@ def _comparison(scope: ExportScope, node: syntax.Comparison) -> str:
     result = tla.TRUE
     for sign, left, right in zip(node.operators, node.operands, node.operands[1:], strict=False):
         nested = scope if result == tla.TRUE else scope.assuming(result)
-        lefts = left.items if isinstance(left, syntax.TupleOf) else (left,)
-        rights = right.items if isinstance(right, syntax.TupleOf) else (right,)
-        test = _lexicographic(nested, sign, lefts, rights)
+        if isinstance(left, syntax.TupleOf) and isinstance(right, syntax.TupleOf):
+            test = _lexicographic(nested, sign, left.items, right.items)
+        else:
+            test = _lexicographic(nested, sign, (left,), (right,))
         if nested is not scope:
             scope.adopt(nested, result)
         result = tla.conjunction(result, test)
@@ -635,7 +652,7 @@ def _extreme(scope: ExportScope, kind: str, values: Value, element: types.Type) 
         return Value(tla.call(operator, values.text, scope.context.members(element.process)))
     if isinstance(element, types.Optional):
         scope.demand(tla.negation(tla.member(tla.NONE, values.text)), "absent")
-    if isinstance(plain(element), types.Record | types.Enumeration):
+    if isinstance(plain(element), types.Record | types.Enumeration | types.Tuple):
         return Value(tla.call("Head" if kind == "min" else "Last", ascending(scope, values.text, plain(element))))
     return Value(tla.call(kind.capitalize(), values.text), domains.element_of(values.domain))
 

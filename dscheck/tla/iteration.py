@@ -119,6 +119,8 @@ def static_type(spec: CheckedSpec, written: syntax.Type | None) -> types.Type:
             return types.List(static_type(spec, element))
         case syntax.MapType(key, value):
             return types.Map(static_type(spec, key), static_type(spec, value))
+        case syntax.TupleType(items):
+            return types.Tuple(tuple(static_type(spec, item) for item in items))
         case syntax.VectorType(process):
             return types.Vector(process.name)
         case _:
@@ -177,6 +179,9 @@ def _key(scope: ExportScope, static: types.Type, value: str) -> str:
                 _key(scope, static_type(spec, field.type), f"{value}.{identifier(field.name.name)}") for field in fields
             )
             return f"Flatten({tla.tuple_of(keys)})"
+        case types.Tuple(items):
+            keys = (_key(scope, item, f"{value}[{at}]") for at, item in enumerate(items, start=1))
+            return f"Flatten({tla.tuple_of(keys)})"
         case types.Vector():
             return f"VectorKey({value})"
         case _:
@@ -192,6 +197,9 @@ def types_in(spec: CheckedSpec, static: types.Type) -> Iterator[types.Type]:
         case types.Map(key, value):
             yield from types_in(spec, key)
             yield from types_in(spec, value)
+        case types.Tuple(items):
+            for item in items:
+                yield from types_in(spec, item)
         case types.Record(name):
             for field in spec.records[name].fields:
                 yield from types_in(spec, static_type(spec, field.type))

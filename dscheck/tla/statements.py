@@ -409,6 +409,8 @@ def _without_ranges(context: Context, static: types.Type) -> domains.Domain:
             return domains.List(_without_ranges(context, element), None)
         case types.Map(key, value):
             return domains.Map(_without_ranges(context, key), _without_ranges(context, value))
+        case types.Tuple(items):
+            return domains.Tuple(tuple(_without_ranges(context, item) for item in items))
         case _:
             return domains.UNKNOWN
 

@@ -4,7 +4,7 @@ import pytest
 
 import dscheck
 from dscheck.language.builtins import BUILTINS
-from dscheck.language.keywords import RESERVED_CALLABLES
+from dscheck.language.keywords import RESERVED_CALLABLES, TYPES
 
 CLAIMS = [
     "max(m) == 2 and min(m) == 0",
@@ -16,6 +16,13 @@ CLAIMS = [
     "get(m, 1, 7) == 7",
     "sum(values(m)) == 2",
     "keys(m) == {0, 2}",
+    "l[1:] == [1, 2] and l[::-1] == [2, 1, 3]",
+    "m.get(1, 7) == 7 and m.get(1) == none",
+    "sum(m.values()) == 2 and m.keys() == {0, 2}",
+    "sum(k * v for k, v in m.items()) == 2",
+    "l.index(1) == 1 and l.count(3) == 1",
+    "{1}.union(l) == {1, 2, 3} and {0}.isdisjoint(l)",
+    "l and m",
 ]
 NAMES = sorted(BUILTINS.keys() - RESERVED_CALLABLES)
 DEFINITIONS = {
@@ -27,6 +34,8 @@ DEFINITIONS = {
 
 
 def spec_with(names, kind):
+    if kind == "record":
+        names = [name for name in names if name not in TYPES]
     outside, inside = ([text.format(name=name) for name in names] for text in DEFINITIONS[kind])
     claims = [claim for claim in CLAIMS if not any(f"{name}(" in claim.replace(f".{name}(", "") for name in names)]
     lines = [

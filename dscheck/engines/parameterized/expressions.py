@@ -173,6 +173,8 @@ class ExpressionTranslator(Integers):
                 with self.under(goes_on):
                     second = "false" if goes_on == "false" else self.truth(right, env)
                 return Term(and_(first, second) if sign == "and" else or_(not_(goes_on), second), BOOL)
+            case syntax.Binary("**"):
+                raise Untranslatable(node.span, "write a product, or look the power up in a map")
             case syntax.Binary(sign, left, right):
                 return self.combined(sign, self.value(left, env), self.value(right, env))
             case syntax.Comparison(operands, signs):

@@ -249,6 +249,8 @@ class Vocabulary(OpenConstants):
                 return domains.Set(self.domain(element))
             case syntax.MapType(key, value):
                 return domains.Map(self.domain(key), self.domain(value, counter))
+            case syntax.TupleType():
+                raise Untranslatable(written.span, "declare a record instead: `record Pair(a: …, b: …)`")
             case syntax.NamedType(name) if declared := self.lowering.checked.records.get(name):
                 return domains.Record(
                     name, tuple((field.name.name, self.domain(field.type)) for field in declared.fields)

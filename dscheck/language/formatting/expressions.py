@@ -6,7 +6,8 @@ from typing import assert_never
 from dscheck.language import syntax
 
 # Precedence levels, lowest first. An operand is parenthesised if its level is too low for its position.
-QUANTIFIER, IFF, IMPLIES, IF_ELSE, OR, AND, NOT, COMPARISON, INTERSECTION, RANGE, SUM, PRODUCT, SIGN, ATOM = range(14)
+QUANTIFIER, IFF, IMPLIES, IF_ELSE, OR, AND, NOT, COMPARISON = range(8)
+UNION, SYMMETRIC_DIFFERENCE, INTERSECTION, RANGE, SUM, PRODUCT, SIGN, POWER, ATOM = range(8, 17)
 
 BINARY = {
     # operator: its precedence, and the minimum precedence of its left and right operands
@@ -14,14 +15,17 @@ BINARY = {
     "implies": (IMPLIES, IF_ELSE, IMPLIES),
     "or": (OR, OR, AND),
     "and": (AND, AND, NOT),
-    "in": (COMPARISON, INTERSECTION, INTERSECTION),
-    "not in": (COMPARISON, INTERSECTION, INTERSECTION),
+    **dict.fromkeys(("in", "not in", "is", "is not"), (COMPARISON, UNION, UNION)),
+    "|": (UNION, UNION, SYMMETRIC_DIFFERENCE),
+    "^": (SYMMETRIC_DIFFERENCE, SYMMETRIC_DIFFERENCE, INTERSECTION),
     "&": (INTERSECTION, INTERSECTION, RANGE),
     "+": (SUM, SUM, PRODUCT),
     "-": (SUM, SUM, PRODUCT),
     "*": (PRODUCT, PRODUCT, SIGN),
     "/": (PRODUCT, PRODUCT, SIGN),
+    "//": (PRODUCT, PRODUCT, SIGN),
     "%": (PRODUCT, PRODUCT, SIGN),
+    "**": (POWER, ATOM, SIGN),
 }
 
 
@@ -77,6 +81,10 @@ def _format_bare(expression: syntax.Expression) -> tuple[str, int]:
         case syntax.Slice(base, low, high):
             ends = [format_operand(end, SUM) if end is not None else "" for end in (low, high)]
             return f"{format_operand(base, ATOM)}[{'..'.join(ends)}]", ATOM
+        case syntax.ClampedSlice(base, low, high, step):
+            bounds = (low, high) if step is None else (low, high, step)
+            ends = [format_operand(end, IFF) if end is not None else "" for end in bounds]
+            return f"{format_operand(base, ATOM)}[{':'.join(ends)}]", ATOM
         case syntax.Call(function, arguments):
             return f"{function.name}({format_arguments(arguments)})", ATOM
         case syntax.TupleOf(items):
@@ -106,16 +114,17 @@ def _format_bare(expression: syntax.Expression) -> tuple[str, int]:
         case syntax.EventQuantifier(kind, names, body):
             return f"{kind} {', '.join(name.name for name in names)}: {format_expression(body)}", QUANTIFIER
         case syntax.EventOrder(order, left, right):
-            return f"{format_operand(left, INTERSECTION)} {order} {format_operand(right, INTERSECTION)}", COMPARISON
+            return f"{format_operand(left, UNION)} {order} {format_operand(right, UNION)}", COMPARISON
         case syntax.Binary(operator, left, right):
+            operator = "|" if isinstance(expression, syntax.Union) else operator
             precedence, least_left, least_right = BINARY[operator]
             return _append_last_operand(
                 f"{format_operand(left, least_left)} {operator} ", right, least_right, expression, precedence
             )
         case syntax.Comparison(operands, operators):
-            text = format_operand(operands[0], INTERSECTION)
+            text = format_operand(operands[0], UNION)
             for sign, operand in zip(operators, operands[1:], strict=True):
-                text += f" {sign} {format_operand(operand, INTERSECTION)}"
+                text += f" {sign} {format_operand(operand, UNION)}"
             return text, COMPARISON
         case syntax.Unary("not", syntax.EventOrder() as order):
             # Readers used to C would take `not a || b` for `(not a) || b`.
@@ -180,7 +189,17 @@ def _clauses(generators: tuple[syntax.Generator, ...]) -> str:
 
 def _binder_group(binders: tuple[syntax.Binder, ...], min_precedence: int = OR) -> str:
     """Format `a, b in S`. By default a conditional set is parenthesised, since an `if` filter may follow."""
-    return f"{', '.join(binder.name.name for binder in binders)} in {format_operand(binders[0].over, min_precedence)}"
+    return f"{', '.join(map(_bound_names, binders))} in {format_operand(binders[0].over, min_precedence)}"
+
+
+def _bound_names(binder: syntax.Binder) -> str:
+    if not isinstance(binder, syntax.Unpacking):
+        return binder.name.name
+    return _pattern(binder.targets) if binder.has_parentheses else ", ".join(map(_pattern, binder.targets))
+
+
+def _pattern(target: syntax.Identifier | syntax.Targets) -> str:
+    return f"({', '.join(map(_pattern, target))})" if isinstance(target, tuple) else target.name
 
 
 def _condition(condition: syntax.Expression | None) -> str:

@@ -122,7 +122,7 @@ def _handler(node: syntax.Handler) -> str:
 
 def _is_plain(threshold: syntax.Expression) -> bool:
     """Return whether a quorum size can follow `on` without parentheses."""
-    if isinstance(threshold, syntax.Binary) and threshold.operator in {"+", "-", "*", "/"}:
+    if isinstance(threshold, syntax.Binary) and threshold.operator in {"+", "-", "*", "/", "//"}:
         return _is_plain(threshold.left) and _is_plain(threshold.right)
     return isinstance(threshold, syntax.Name | syntax.Number) and threshold != syntax.Name("timeout")
 
@@ -265,6 +265,8 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.OptionalType: "{inner}?",
     syntax.SetType: "set[{element}]",
     syntax.MapType: "map[{key}, {value}]",
+    syntax.DictType: "dict[{key}, {value}]",
+    syntax.TupleType: _either("has_keyword", "tuple[{items}]", "({items})"),
     syntax.ListType: "list[{element}{capacity:, ·}]",
     syntax.VectorType: "vector[{process}]",
 }

@@ -13,11 +13,12 @@ NEWLINE = "_NL"
 NEWLINE_BEFORE_OPERATOR = "_NL before an operator"  # The parser never sees it.
 INDENT = "_INDENT"
 DEDENT = "_DEDENT"
-OPENING = frozenset({"LPAR", "LSQB", "LBRACE"})
+OPENING = frozenset({"LPAR", "_TUPLE_LPAR", "LSQB", "LBRACE"})
 CLOSING = frozenset({"RPAR", "RSQB", "RBRACE"})
 QUANTIFIERS = frozenset({"FORALL", "EXISTS"})
 CONTINUING = frozenset(
     {"PLUS", "MINUS", "STAR", "SLASH", "PERCENT", "AMPERSAND", "VBAR", "DOTS", "COMPARE"}
+    | {"DOUBLE_SLASH", "DOUBLE_STAR", "CIRCUMFLEX"}
     | {"HAPPENS_BEFORE", "CONCURRENT", "LEADS_TO", "AND", "OR", "IMPLIES", "IFF", "IN"}
 )
 """The operators after which a line continues. None is a soft keyword such as `until`, which may be a name."""

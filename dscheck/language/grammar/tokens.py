@@ -15,7 +15,7 @@ from dscheck.language.keywords import HARD_KEYWORDS
 LEXEME = re.compile(
     r"[ \t]*(?:(?P<line_end>(?:\n[ \t]*|#[^\n]*)+)|(?P<word>[A-Za-z_][A-Za-z0-9_]*)"
     r'|(?P<DECIMAL>[0-9]+\.[0-9]+)|(?P<NUMBER>[0-9]+)|(?P<STRING>"[^"\n]*")'
-    r"|(?P<sign>\.\.|->|~>|\|\||[=!<>]=|[-+*%|&]=|//=|[^ \t\n]))"
+    r"|(?P<sign>\.\.|->|~>|\|\||[=!<>]=|[-+*%|&]=|//=?|\*\*|[^ \t\n]))"
 )
 TERMINAL_SPELLINGS = {
     "ASSIGN": ("=", "+=", "-=", "*=", "//=", "%=", "|=", "&="),
@@ -26,6 +26,7 @@ TERMINAL_SPELLINGS = {
 _LINE_TEXT = re.compile(r"[ \t]*(?!(?:expect|refused|given)\b)([^\s#](?:[^\n#]*[^\s#])?)")
 _FAIR_TIMEOUT = re.compile(r"[ \t]*(?:strong[ \t]+)?fair[ \t]+on[ \t]+(?P<word>timeout)[ \t]+(?P<name>\w+)")
 _CONTINUATION = re.compile(r"(?:and|or|implies|iff|when)\b")
+_CALL = re.compile(r"[ \t]*\((?![\w\s,()]*\)[ \t]*in\b)")  # `choose(x)`, but not `choose (a, b) in pairs`
 _TO = re.compile(r"[ \t]*to\b")
 _UNIT = re.compile(r"[A-Za-z]\w*", re.ASCII)
 _LOOKAHEAD = 80  # characters
@@ -110,6 +111,7 @@ def tokens(
                         and (not is_progress or lexeme in _declared_temporal_words(text))
                     )
                     or (lexeme == "return" and "NAME" in accepted and _is_named_return(text, start))
+                    or (lexeme == "choose" and "NAME" in accepted and _CALL.match(text, start, end))
                     or (lexeme == "send" and "NAME" in accepted and _is_call(text, start, end))
                     or (lexeme == "timeout" and _is_quorum_size(text, start - len(lexeme)))
                 ):
@@ -121,6 +123,8 @@ def tokens(
                 kind = "QUANTITY"
                 lexeme += unit[0]
                 start = unit.end()
+        elif lexeme == "(" and "_TUPLE_LPAR" in parser.accepted() and _encloses_comma(text, start, end):
+            kind = "_TUPLE_LPAR"
         elif kind == "sign":
             kind = _operator_terminal(lexeme, terminals, parser.accepted(), start - len(lexeme))
         yield Token(kind, lexeme, start - len(lexeme), start)
@@ -144,6 +148,17 @@ def _is_call(text: str, start: int, end: int) -> bool:
         if depth == 0:
             return not _TO.match(text, piece.end())
     return True
+
+
+def _encloses_comma(text: str, start: int, end: int) -> bool:
+    """Return whether the parenthesis that ends at `start` has a comma directly inside it."""
+    depth = 0
+    while depth >= 0 and (match := LEXEME.match(text, start, end)):
+        if match["sign"] == "," and depth == 0:
+            return True
+        depth += {"(": 1, "[": 1, "{": 1, ")": -1, "]": -1, "}": -1}.get(match["sign"], 0)
+        start = match.end()
+    return False
 
 
 def _is_named_return(text: str, end: int) -> bool:

@@ -60,17 +60,43 @@ def _optional_list(tree: Tree | None) -> Any:
 
 
 def _binder_group(tree: Tree) -> tuple[syntax.Binder, ...]:
-    """Convert `q in Node` or `p, q in Node`. The binders share one node for the set."""
-    names, over = map(_node, children_of(tree))
-    return tuple([syntax.Binder(name, over, span=span_of(tree)) for name in names])
+    """Convert `q in Node`, `p, q in Node` or `(a, b) in pairs`. The binders share one node for the set."""
+    names, over = children_of(tree)
+    if any(isinstance(name, Tree) for name in children_of(names)):
+        return (_unpacking(tree),)
+    collection = _node(over)
+    return tuple([syntax.Binder(name, collection, span=span_of(tree)) for name in _node(names)])
 
 
 def _binder(tree: Tree) -> syntax.Binder:
-    """Convert a single binder. Several names are rejected, since they would look like Python's tuple unpacking."""
+    """Convert the binder of a `choose`. Several names are rejected, since they may mean a product or a tuple."""
     first, *more = _binder_group(tree)
     if more:
         raise RejectedError("names", span_of(children_of(tree)[0]))
     return first
+
+
+def _for_binder(tree: Tree) -> syntax.Binder:
+    """Convert a binder after `for`, where several names unpack a tuple."""
+    return _unpacking(tree) if len(children_of(children_of(tree)[0])) > 1 else _binder(tree)
+
+
+def _unpacking(tree: Tree) -> syntax.Unpacking:
+    names, over = children_of(tree)
+    has_parentheses = len(children_of(names)) == 1
+    targets = _targets(children_of(names)[0] if has_parentheses else names)
+    unnamed = syntax.Identifier("", span=span_of(names))
+    return syntax.Unpacking(unnamed, _node(over), targets, has_parentheses, span=span_of(tree))
+
+
+def _targets(tree: Tree) -> syntax.Targets:
+    return tuple(_targets(child) if isinstance(child, Tree) else identifier(child) for child in children_of(tree))
+
+
+def _plain_names(tree: Tree) -> tuple[syntax.Identifier, ...]:
+    if any(isinstance(child, Tree) for child in children_of(tree)):
+        raise RejectedError("names", span_of(tree))
+    return tuple(map(identifier, children_of(tree)))
 
 
 def _binders(tree: Tree) -> tuple[syntax.Binder, ...]:
@@ -95,14 +121,23 @@ def _aggregate(tree: Tree) -> syntax.Aggregate | syntax.Call:
     clauses = [clause for clause in rest if clause.data != "named_argument"]
     options = [_node(option) for option in rest[len(clauses) :]]
     function = only_child(identifier)(gatherer)
-    element, generators = _node(head), _generators(clauses)
     has_key = any(option.name.name == "key" for option in options)
     if function.name != "sorted" and len(options) <= 1 and not has_key:
-        return syntax.Aggregate(function.name, element, generators, next(iter(options), None), span=span_of(tree))
-    first, *more = generators
+        default = next(iter(options), None)
+        return syntax.Aggregate(function.name, _node(head), _generators(clauses), default, span=span_of(tree))
+    return syntax.Call(function, (_generated(head, clauses), *options), span=span_of(tree))
+
+
+def _call_on_generator(tree: Tree) -> syntax.Call:
+    function, head, *clauses = children_of(tree)
+    return syntax.Call(identifier(function), (_generated(head, clauses),), span=span_of(tree))
+
+
+def _generated(head: Tree, clauses: list[Tree]) -> syntax.Comprehension:
+    """Return the list comprehension that a generator expression stands for."""
+    first, *more = _generators(clauses)
     span = Span(head.start_pos, clauses[-1].end_pos)
-    items = syntax.Comprehension("list", element, first.binder, first.condition, tuple(more), span=span)
-    return syntax.Call(function, (items, *options), span=span_of(tree))
+    return syntax.Comprehension("list", _node(head), first.binder, first.condition, tuple(more), span=span)
 
 
 def _helper(tree: Tree) -> syntax.Helper | syntax.Function:
@@ -188,8 +223,8 @@ def _for(tree: Tree) -> syntax.For:
         raise DepthError(more[MAX_BLOCKS - 1].start_pos)
     body = _node(block)
     for binder in reversed(more):
-        body = (syntax.For(_binder(binder), body, True, span=Span(binder.start_pos, tree.end_pos)),)
-    return syntax.For(_binder(first), body, span=span_of(tree))
+        body = (syntax.For(_for_binder(binder), body, True, span=Span(binder.start_pos, tree.end_pos)),)
+    return syntax.For(_for_binder(first), body, span=span_of(tree))
 
 
 def _parallel_assignment(tree: Tree) -> syntax.ParallelAssignment:
@@ -443,6 +478,7 @@ CONNECTIVES = ("iff", "implies", "or", "and")
 OPERATORS = {
     "element_of": "in", "not_element_of": "not in",
     "intersect": "&", "add": "+", "subtract": "-", "multiply": "*", "divide": "/", "remainder": "%",
+    "floor_divide": "//", "power": "**", "unite": "|", "either": "^", "is": "is", "is_not": "is not",
 }  # fmt: skip
 """The other rules with two operands."""
 
@@ -451,7 +487,8 @@ BUILDERS: dict[str, Builder] = {
     **dict.fromkeys(("guard", "initial", "initial_choice", "else", "filter", "result_type"), only_child(_node)),
     **dict.fromkeys(("modifier", "clock_kind", "hook_event", "query_kind"), only_child(str)),
     **dict.fromkeys(("parameters", "schedules_body", "interval", "arguments", "pair"), every_child(_node)),
-    **dict.fromkeys(("key", "names_bound", "enum_values"), every_child(identifier)),
+    **dict.fromkeys(("key", "enum_values"), every_child(identifier)),
+    "names_bound": _plain_names,
     **dict.fromkeys(("when_full", "policy", "field_name", "field_number", "each"), only_child(identifier)),
     **dict.fromkeys(("names", "fields", "record_fields", "call_arguments", "with_settings"), every_child(_node)),
     # declarations
@@ -600,6 +637,9 @@ BUILDERS: dict[str, Builder] = {
     "optional_type": build(syntax.OptionalType, _node),
     "set_type": build(syntax.SetType, _node),
     "map_type": build(syntax.MapType, _node, _node),
+    "dict_type": build(syntax.DictType, _node, _node),
+    "tuple_type": build(syntax.TupleType, [_node]),
+    "named_tuple_type": build(syntax.TupleType, [_node], True),
     "list_type": build(syntax.ListType, _node, _node),
     "vector_type": build(syntax.VectorType, identifier),
     # expressions
@@ -628,6 +668,9 @@ BUILDERS: dict[str, Builder] = {
     "index": _index,
     "slice_from": build(syntax.Slice, _node, _node, None),
     "slice_to": build(syntax.Slice, _node, None, ..., _node),
+    "slice_step": only_child(_node),
+    "clamped_slice": build(syntax.ClampedSlice, _node, _node, _node, _node),
+    "call_on_generator": _call_on_generator,
     "interval_set": build(syntax.Interval, _node, ..., _node),
     "call": build(syntax.Call, identifier, _node),
     "call_gatherer": build(syntax.Call, only_child(identifier), _node),
@@ -636,8 +679,8 @@ BUILDERS: dict[str, Builder] = {
     "aggregate": _aggregate,
     "let_block": _let_block,
     "named_argument": build(syntax.NamedArgument, identifier, _node),
-    "generator": build(syntax.Generator, _binder, None),
-    "joined_generator": build(syntax.Generator, _binder, None, True),
+    "generator": build(syntax.Generator, _for_binder, None),
+    "joined_generator": build(syntax.Generator, _for_binder, None, True),
     "count": build(syntax.Count, _binder_group, _node),
     "tuple": build(syntax.TupleOf, [_node]),
     "set": build(syntax.SetOf, _node),

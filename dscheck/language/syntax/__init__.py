@@ -12,8 +12,9 @@
     expression  = Number | Decimal | Placeholder | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf
                 | Interval | MapOf | ListOf | Comprehension | MapComprehension | Quantifier | EventQuantifier | Count
                 | Aggregate | Binary | Comparison | EventOrder | Unary | IfElse | NamedArgument | Temporal
-                | MemberCall | LetBlock | Quantity | Scaled | Lambda | SortKey | FunctionBody
-    type        = NamedType | RangeType | InlineEnum | OptionalType | SetType | MapType | ListType | VectorType
+                | MemberCall | LetBlock | Quantity | Scaled | Lambda | SortKey | FunctionBody | ClampedSlice
+    type        = NamedType | RangeType | InlineEnum | OptionalType | SetType | MapType | ListType | TupleType
+                | VectorType
 
 The lines of schedules and timing blocks are in `syntax.blocks`.
 

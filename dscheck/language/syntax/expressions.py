@@ -95,6 +95,18 @@ class Index(Node):
     index: "Expression"
 
 
+@record
+class Unpacked(Index):
+    """What the analysis makes of the `b` in `for a, b in pairs`: an item of a tuple that must have `size` items"""
+
+    size: int
+
+
+@record
+class PositionOf(Index):
+    """What the analysis makes of `l.index(x)`: a lookup in the map from each element to its first position"""
+
+
 def timer_and_index(argument: "Expression") -> tuple["Expression", "Expression | None"]:
     """Split the argument of `running` into the timer, such as `t` or `p.t`, and its index if it has one."""
     return (argument.base, argument.index) if isinstance(argument, Index) else (argument, None)
@@ -107,6 +119,16 @@ class Slice(Node):
     base: "Expression"
     low: "Expression | None"
     high: "Expression | None"
+
+
+@record
+class ClampedSlice(Node):
+    """`log[1:n]`, `log[:n]`, `log[::-1]`; as in Python, a bound may lie outside the list"""
+
+    base: "Expression"
+    low: "Expression | None"
+    high: "Expression | None"
+    step: "Expression | None" = None
 
 
 @record
@@ -157,7 +179,7 @@ class SortKey(Node):
 
 @record
 class TupleOf(Node):
-    """`(mine, self)`; compared lexicographically, never stored."""
+    """`(mine, self)`; compared lexicographically"""
 
     items: tuple["Expression", ...]
 
@@ -204,6 +226,18 @@ class Binder(Node):
 
     name: Identifier
     over: "Expression"
+
+
+Targets = tuple["Identifier | Targets", ...]
+"""The names among which a tuple is unpacked. A nested tuple has a nested pattern."""
+
+
+@record
+class Unpacking(Binder):
+    """`k, v in m.items()` after `for`, or `(a, b) in pairs` anywhere. Its `name` is empty."""
+
+    targets: Targets
+    has_parentheses: bool
 
 
 @record
@@ -285,11 +319,16 @@ class Aggregate(Node):
 
 @record
 class Binary(Node):
-    """Two operands and one of `and or implies iff + - * / % & in`, `not in`."""
+    """Two operands and one of `and or implies iff + - * / // % ** & | ^ in is`, `not in`, `is not`."""
 
     operator: str
     left: "Expression"
     right: "Expression"
+
+
+@record
+class Union(Binary):
+    """What the analysis makes of `a | b`: a `+` whose operands must be sets or maps"""
 
 
 @record
@@ -373,7 +412,7 @@ Expression = (
     Number | Decimal | Placeholder | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf | Interval | MapOf
     | ListOf | Comprehension | MapComprehension | Quantifier | EventQuantifier | Count | Aggregate | Binary | Comparison
     | EventOrder | Unary | IfElse | NamedArgument | Temporal | MemberCall | LetBlock | Quantity | Scaled
-    | Lambda | SortKey | FunctionBody
+    | Lambda | SortKey | FunctionBody | ClampedSlice
 )  # fmt: skip
 
 
@@ -430,6 +469,19 @@ class MapType(Node):
 
 
 @record
+class DictType(MapType):
+    """`dict[K, V]`"""
+
+
+@record
+class TupleType(Node):
+    """`(A, B)`, or `tuple[A, B]` if it `has_keyword`"""
+
+    items: tuple["Type", ...]
+    has_keyword: bool = False
+
+
+@record
 class ListType(Node):
     """`list[T, max]`"""
 
@@ -444,4 +496,4 @@ class VectorType(Node):
     process: Identifier
 
 
-Type = NamedType | RangeType | InlineEnum | OptionalType | SetType | MapType | ListType | VectorType
+Type = NamedType | RangeType | InlineEnum | OptionalType | SetType | MapType | ListType | TupleType | VectorType

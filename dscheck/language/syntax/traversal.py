@@ -15,7 +15,9 @@ from dscheck.language.syntax.expressions import (
     MapComprehension,
     Name,
     NamedArgument,
+    Number,
     Temporal,
+    Unary,
     generators_of,
 )
 from dscheck.language.syntax.statements import Assign, LocalVariable
@@ -115,3 +117,13 @@ def ignores_order(node: Comprehension | MapComprehension, binder: Binder) -> boo
     variables = [Name(generator.binder.name.name) for generator in generators_of(node)]
     value_follows_key = all(variable == node.key or variable not in walk(node.value) for variable in variables)
     return value_follows_key or node.key == Name(binder.name.name)
+
+
+def literal_integer(node: Expression) -> int | None:
+    """Return the value of `3` or `-3`, and None for any other expression."""
+    match node:
+        case Number(value):
+            return value
+        case Unary("-", Number(value)):
+            return -value
+    return None

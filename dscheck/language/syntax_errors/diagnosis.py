@@ -48,7 +48,7 @@ OPERAND_STARTS = frozenset(
 OPERATORS = frozenset(
     {"PLUS", "MINUS", "STAR", "SLASH", "PERCENT", "COMPARE", "AND", "OR", "IMPLIES", "IFF", "IN", "NOT", "IF"}
     | {"HAPPENS_BEFORE", "CONCURRENT", "LEADS_TO"}
-    | {"DOT", "LSQB", "LPAR"}
+    | {"DOT", "LSQB", "LPAR", "DOUBLE_SLASH", "DOUBLE_STAR", "VBAR", "CIRCUMFLEX", "IS"}
 )
 TYPE_STARTS = frozenset({"SET", "MAP", "LIST", "VECTOR"})
 
@@ -58,7 +58,7 @@ GROUPS = (
      | {"FAIR", "STRONG"}),
     ("a step", frozenset({"LINE_TEXT"}), frozenset({"LINE_TEXT"})),
     ("a statement", STATEMENT_STARTS, STATEMENT_STARTS | {"VAR"}),
-    ("a type", TYPE_STARTS | {"NAME"}, TYPE_STARTS | OPERAND_STARTS),
+    ("a type", TYPE_STARTS | {"NAME"}, TYPE_STARTS | OPERAND_STARTS | {"DICT", "TUPLE"}),
     ("an expression", frozenset({"NUMBER", "LBRACE"}), OPERAND_STARTS),
     ("an operator", frozenset({"AND", "OR"}), OPERATORS),
     ("an operator", frozenset({"PLUS", "STAR"}), OPERATORS),
@@ -492,7 +492,7 @@ def _indentation(text: str, at: int) -> int:
 
 def describe_expected(lark: Lark, accepted: set[str]) -> str:
     """Describe what may come next, such as "a name or `(`"."""
-    left = set(accepted) - {DEDENT, "$END", "QUANTITY"} - OVERFLOW_POLICIES or set(accepted)
+    left = set(accepted) - {DEDENT, "$END", "QUANTITY", "_TUPLE_LPAR"} - OVERFLOW_POLICIES or set(accepted)
     names: list[str] = []
     for name, needed, members in GROUPS:
         if needed <= left:

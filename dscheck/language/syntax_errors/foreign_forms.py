@@ -56,7 +56,8 @@ _FUNCTION_BLOCK = "end the line after `=`, and indent lines such as `let y = …
 _BEFORE_TYPE = r"(?:type \w+ ?=|[\w\s]*\b(?:var|message|record|def) [^=]*:) *(?:(?:set|list|map)\[(?:[^=]*, *)?)*"
 _ACTION = r"\s+(?:\w+ )*action \w+"
 _FOREIGN_TYPES = {
-    "dict|Dict|Map|defaultdict": "map[K, V]",
+    "Dict|Map|defaultdict": "map[K, V]",
+    "Tuple|Pair|pair": "(A, B)",
     "Set|frozenset": "set[T]",
     "List|deque|Queue|queue": "list[T, max]",
     "Optional|optional": "T?",
@@ -115,10 +116,6 @@ _FORMS = (
     _form(
         rf".*\b{FOLD_NAMES.pattern}\((?:.*, *)?(?P<it>lambda) *$", r"\w", "there is no fold",
         "a function is not a value", FOLD, member=None,
-    ),
-    _form(
-        r".*[\w)\]](?P<it>\[)(?:[^\[\]]|\[[^\[\]]*\])*$", r":", "a slice is written with `..`", "in this index",
-        "write `l[..n]`, `l[i..]` or `l[i..n]`; if the list may be shorter, write `l[..min(n, len(l))]`", member=None,
     ),
     _form(
         r"\s*(?P<it>clock )$", r"offset\b", "only a physical clock has an offset", "the kind of clock is missing",
@@ -260,12 +257,6 @@ _FORMS = (
         r".*\b\d+ +(?P<it>)$", r"([num]?s|secs?|(milli)?seconds?|min(ute)?s?|h|hours?|d|days?)\b",
         "a unit follows its number without a space", "separate from the number",
         f"write a duration such as `30s`; the units are {', '.join(UNITS)}", member=None,
-    ),
-    _form(
-        rf"{_BEFORE_TYPE}(?P<it>\([^()]*,[^()]*\)|(?i:tuple|pair)(\[[^]]*)?) *$", r".|\n",
-        "a tuple is not a type", "tuples can only be compared",
-        "declare a record, as in `record Edge(a: 0..2, b: 0..2)`, and write its values as `Edge(1, 2)`",
-        member=None,
     ),
     _form(
         r"\s+start \w+(?:\[.*\])? *(?P<it>)$", r"(in|with)\b|[(\d]", "the duration of a `start` follows `for`",

@@ -9,24 +9,22 @@ from dscheck.language.syntax_errors.edits import replacement
 OPERATORS = {
     "&&": "and", "||": "or", "<=>": "iff", "<->": "iff", "=>": "implies", "->": "implies", "==>": "implies",
     ":=": "=", "/\\": "and", "\\/": "or", "<>": "!=", "/=": "!=", "=<": "<=", "===": "==", "!==": "!=", "~": "not",
-    "!": "not", "//": "/", "**": "", "|": "", "|=": "", "&=": "", "^": "",
+    "!": "not", "|": "", "|=": "", "&=": "",
 }  # fmt: skip
 _ADVICE = {
-    "|": "write `a + b` for the union of sets, or `or` for Booleans",
+    "|": "`|` separates the values of an enum, and joins two sets",
     "|=": "write `a += b` for sets, or `a = a or b` for Booleans",
     "&=": "write `a = a & b` for sets, or `a = a and b` for Booleans",
-    "**": "write a product, `x * x`, or look the power up in a list: `[1, 2, 4, 8][n]`; merge maps with `a + b`",
-    "^": "write `(a) != (b)` for Booleans, `(a - b) + (b - a)` for sets, or a product for a power",
     "xor": "write `(a) != (b)`; without the parentheses, comparisons would form a chain",
 }
 """What to write for the operators that have no single replacement."""
 WORDS = {
     "intersect": "&", "intersection": "&", "cap": "&", "union": "+", "cup": "+", "setminus": "-", "minus": "-",
     "subseteq": "<=", "subset": "<=", "supseteq": ">=", "superset": ">=", "in": "in", "notin": "not in", "land": "and",
-    "lor": "or", "mod": "%", "div": "/", "xor": "", "is": "==", "is not": "!=", "equals": "==",
+    "lor": "or", "mod": "%", "div": "/", "xor": "", "equals": "==",
 }  # fmt: skip
 """Operators that other languages spell as words; TLA+ and TeX prefix them with a backslash."""
-BETWEEN_OPERANDS = re.compile(r"(?<=[\w)\]}])[ \t]+(?P<sign>\\?(?P<word>is not|[a-z]+))[ \t]+(?=[\w({[-])")
+BETWEEN_OPERANDS = re.compile(r"(?<=[\w)\]}])[ \t]+(?P<sign>\\?(?P<word>[a-z]+))[ \t]+(?=[\w({[-])")
 UNICODE = {
     "≤": "<=", "≥": ">=", "≠": "!=", "∧": "and", "∨": "or", "¬": "not", "⇒": "implies", "→": "implies",
     "⇔": "iff", "↔": "iff", "∀": "forall", "∃": "exists", "∈": "in", "∉": "not in", "−": "-", "–": "-", "×": "*",

@@ -117,12 +117,9 @@ def rejected(text: str, problem: RejectedError) -> Diagnostic:
             message = f"this number has more than {MAX_DIGITS} digits"
             return Diagnostic("DS0126", message, span, "too large")
         case "names":
-            message = "`for` and `choose` bind one name to each set"
-            label = "several names for one member of the set"
-            advice = (
-                "write `for k in m` with `m[k]` for a map, or `for i in 0..len(l) - 1` with `l[i]` for a list; "
-                "for all pairs, write `for a in S, b in S`, or nest two `choose` blocks"
-            )
+            message = "these names cannot be bound together"
+            label = "several names for one value"
+            advice = "to unpack a tuple, write `choose (a, b) in pairs`; for all pairs, nest two `choose` blocks"
             return Diagnostic("DS0129", message, span, label, help=advice)
         case "targets":
             advice = "write `a, b = x, y`, `a, b = pair` or `a += x, b += y`"

@@ -253,14 +253,19 @@ def _negated(condition: syntax.Expression) -> syntax.Expression:
 
 def _is_accumulator(part: syntax.Expression, node: syntax.Assign, tables: Tables) -> bool:
     """Return whether an expression is the target of the assignment, or `get(m, k, d)` for the target `m[k]`."""
+    if id(part) in tables.converted:  # `if not best: best = x` keeps the first `x`, and is no disjunction.
+        return False
     match part, node.target:
-        case syntax.Call(_, (mapping, key, _)), syntax.Index(base, index):
+        case (
+            syntax.Call(_, (mapping, key, _)) | syntax.MemberCall(syntax.Attribute(mapping), (key, _)),
+            syntax.Index(base, index),
+        ):
             return tables.call.get(id(part)) == BuiltinMeaning("get") and (mapping, key) == (base, index)
     return part == node.target
 
 
 def _default_of(accumulator: syntax.Expression) -> syntax.Expression | None:
-    return accumulator.arguments[2] if isinstance(accumulator, syntax.Call) else None
+    return accumulator.arguments[-1] if isinstance(accumulator, syntax.Call | syntax.MemberCall) else None
 
 
 def total_with_mixed_signs(spec: syntax.Spec, loop: syntax.For, tables: Tables) -> str | None:

@@ -14,6 +14,7 @@ from dscheck.language.syntax.traversal import has_key
 from dscheck.language.typechecking.comparisons import check_ordered, share_enum_order
 from dscheck.language.typechecking.derived_forms import (
     infer_absolute_value,
+    infer_as,
     infer_map_function,
     infer_on_keys,
     infer_with_default,
@@ -61,6 +62,14 @@ def infer_builtin(ctx: Context, node: syntax.Call, expected: Type | None) -> Typ
     if builtin.where != "bound" and builtin.name != "running":  # counters and timers are resolved below
         ctx.tables.call[id(node)] = BuiltinMeaning(builtin.name)
     match builtin.name:
+        case "range" | "reversed" | "enumerate" | "zip":
+            from dscheck.language.typechecking.sequences import infer_sequence
+
+            return infer_sequence(ctx, node, expected)
+        case _ if builtin.is_python:
+            from dscheck.language.typechecking.conversions import infer_conversion
+
+            return infer_conversion(ctx, node, expected)
         case "len" | "sum" | "tail":
             return _of_collection(ctx, node)
         case "abs":
@@ -174,6 +183,11 @@ def _of_collection(ctx: Context, node: syntax.Call) -> Type:
             fits = element is not None
             if isinstance(actual, DistinctValues) and not isinstance(node, syntax.BuiltinCall):
                 warn_about_merged_values(ctx, collection)
+        case "sum" if isinstance(actual, Set | List) and element == Bool():
+            name = ctx.fresh_name("term", node)
+            is_true = syntax.Name(name, span=collection.span)
+            count = syntax.Count((syntax.Binder(syntax.Identifier(name), collection),), is_true, span=node.span)
+            return infer_as(ctx, node, count)
         case "sum":
             message = "`sum` needs a set or list of numbers"
             advice = "write `sum(e for x in s)`"

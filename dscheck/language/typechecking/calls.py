@@ -36,17 +36,11 @@ SYNONYMS = {
 """Names that other languages use for our built-ins, for suggestions."""
 
 _PYTHON_FUNCTIONS = {
-    "range": "write `0..n - 1` for `range(n)`, and `a..b - 1` for `range(a, b)`",
-    **dict.fromkeys(("set", "frozenset"), "write `{}` for the empty set, or `{x for x in l}` for the elements of `l`"),
-    "dict": "write `{}` for the empty map, or `{k: 0 for k in s}`",
     "map": "write `{}` for the empty map, or `{k: 0 for k in s}`; to apply a function, write `[f(x) for x in l]`",
     "filter": "write `[x for x in l if f(x)]` for a list, or `{x for x in s if f(x)}` for a set",
-    **dict.fromkeys(("list", "deque"), "write `[]` for the empty list, or `[x for x in s]` for the elements of `s`"),
+    "deque": "write `list(l)`; a list has the methods of a deque",
     "sort": "write `sorted(l)`, which returns a new list",
-    "reversed": "write `[l[len(l) - i] for i in 1..len(l)]` for a list, or `[n - i for i in 0..n]` to count down",
-    "enumerate": "write `for i in 0..len(l) - 1`, with `l[i]`",
-    "zip": "write `for i in 0..min(len(a), len(b)) - 1`, with `a[i]` and `b[i]`",
-    "int": "write `1 if b else 0` for a Boolean; `/` rounds down, even below 0, and an `ordered` ID is a number",
+    "tuple": "write `(a, b)` for a tuple of a fixed length, or `list(l)`",
 }
 """What to write for the functions of Python that have no counterpart."""
 
@@ -291,7 +285,7 @@ def _report_unknown(ctx: Context, node: syntax.Call) -> None:
             advice = _COUNT_IN_FLIGHT
         elif not suggestion:
             advice = "the built-in functions are " + ", ".join(
-                row.signature for row in BUILTINS.values() if row.where != "bound"
+                row.signature for row in BUILTINS.values() if row.where != "bound" and not row.is_python
             )
     ctx.findings.error(
         "DS0205",

@@ -4,10 +4,11 @@ from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessSetMeaning
 from dscheck.language.scopes import Context
-from dscheck.language.syntax.traversal import ignores_order
+from dscheck.language.syntax.traversal import ignores_order, literal_integer
 from dscheck.language.typechecking.comparisons import check_ordered, whole_enum
 from dscheck.language.typechecking.derived_forms import check_position
 from dscheck.language.typechecking.expectations import (
+    as_number,
     bind_all,
     check,
     check_comparable,
@@ -15,10 +16,11 @@ from dscheck.language.typechecking.expectations import (
     check_inferred,
     infer_unwrapped,
     refuse_order,
+    report_wrong_type,
     takes_hint,
 )
 from dscheck.language.typechecking.literal_widening import widen
-from dscheck.language.typechecking.type_rules import is_open, join, phrase, plain, process_within
+from dscheck.language.typechecking.type_rules import fits, is_open, join, phrase, plain, process_within
 from dscheck.language.types import (
     Bool,
     Empty,
@@ -29,6 +31,7 @@ from dscheck.language.types import (
     Map,
     Record,
     Set,
+    Tuple,
     Type,
     Unknown,
     Unordered,
@@ -47,6 +50,16 @@ def infer_items(ctx: Context, node: syntax.SetOf | syntax.ListOf, expected: Type
         return wanted if isinstance(wanted, Set | Map) else Empty()
     element = _common_type(ctx, node.items, wanted.element if isinstance(wanted, Set) else None)
     return Set(check_comparable(ctx, node, element))
+
+
+def infer_tuple(ctx: Context, node: syntax.TupleOf, expected: Type | None) -> Type:
+    """The type of `(a, b)`. An item that fits the expected type takes it, so that `(0, 1)` can hold an ordered ID."""
+    wanted = _plain(expected)
+    if not isinstance(wanted, Tuple) or len(wanted.items) != len(node.items):
+        return Tuple(tuple(map(ctx.infer, node.items)))
+    pairs = [(ctx.infer(item, hint), hint) for item, hint in zip(node.items, wanted.items, strict=True)]
+    ordered = ctx.declarations.ordered
+    return Tuple(tuple(hint if hint != Unknown() and fits(own, hint, ordered) else own for own, hint in pairs))
 
 
 def infer_interval(ctx: Context, node: syntax.Interval, expected: Type | None) -> Type:
@@ -111,7 +124,7 @@ def _common_type(ctx: Context, items: tuple[syntax.Expression, ...], expected: T
 
 def _hint_from_earlier(ctx: Context, item: syntax.Expression, earlier: Type) -> Type | None:
     """Return the type of the earlier items, unless `item` must widen it, as the second one of `[{a}, {b}]` does."""
-    if isinstance(earlier, Enumeration):
+    if isinstance(earlier, Enumeration | Tuple):
         return None
     can_widen = is_open(earlier) and isinstance(plain(earlier), Set | Map | List)
     return None if can_widen and not takes_hint(ctx, item, earlier) else earlier
@@ -163,7 +176,8 @@ def infer_aggregate(ctx: Context, node: syntax.Aggregate) -> Type:
             check_condition(inner, node.element)
             return Bool()
         case "sum":
-            check(inner, node.element, Int())
+            term = as_number(inner, node.element, inner.infer(node.element, Int()))
+            check_inferred(inner, node.element, term, Int())
             return Int()
         case "min" | "max":
             actual = infer_unwrapped(inner, node.element)
@@ -174,6 +188,10 @@ def infer_index(ctx: Context, node: syntax.Index) -> Type:
     """The type of `m[key]`, `list[position]` or the process ID `Node[0]`."""
     base = infer_unwrapped(ctx, node.base)
     match base:
+        case _ if isinstance(node, syntax.Unpacked):
+            return _unpacked_item(ctx, node, base)
+        case Tuple(items):
+            return _tuple_item(ctx, node, items)
         case Set(Id(process)) if isinstance(ctx.tables.name.get(id(node.base)), ProcessSetMeaning):
             check(ctx, node.index, Int())
             if process in ctx.declarations.unordered and not ctx.scope.names_processes:
@@ -184,6 +202,29 @@ def infer_index(ctx: Context, node: syntax.Index) -> Type:
             return value
         case _:
             return entry_type(ctx, node, base)
+
+
+def _unpacked_item(ctx: Context, node: syntax.Unpacked, whole: Type) -> Type:
+    if isinstance(whole, Tuple) and len(whole.items) == node.size:
+        return _tuple_item(ctx, node, whole.items)
+    advice = "for the entries of a map, write `for k, v in m.items()`; for all pairs, write `for a in S, b in S`"
+    if isinstance(whole, Tuple):
+        advice = "write one name for each item, and `_` for those that you do not need"
+    elif isinstance(whole, Record):
+        advice = "bind one name, and read the fields of the record: `r.a`"
+    report_wrong_type(ctx, "DS0341", f"a tuple of {node.size} items is needed here", node.base, whole, advice)
+    return Unknown()
+
+
+def _tuple_item(ctx: Context, node: syntax.Index, items: tuple[Type, ...]) -> Type:
+    check(ctx, node.index, Int())
+    position = literal_integer(node.index)
+    if position is not None and -len(items) <= position < len(items):
+        return items[position]
+    message = f"the index of this tuple must be a number from 0 to {len(items) - 1}"
+    advice = "for a computed index, use a list"
+    ctx.findings.error("DS0311", message, node.index.span, "it decides the type of the item", advice=advice)
+    return Unknown()
 
 
 def entry_type(ctx: Context, node: syntax.Index, base: Type) -> Type:
@@ -200,7 +241,7 @@ def entry_type(ctx: Context, node: syntax.Index, base: Type) -> Type:
             return element
         case _:
             ctx.infer(node.index)
-            return _report_not_indexable(ctx, node, base)
+            return report_not_indexable(ctx, node, base)
 
 
 def infer_slice(ctx: Context, node: syntax.Slice) -> Type:
@@ -211,7 +252,7 @@ def infer_slice(ctx: Context, node: syntax.Slice) -> Type:
             check_position(ctx, node.base, end)
     if isinstance(base, Unordered):
         return refuse_order(ctx, node.base, "a slice")
-    return base if isinstance(base, List) else _report_not_indexable(ctx, node, base)
+    return base if isinstance(base, List) else report_not_indexable(ctx, node, base)
 
 
 def _report_named_process(ctx: Context, node: syntax.Index, process: str) -> None:
@@ -227,7 +268,7 @@ def _report_named_process(ctx: Context, node: syntax.Index, process: str) -> Non
     )
 
 
-def _report_not_indexable(ctx: Context, node: syntax.Index | syntax.Slice, base: Type) -> Type:
+def report_not_indexable(ctx: Context, node: syntax.Index | syntax.Slice | syntax.ClampedSlice, base: Type) -> Type:
     """Report that `base` cannot be indexed, unless it already has an error."""
     match base:
         case Unknown():
@@ -237,6 +278,8 @@ def _report_not_indexable(ctx: Context, node: syntax.Index | syntax.Slice, base:
             advice = f"test membership with `{member}`; change a set with `+= {{…}}` and `-= {{…}}`"
         case Record():
             advice = f"name the field: `{ctx.text(node.base)}.…`"
+        case Tuple():
+            advice = "a tuple can be neither changed nor sliced; build a new one, as in `(t[0], x)`"
         case Vector():
             advice = "compare whole vectors with `<`, `<=` or `==`; to read single entries, model the clock as a map"
         case _:

@@ -602,6 +602,9 @@ def _reads(node: object, frame: Frame) -> Iterator[tuple[str, bool]]:
             case syntax.Attribute(_, attribute):
                 if isinstance(tables.attribute.get(id(child)), RemoteVariableMeaning):
                     yield attribute.name, False
+            case syntax.MemberCall(syntax.Attribute(base), (key, *_)) if frame.is_element(key):
+                if tables.call.get(id(child)) == BuiltinMeaning("get"):
+                    own_bases.add(id(base))
             case syntax.Call(function, arguments):
                 called = tables.call.get(id(child))
                 if isinstance(called, Expansion):

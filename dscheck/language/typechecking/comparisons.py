@@ -4,11 +4,13 @@ from collections.abc import Sequence
 
 from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
-from dscheck.language.checked import LiteralMeaning
+from dscheck.language.checked import BuiltinMeaning, LiteralMeaning
 from dscheck.language.scopes import Context
+from dscheck.language.typechecking.derived_forms import refuse_lazy_sequence, view_as_set
 from dscheck.language.typechecking.expectations import (
     check_comparable,
     infer_unwrapped,
+    record_for_tuple,
     report_mismatch,
     report_unordered,
     report_wrong_type,
@@ -20,6 +22,7 @@ from dscheck.language.typechecking.type_rules import (
     has_order,
     is_open,
     join,
+    parts_of,
     phrase,
     plain,
     process_within,
@@ -89,17 +92,11 @@ def _misuses_time(ctx: Context, operands: tuple[syntax.Expression, ...], kinds: 
 
 
 def _operand(ctx: Context, node: syntax.Expression) -> Type:
-    """Infer the type of an operand. This is the only place where a tuple is allowed."""
-    if not isinstance(node, syntax.TupleOf):
-        return ctx.infer(node)
-    actual = Tuple(tuple(ctx.infer(item) for item in node.items))
-    ctx.tables.type_of[id(node)] = actual
+    """Infer the type of an operand."""
+    actual = view_as_set(ctx, node, ctx.infer(node))
+    if ctx.tables.call.get(id(node)) == BuiltinMeaning("range"):
+        refuse_lazy_sequence(ctx, node, "in Python it equals no list")
     return actual
-
-
-def record_for_tuple(record: Record) -> str:
-    """Return the advice for a tuple that stands for a value of `record`."""
-    return f"put the name of the record before the tuple: `{record.name}(…)`"
 
 
 def _check_equality(ctx: Context, node: syntax.Comparison, position: int, left: Type, right: Type) -> None:
@@ -157,7 +154,7 @@ def _check_order(ctx: Context, node: syntax.Comparison, position: int, left: Typ
     left, right = share_enum_order(ctx, operands, [left, right])
     inclusion = all(isinstance(plain(actual), Set | Empty) for actual in (left, right))
     for operand, actual in zip(operands, (left, right), strict=True):
-        if not inclusion and not check_ordered(ctx, operand, actual, f"`{operator}` compares"):
+        if not inclusion and not _check_operand_order(ctx, operand, actual, f"`{operator}` compares"):
             return
     one = plain(left)
     other = plain(right)
@@ -179,6 +176,18 @@ def _check_order(ctx: Context, node: syntax.Comparison, position: int, left: Typ
         return
     for operand, actual in zip(operands, (left, right), strict=True):
         _unwrap_all(ctx, operand, actual)
+
+
+def _check_operand_order(ctx: Context, node: syntax.Expression, actual: Type, does: str) -> bool:
+    """Like `check_ordered`. A tuple that is written out is compared item by item, so any type with `<` is allowed."""
+    if not (isinstance(node, syntax.TupleOf) and isinstance(actual, Tuple)):
+        return check_ordered(ctx, node, actual, does)
+    if not has_order(actual, ctx.declarations.ordered_types, ctx.declarations.tie_breaker):
+        return check_ordered(ctx, node, actual, does)
+    nested = (
+        (item, part) for item, part in zip(node.items, actual.items, strict=True) if isinstance(plain(part), Tuple)
+    )
+    return all(check_ordered(ctx, item, part, does) for item, part in nested)
 
 
 def share_enum_order(ctx: Context, operands: Sequence[syntax.Expression], actual: list[Type]) -> list[Type]:
@@ -211,9 +220,12 @@ def check_ordered(ctx: Context, node: syntax.Expression, actual: Type, does: str
 
     `does` starts the message, as in "`<` compares".
     """
-    if has_order(actual, ctx.declarations.ordered_types, ctx.declarations.tie_breaker):
-        return True
     value = plain(actual)
+    if has_order(value, ctx.declarations.ordered_types, ctx.declarations.tie_breaker):
+        items = parts_of(value, {}) if isinstance(value, Tuple) else ()
+        if not any(isinstance(item, Optional | Vector | Time) for item in items):
+            return True
+    ctx.tables.compared.add(value)
     process = process_within(value, ctx.declarations.unordered, ctx.types.records)
     if process is not None and isinstance(value, Id | Tuple):
         report_unordered(ctx, node, process, f"{does} `{process}` IDs")
@@ -230,11 +242,11 @@ def check_ordered(ctx: Context, node: syntax.Expression, actual: Type, does: str
         case Enumeration():
             advice = _enum_order_advice(ctx, value)
         case Record(name):
-            advice = f"compare its fields, or declare `record {name}(…) ordered` to compare them from left to right"
+            advice = f"not every field of `{name}` has an order; compare those that do, as in `(r.a, r.b) < (s.a, s.b)`"
         case Nothing():
             advice = "test for `none` with `==` or `!=`"
         case _:
-            advice = "compare its fields"
+            advice = "compare its items one by one"
     message = f"{does} ordered values, but `{ctx.text(node)}` has no order"
     report_wrong_type(ctx, "DS0304", message, node, actual, advice)
     return False
@@ -273,9 +285,6 @@ def whole_enum(ctx: Context, part: Type) -> Type:
 
 def infer_membership(ctx: Context, node: syntax.Binary) -> Type:
     """The type of `x in s` and `x not in s`, which is bool."""
-    if isinstance(node.right, syntax.TupleOf):
-        advice = f"write a set: `{{{', '.join(map(ctx.text, node.right.items))}}}`"
-        ctx.findings.error("DS0313", "a tuple is not a collection", node.right.span, advice=advice)
     whole = infer_unwrapped(ctx, node.right)
     element = element_of(whole)
     if element is None:

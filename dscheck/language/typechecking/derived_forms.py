@@ -17,13 +17,14 @@ functions only through `syntax.builtin_call` and binds only fresh names, so no d
 
 from dataclasses import replace
 
+from dscheck.base.diagnostics import Fix
 from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning
 from dscheck.language.named_fields import in_field_order
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import copied
-from dscheck.language.typechecking.expectations import check, infer_unwrapped, report_wrong_type
-from dscheck.language.types import Difference, DistinctValues, Int, List, Map, Record, Set, Type, Unknown
+from dscheck.language.typechecking.expectations import check, convert, infer_unwrapped, report_wrong_type
+from dscheck.language.types import Difference, DistinctValues, Int, List, Map, Record, Set, Type, Unknown, Unordered
 
 _FOR_A_LIST = {
     "get": "for a list, write `l[i] if i < len(l) else …`",
@@ -89,6 +90,21 @@ def infer_on_keys(ctx: Context, node: syntax.Call) -> Type:
 def is_values_call(ctx: Context, node: syntax.Expression) -> bool:
     """Return whether an expression that is typed already is the built-in `values(m)`."""
     return ctx.tables.call.get(id(node)) == BuiltinMeaning("values")
+
+
+def view_as_set(ctx: Context, node: syntax.Expression, actual: Type) -> Type:
+    """Let `m.keys()` or `m.items()` be a set, as it is in Python's set operators and comparisons."""
+    is_view = isinstance(node, syntax.MemberCall) and node.member.name.name in {"keys", "items"}
+    if not (is_view and isinstance(actual, Unordered)):
+        return actual
+    return convert(ctx, node, syntax.builtin_call("set", replace(node), span=node.span))
+
+
+def refuse_lazy_sequence(ctx: Context, node: syntax.Expression, reason: str) -> Type:
+    """Report a use of `range`, `reversed`, `enumerate` or `zip` in which Python's result differs from a list."""
+    fix = Fix(node.span, f"list({ctx.source.slice(node.span)})", "make it a list")
+    ctx.findings.error("DS0342", f"`{ctx.text(node)}` is not a list", node.span, reason, fix=fix)
+    return Unknown()
 
 
 def check_position(ctx: Context, items: syntax.Expression, position: syntax.Expression) -> None:

@@ -8,6 +8,7 @@ from dscheck.language import syntax
 from dscheck.language.checked import Tables
 from dscheck.language.findings import Findings
 from dscheck.language.scopes import Context
+from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.type_rules import element_of, fits, holds_unordered, phrase, plain
 from dscheck.language.types import (
     Bool,
@@ -21,6 +22,7 @@ from dscheck.language.types import (
     Map,
     Nothing,
     Optional,
+    Record,
     Set,
     Stamp,
     Time,
@@ -29,6 +31,12 @@ from dscheck.language.types import (
     Unknown,
     describe,
 )
+
+CONDITION = Bool()
+"""The expected type of an expression of which only the truth matters. It is recognised by identity."""
+
+ITERATORS = frozenset({"reversed", "enumerate", "zip"})
+"""The built-ins whose result Python can visit only once. They are allowed only where a list is expected."""
 
 
 def check(ctx: Context, node: syntax.Expression, want: Type, because: Label | None = None) -> Type:
@@ -50,6 +58,11 @@ def check_inferred(
     if isinstance(actual, Optional) and fits(actual.inner, want, ordered):
         ctx.tables.unwrap.add(id(node))
         return actual.inner
+    match node, actual, plain(want):
+        case syntax.TupleOf(items), Tuple(have), Tuple(wanted) if len(have) == len(wanted):
+            parts = zip(items, have, wanted, strict=True)
+            ctx.tables.type_of[id(node)] = Tuple(tuple(check_inferred(ctx, *part, because) for part in parts))
+            return ctx.tables.type_of[id(node)]
     report_mismatch(ctx, node, actual, want, because)
     ctx.tables.type_of[id(node)] = Unknown()
     return Unknown()
@@ -64,7 +77,8 @@ def takes_hint(ctx: Context, node: syntax.Expression, hint: Type) -> bool:
 
 def infer_unwrapped(ctx: Context, node: syntax.Expression) -> Type:
     """Infer the type of `node` and unwrap an optional, so that `none` becomes a run-time violation."""
-    actual = unwrapped(ctx, node, ctx.infer(node))
+    is_iterator = isinstance(node, syntax.Call) and node.function.name in ITERATORS
+    actual = unwrapped(ctx, node, ctx.infer(node, List(Unknown()) if is_iterator else None))
     if isinstance(actual, DistinctValues) and id(node) in ctx.tables.counted:
         warn_about_merged_values(ctx, node)
     return actual
@@ -109,8 +123,47 @@ def unwrapped(ctx: Context, node: syntax.Expression, actual: Type) -> Type:
 
 
 def check_condition(ctx: Context, node: syntax.Expression) -> None:
-    """Check that `node` is a Boolean."""
-    check(ctx, node, Bool())
+    """Check that `node` is a Boolean, or a value that is true as in Python: unless it is 0, empty or `none`."""
+    actual = ctx.infer(node, CONDITION)
+    test: syntax.Expression
+    match actual:
+        case Int():
+            test = syntax.Comparison((replace(node), syntax.Number(0)), ("!=",), span=node.span)
+        case Set() | Map() | List():
+            size = syntax.builtin_call("len", replace(node), span=node.span)
+            test = syntax.Comparison((size, syntax.Number(0)), (">",), span=node.span)
+        case Optional(inner) if _is_always_true(ctx, inner):
+            test = syntax.Comparison((replace(node), syntax.Name("none")), ("!=",), span=node.span)
+        case _:
+            check_inferred(ctx, node, actual, Bool())
+            return
+    convert(ctx, node, test)
+
+
+def _is_always_true(ctx: Context, a_type: Type) -> bool:
+    """Return whether no value of a type is false in Python, so that a false optional can only be `none`."""
+    if isinstance(a_type, Id):
+        return a_type.process not in ctx.declarations.ordered
+    return isinstance(a_type, Record | Enumeration | Tuple)
+
+
+def as_number(ctx: Context, node: syntax.Expression, actual: Type) -> Type:
+    """Count `node` as 0 or 1 if its `actual` type is Boolean. Return the type that results."""
+    if plain(actual) != Bool():
+        return actual
+    return convert(ctx, node, syntax.IfElse(syntax.Number(1), replace(node), syntax.Number(0), span=node.span))
+
+
+def convert(ctx: Context, node: syntax.Expression, conversion: syntax.Expression) -> Type:
+    """Let a node stand for an implicit conversion of its value, and return the new type.
+
+    The conversion must hold a copy of the node, since the node itself would expand again.
+    """
+    ctx.tables.discard_core(node)
+    ctx.tables.core[id(node)] = conversion
+    ctx.tables.converted.add(id(node))
+    ctx.tables.type_of[id(node)] = ctx.infer(conversion)
+    return ctx.tables.type_of[id(node)]
 
 
 def check_iterable(ctx: Context, node: syntax.Expression) -> Type:
@@ -122,6 +175,8 @@ def check_iterable(ctx: Context, node: syntax.Expression) -> Type:
         if isinstance(actual, Int | Bool):
             numbers = "use a process set, or a range such as `0..2`"
             advice = numbers if isinstance(actual, Int) else "for both Booleans, write `{true, false}`"
+        elif isinstance(actual, Tuple):
+            advice = "read the items of a tuple by position, as in `t[0]`, or unpack it: `a, b = t`"
         report_wrong_type(ctx, "DS0310", f"cannot iterate over `{ctx.text(node)}`", node, actual, advice)
         return Unknown()
     return element
@@ -135,6 +190,12 @@ def bind_all(
 ) -> Context:
     """Return a context with `binders` in scope, and check `condition` in it."""
     for binder in binders:
+        if isinstance(binder, syntax.Unpacking):  # The other places have been rewritten.
+            advice = "bind one name, such as `t`, and read `t[0]` and `t[1]`"
+            ctx.findings.error("DS0341", "a parameter cannot be unpacked", binder.name.span, advice=advice)
+            for name in walk(binder.targets):
+                if isinstance(name, syntax.Identifier):
+                    ctx = ctx.bind(name, Unknown(), what)
         ctx = ctx.bind(binder.name, check_iterable(ctx, binder.over), what)
     if condition is not None:
         check_condition(ctx, condition)
@@ -221,8 +282,12 @@ def _advice(text: str, actual: Type, want: Type) -> str:
             return f"its size is `len({text})`"
         case ((Set() | Map() | List()), Bool()):
             return f"to test that it is not empty, write `len({text}) > 0`"
+        case Optional(Int() | Id() | Set() | Map() | List()), Bool():
+            return f"to test that it has a value, write `{text} != none`; Python would also take 0 or `[]` for false"
         case Optional(), Bool():
             return f"to test that it has a value, write `{text} != none`"
+        case Tuple(), Record() as record:
+            return record_for_tuple(record)
         case Bool(), Int():
             return f"write `1 if {text} else 0`"
         case Int(), Bool():
@@ -237,6 +302,11 @@ def _advice(text: str, actual: Type, want: Type) -> str:
             return f"`{text}` is a set, a map or a list"
         case _:
             return ""
+
+
+def record_for_tuple(record: Record) -> str:
+    """Return the advice for a tuple that stands for a value of `record`."""
+    return f"put the name of the record before the tuple: `{record.name}(…)`"
 
 
 def report_unordered(

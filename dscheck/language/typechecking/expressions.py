@@ -15,21 +15,21 @@ from dscheck.language.typechecking.collections import (
     infer_items,
     infer_map,
     infer_slice,
+    infer_tuple,
 )
-from dscheck.language.typechecking.comparisons import infer_comparison, record_for_tuple
+from dscheck.language.typechecking.comparisons import infer_comparison
 from dscheck.language.typechecking.derived_forms import (
     infer_with_default,
     refuse_named_argument,
 )
 from dscheck.language.typechecking.exact import infer_scaled, refuse_decimal
-from dscheck.language.typechecking.expectations import bind_all, infer_unwrapped
+from dscheck.language.typechecking.expectations import as_number, bind_all, infer_unwrapped
 from dscheck.language.typechecking.functions import infer_function_body
 from dscheck.language.typechecking.names import infer_name
 from dscheck.language.typechecking.operators import infer_binary, infer_if_else, infer_unary
 from dscheck.language.typechecking.sorting import KEY, infer_key, refuse_lambda
 from dscheck.language.typechecking.temporal import refuse_temporal
-from dscheck.language.typechecking.type_rules import plain
-from dscheck.language.types import Bool, Int, Optional, Record, Time, Tuple, Type, Unknown
+from dscheck.language.types import Bool, Int, Optional, Time, Tuple, Type, Unknown
 
 
 def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | None) -> Type:
@@ -51,10 +51,14 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
             return infer_slice(ctx, node)
         case syntax.Call():
             return infer_call(ctx, node, expected)
+        case syntax.ClampedSlice():
+            from dscheck.language.typechecking.sequences import infer_clamped_slice
+
+            return infer_clamped_slice(ctx, node)
         case syntax.TupleOf(items) if expected == KEY:
-            return Tuple(tuple(infer_unwrapped(ctx, item) for item in items))
+            return Tuple(tuple(as_number(ctx, item, infer_unwrapped(ctx, item)) for item in items))
         case syntax.TupleOf():
-            return _tuple(ctx, node, expected)
+            return infer_tuple(ctx, node, expected)
         case syntax.SetOf() | syntax.ListOf():
             return infer_items(ctx, node, expected)
         case syntax.Interval():
@@ -67,7 +71,8 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
             bind_all(ctx, binders, condition)
             return Bool()
         case syntax.Count(binders, condition):
-            ctx.tables.count_repetitions(binders[0].over)
+            for binder in binders:
+                ctx.tables.count_repetitions(binder.over)
             bind_all(ctx, binders, condition)
             return Int()
         case syntax.NamedArgument():
@@ -143,22 +148,5 @@ def _text(ctx: Context, node: syntax.Text) -> Type:
         node.span,
         "strings are allowed only in titles and `assert` messages",
         advice="use an enum: `red | green`",
-    )
-    return Unknown()
-
-
-def _tuple(ctx: Context, node: syntax.TupleOf, expected: Type | None) -> Type:
-    for item in node.items:
-        ctx.infer(item)
-    advice = "declare a record, `record Pair(first: …, second: …)`, and write `Pair(a, b)`"
-    if expected is not None and isinstance(wanted := plain(expected), Record):
-        advice = record_for_tuple(wanted)
-    ctx.findings.error(
-        "DS0313",
-        "a tuple can only be compared",
-        node.span,
-        "it cannot be stored, sent or passed as an argument",
-        advice=advice,
-        note="tuples are compared lexicographically: `(a, b) < (c, d)`",
     )
     return Unknown()

@@ -7,13 +7,14 @@ from dataclasses import replace
 
 from dscheck.base.diagnostics import Fix, Label
 from dscheck.language import syntax
+from dscheck.language.builtins import METHODS
 from dscheck.language.checked import ProcessInfo
 from dscheck.language.omitted_features import method_call
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import substituted
 from dscheck.language.typechecking.calls import check_count, expand
 from dscheck.language.typechecking.expectations import infer_unwrapped
-from dscheck.language.types import Id, Type, Unknown
+from dscheck.language.types import Empty, Id, List, Map, Set, Type, Unknown
 
 
 def infer_member_call(ctx: Context, node: syntax.MemberCall, expected: Type | None) -> Type:
@@ -21,6 +22,10 @@ def infer_member_call(ctx: Context, node: syntax.MemberCall, expected: Type | No
     base, name = node.member.base, node.member.name
     is_module = base in (syntax.Name("random"), syntax.Name("math")) and ctx.text(base) not in dict(ctx.visible())
     owner = None if is_module else infer_unwrapped(ctx, base)
+    if name.name in METHODS and isinstance(owner, Set | Map | List | Empty):
+        from dscheck.language.typechecking.methods import infer_method
+
+        return infer_method(ctx, node, owner, expected)
     if not isinstance(owner, Id):
         if owner != Unknown():
             ctx.findings.add(method_call(name.name, name.span))

@@ -1,11 +1,25 @@
 """Typing rules for logical, arithmetic and collection operators, and for conditional expressions."""
 
-from dscheck.base.diagnostics import Label
+import re
+from dataclasses import replace
+
+from dscheck.base.diagnostics import Fix, Label
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.scopes import Context
+from dscheck.language.syntax.traversal import copied
 from dscheck.language.typechecking.comparisons import infer_membership, whole_enum
-from dscheck.language.typechecking.derived_forms import is_values_call
-from dscheck.language.typechecking.expectations import check_condition, check_inferred, report_unordered, takes_hint
+from dscheck.language.typechecking.derived_forms import infer_as, is_values_call, view_as_set
+from dscheck.language.typechecking.expectations import (
+    CONDITION,
+    as_number,
+    check,
+    check_condition,
+    check_inferred,
+    report_unordered,
+    report_wrong_type,
+    takes_hint,
+)
 from dscheck.language.typechecking.literal_widening import widen
 from dscheck.language.typechecking.type_rules import fits, join, phrase, plain
 from dscheck.language.types import (
@@ -39,13 +53,67 @@ def infer_binary(ctx: Context, node: syntax.Binary, expected: Type | None) -> Ty
                 ctx.tables.type_of[id(left)] = Bool()
                 spine.append(left.right)
                 left = left.left
+            # Outside a condition, Python's `a or b` would be one of its operands, and not a Boolean.
+            is_value = node.operator in {"and", "or"} and expected is not CONDITION
             for operand in [left, *reversed(spine)]:
-                check_condition(ctx, operand)
+                if is_value:
+                    _check_boolean_operand(ctx, operand, node)
+                else:
+                    check_condition(ctx, operand)
             return Bool()
         case "in" | "not in":
             return infer_membership(ctx, node)
+        case "is" | "is not":
+            return _refuse_identity(ctx, node)
+        case "//":
+            return infer_as(ctx, node, replace(node, operator="/"))
+        case "|":
+            return infer_as(ctx, node, syntax.Union("+", node.left, node.right, span=node.span), expected)
+        case "^":
+            return _symmetric_difference(ctx, node, expected)
+        case "**":
+            check(ctx, node.left, Int())
+            check(ctx, node.right, Int())
+            return Int()
         case _:
             return _arithmetic_chain(ctx, node, expected)
+
+
+def _check_boolean_operand(ctx: Context, operand: syntax.Expression, whole: syntax.Binary) -> None:
+    actual = ctx.infer(operand, Bool())
+    if isinstance(actual, Int | Set | Map | List) or (isinstance(actual, Optional) and actual.inner != Bool()):
+        message = f"outside a condition, `{whole.operator}` takes only Booleans"
+        advice = f"for a Boolean, write `bool({ctx.text(operand)})`; for a default, write `a if … else b`"
+        if isinstance(actual, Optional):
+            advice = f"test `{ctx.text(operand)} != none`; for a default, write `a if a != none else b`"
+        report_wrong_type(ctx, "DS0301", message, operand, actual, advice)
+    else:
+        check_inferred(ctx, operand, actual, Bool())
+
+
+def _refuse_identity(ctx: Context, node: syntax.Binary) -> Type:
+    """Report an `is` that `spellings` has left, because its right side is not `None`, a Boolean or an enum value."""
+    ctx.infer(node.left)
+    ctx.infer(node.right)
+    sign = "==" if node.operator == "is" else "!="
+    between = Span(node.left.span.end, node.right.span.start)
+    text = re.sub(r"\bis(\s+not)?\b", sign, ctx.source.slice(between))
+    message = f"`{node.operator}` tests only for `None`, `True`, `False` or an enum value"
+    fix = Fix(between, text, f"write `{sign}`")
+    ctx.findings.error("DS0302", message, node.span, "values have no identity", fix=fix)
+    return Bool()
+
+
+def _symmetric_difference(ctx: Context, node: syntax.Binary, expected: Type | None) -> Type:
+    sides = [plain(view_as_set(ctx, side, ctx.infer(side, _collection(expected)))) for side in (node.left, node.right)]
+    if not all(isinstance(side, Set | Empty | Unknown) for side in sides):
+        advice = "`^` takes two sets; for Booleans, write `(a) != (b)`, and for a power, `a ** b`"
+        message = f"`^` does not work on {phrase(sides[0])} and {phrase(sides[1])}"
+        ctx.findings.error("DS0302", message, node.span, advice=advice)
+        return Unknown()
+    only_left = syntax.Binary("-", node.left, node.right, span=node.span)
+    only_right = syntax.Binary("-", copied(node.right), copied(node.left), span=node.span)
+    return infer_as(ctx, node, syntax.Binary("+", only_left, only_right, span=node.span), expected)
 
 
 def _arithmetic_chain(ctx: Context, node: syntax.Binary, expected: Type | None) -> Type:
@@ -75,6 +143,13 @@ def combine(
     Sets: `+` is union, `-` difference and `&` intersection; lists: `+` appends; maps: `+` adds or replaces entries,
     and `-` removes the keys of a set.
     """
+    is_union = isinstance(whole, syntax.Union)
+    takes_sets = is_union or operator in ("-", "&")
+    takes_numbers = not is_union and operator in ("+", "-", "*")
+    if takes_sets:
+        left_type = view_as_set(ctx, left, left_type)
+    if takes_numbers and isinstance(whole, syntax.Binary) and left_type == Bool():
+        left_type = as_number(ctx, left, left_type)
     one = plain(left_type)
     if isinstance(one, Empty) and isinstance(_collection(expected), Set | List):
         one = _collection(expected) or one
@@ -90,6 +165,10 @@ def combine(
             case Map(key, _):
                 hint = Set(key) if operator == "-" else one
     other = plain(ctx.infer(right, hint))
+    if takes_sets:
+        other = view_as_set(ctx, right, other)
+    if takes_numbers and one == Int():
+        other = as_number(ctx, right, other)
     if isinstance(one, Unknown) or isinstance(other, Unknown):
         return one if isinstance(one, Set | List | Map) else Unknown()
     if operator == "+" and isinstance(one, List) and is_values_call(ctx, right):
@@ -97,8 +176,8 @@ def combine(
     elif operator == "+" and isinstance(other, List) and is_values_call(ctx, left):
         one = _with_repetitions(ctx, left)
     result = _arithmetic_type(operator, one, other, ctx.declarations.ordered)
-    if result is None:
-        _report_arithmetic(ctx, operator, left, one, right, other, whole)
+    if result is None or (is_union and not isinstance(result, Set | Map | Empty)):
+        _report_arithmetic(ctx, "|" if is_union else operator, left, one, right, other, whole)
         return Unknown()
     if isinstance(left_type, Optional):
         ctx.tables.unwrap.add(id(left))
@@ -170,11 +249,13 @@ def _report_arithmetic(
                 note="only the order of timestamps is visible, which keeps the state space finite as clocks grow",
             )
             return
-        if isinstance(actual, Id) and isinstance(one if actual is other else other, Int | Id):
+        if operator != "|" and isinstance(actual, Id) and isinstance(one if actual is other else other, Int | Id):
             report_unordered(ctx, node, actual.process, f"`{operator}` does arithmetic on a `{actual.process}` ID")
             return
     sides = f"{phrase(one)} and {phrase(other)}"
     match one, other:
+        case _ if operator == "|":
+            advice = "`|` joins two sets or two maps; for Booleans, write `or`"
         case Difference(), Int() if operator == "/":
             advice = (
                 "for `(now - since) / PERIOD`, write `count(k in 1..MAX if now - since >= k * PERIOD)`, "
@@ -232,12 +313,14 @@ def _report_arithmetic(
 
 def infer_unary(ctx: Context, node: syntax.Unary) -> Type:
     """The type of `not a` or `-a`."""
-    wanted = Bool() if node.operator == "not" else Int()
-    actual = ctx.infer(node.operand, wanted)
-    if node.operator == "-" and isinstance(actual, Difference):
+    if node.operator == "not":
+        check_condition(ctx, node.operand)
+        return Bool()
+    actual = ctx.infer(node.operand, Int())
+    if isinstance(actual, Difference):
         return actual
-    check_inferred(ctx, node.operand, actual, wanted)
-    return wanted
+    check_inferred(ctx, node.operand, as_number(ctx, node.operand, actual), Int())
+    return Int()
 
 
 def infer_if_else(ctx: Context, node: syntax.IfElse, expected: Type | None) -> Type:

@@ -15,12 +15,12 @@ from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import substituted, walk
 from dscheck.language.typechecking.comparisons import check_ordered
 from dscheck.language.typechecking.derived_forms import infer_as, refuse_named_argument
-from dscheck.language.typechecking.expectations import check_condition, check_iterable, unwrapped
+from dscheck.language.typechecking.expectations import as_number, check_condition, check_iterable, unwrapped
 from dscheck.language.typechecking.type_rules import element_of, has_order, parts_of, phrase, plain, process_within
-from dscheck.language.types import Bool, Difference, Empty, List, Time, Tuple, Type, Unknown, Unordered, Vector
+from dscheck.language.types import Bool, Difference, Empty, Int, List, Time, Tuple, Type, Unknown, Unordered, Vector
 
 KEY = Tuple(())
-"""The expected type under which an expression may be a tuple."""
+"""The expected type of a key. In a tuple, it unwraps optional items and counts Booleans as numbers."""
 
 _WITH_KEY = frozenset({"sorted", "min", "max"})
 
@@ -118,7 +118,7 @@ def infer_best(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
 def infer_key(ctx: Context, node: syntax.SortKey) -> Type:
     """The type of the key of one element."""
     ctx.tables.core[id(node)] = node.value
-    return unwrapped(ctx, node.value, ctx.infer(node.value, KEY))
+    return as_number(ctx, node.value, unwrapped(ctx, node.value, ctx.infer(node.value, KEY)))
 
 
 def refuse_lambda(ctx: Context, node: syntax.Lambda) -> Type:
@@ -191,6 +191,7 @@ class _Expansion:
         if self._key is None:
             return _is_totally_ordered(ctx, self._call, self._source, plain(element))
         key = ctx.bind(self._key.name, element, "the parameter of the key").infer(self._key.body, KEY)
+        key = Int() if plain(key) == Bool() else key
         return element != Unknown() and _is_totally_ordered(ctx, self._call, self._key.body, plain(key))
 
     def source_without_order(self) -> syntax.Expression | None:
@@ -306,10 +307,11 @@ def _is_totally_ordered(ctx: Context, call: syntax.Call, node: syntax.Expression
             return False
     if key == Unknown() or has_order(key, ctx.declarations.ordered_types):
         return key != Unknown()
+    ctx.tables.compared.add(key)
     parts = key.items if isinstance(key, Tuple) else (key,)
     culprit = next(part for part in parts if not has_order(part, ctx.declarations.ordered_types))
     if culprit == Bool():
-        advice = "turn the condition into a number, as in `1 if c else 0`"
+        advice = "turn the condition into a number, as in `int(c)`"
         ctx.findings.error("DS0304", f"`{name}` cannot order by a Boolean", node.span, "it has no order", advice=advice)
         return False
     return check_ordered(ctx, node, culprit, f"`{name}` compares")

@@ -54,6 +54,8 @@ def fits(have: Type, want: Type, ordered: frozenset[str]) -> bool:
             return fits(one, other, NO_ORDER)
         case Map(key, value), Map(other_key, other_value):
             return fits(key, other_key, NO_ORDER) and fits(value, other_value, NO_ORDER)
+        case Tuple(some), Tuple(others) if len(some) == len(others):
+            return all(fits(one, other, NO_ORDER) for one, other in zip(some, others, strict=True))
         case _:
             return have == want
 
@@ -237,7 +239,7 @@ def phrase(a_type: Type) -> str:
         case Id(process):
             return f"a `{process}` ID"
         case Tuple():
-            return "a tuple"
+            return f"a tuple `{describe(a_type)}`"
         case Unordered():
             return f"a `{describe(a_type)}` without an order"
         case Unknown():

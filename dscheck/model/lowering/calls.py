@@ -27,7 +27,7 @@ FAULT_PREDICATES = frozenset({"up", "crashed", "paused", "linked", "honest", "si
 def value_arguments(call: syntax.Call, builtin: BuiltinMeaning) -> tuple[syntax.Expression, ...]:
     """Return the arguments to evaluate. A timer or action contributes its owner and index, and a message its fields."""
     first, *rest = call.arguments
-    if isinstance(first, syntax.MemberCall):
+    if builtin.action and isinstance(first, syntax.MemberCall):
         return first.member.base, *first.arguments
     if builtin.timer or builtin.action:
         named, index = syntax.timer_and_index(first)

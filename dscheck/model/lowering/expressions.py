@@ -176,7 +176,7 @@ def _lower(lowering: Lowering, expression: syntax.Expression, scope: LoweringSco
         case (
             syntax.Text() | syntax.Decimal() | syntax.Quantity() | syntax.Placeholder()
             | syntax.EventQuantifier() | syntax.NamedArgument()
-            | syntax.Temporal() | syntax.MemberCall() | syntax.Lambda() | syntax.SortKey()
+            | syntax.Temporal() | syntax.MemberCall() | syntax.Lambda() | syntax.SortKey() | syntax.ClampedSlice()
         ):  # fmt: skip
             raise AssertionError(f"the type checker allows no {type(expression).__name__} here")
 
@@ -602,6 +602,10 @@ def _binary(left: Expression, right: Expression, expression: syntax.Binary, lowe
             return intersection(left, right, span)
         case "+" | "-" as sign:
             return lower_additive(sign, left, right, span)
+        case "**":
+            from dscheck.model.lowering.powers import lower_power
+
+            return lower_power(lowering, left, right, span)
         case operator:
             return _arithmetic(lowering, operator, left, right, span)
 
@@ -639,16 +643,20 @@ def lower_additive(sign: str, left: Expression, right: Expression, span: Span) -
 
 
 def _index(base: Expression, index: Expression, text: str, expression: syntax.Index) -> Expression:
-    """Lower a map lookup, a list index or `Node[0]`. `text` is the source text for the failure message."""
+    """Lower an index into a map, list or tuple, or `Node[0]`. `text` is the source text for the failure message."""
     match base.domain:
         case domains.Map(_, value):
-            failure = Failure("absent", f"`{text}`: the map has no key {{value}}", expression.span, text)
+            lack = "the list does not contain" if isinstance(expression, syntax.PositionOf) else "the map has no key"
+            failure = Failure("absent", f"`{text}`: {lack} {{value}}", expression.span, text)
             base = with_typed_elements(base, index.domain)
             key = with_typed_empties(index, element_of(base.domain))
             return Apply("lookup", (base, key), value, failure, expression.span)
         case domains.List(element, _):
             failure = Failure("absent", f"`{text}`: the list has no element {{value}}", expression.span, text)
             return Apply("item", (base, index), element, failure, expression.span)
+        case domains.Tuple():
+            assert isinstance(index, Literal), "the type checker requires it"
+            return replace(fields_of(base)[index.value], span=expression.span)
         case domains.Set(element):  # `Node[0]`
             return fit(index, element, f"`{text}`", expression.span)
         case _:

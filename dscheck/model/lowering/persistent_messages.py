@@ -416,7 +416,7 @@ def runs_once(lowering: Lowering, handler: syntax.Handler, process: str) -> bool
         match condition:
             case syntax.Binary("and", left, right):
                 return ends(left) or ends(right)
-            case syntax.Unary("not", flag):
+            case syntax.Unary("not", flag) if id(flag) not in tables.converted:  # `not n` of an integer is `n == 0`.
                 return ends(syntax.Comparison((flag, syntax.Name("false")), ("==",)))
             case syntax.Comparison((flag, first), ("==",)):
                 made = any(assignment.target == flag for assignment in sure)

@@ -132,7 +132,7 @@ def _order_sensitive_operands(node: syntax.Expression, tables: Tables) -> Iterab
             return ()
         case syntax.Attribute() if not isinstance(tables.attribute[id(node)], EndMeaning):
             return ()
-        case syntax.Index(base, index) if isinstance(type_of(base), types.Map | types.List):
+        case syntax.Index(base, index) if isinstance(type_of(base), types.Map | types.List | types.Tuple):
             return (index,) if isinstance(type_of(base), types.List) else ()
         case syntax.Slice(_, low, high) | syntax.Interval(low, high):
             return low, high

@@ -20,7 +20,7 @@ from dscheck.results.verdict import Caution
 from dscheck.verdicts.vacuity.constant_conditions import is_switched_off, live_branches
 
 _MAX_LISTED = 6
-_IGNORE_ORDER = frozenset({"len", "sum", "min", "max", "sorted"})
+_IGNORE_ORDER = frozenset({"len", "sum", "min", "max", "sorted", "set", "frozenset"})
 
 
 def unordered_iterations(checked: CheckedSpec, settings: Configuration) -> list[Caution]:
@@ -193,6 +193,8 @@ def _used_without_order(node: object, tables: Tables) -> tuple[syntax.Expression
     match node:
         case syntax.Call(_, arguments):
             called = tables.call.get(id(node))
+            if called in (BuiltinMeaning("all"), BuiltinMeaning("any")):
+                return arguments
             if not isinstance(called, BuiltinMeaning) or called.name not in _IGNORE_ORDER:
                 return ()
             return tuple(

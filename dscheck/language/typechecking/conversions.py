@@ -1,0 +1,82 @@
+"""Typing rules for Python's `list`, `set`, `dict`, `int`, `bool`, and `all` and `any` of a collection.
+
+list(s)        [x for x in s], without an order unless s is a list
+set(l)         {x for x in l}
+dict(pairs)    {pair[0]: pair[1] for pair in pairs}
+int(b)         1 if b else 0
+bool(x)        true if x else false
+all(l)         all(x for x in l)
+"""
+
+from dscheck.language import syntax
+from dscheck.language.scopes import Context
+from dscheck.language.syntax.traversal import walk
+from dscheck.language.typechecking.expectations import check_inferred, check_iterable, infer_unwrapped
+from dscheck.language.typechecking.templates import Template
+from dscheck.language.typechecking.type_rules import plain
+from dscheck.language.types import Bool, Empty, Int, List, Map, Set, Type, Unknown
+
+
+def infer_conversion(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
+    """The type of a call of one of these functions."""
+    name = node.function.name
+    form = Template(ctx, node)
+    if not node.arguments:
+        return form.infer((syntax.ListOf if name == "list" else syntax.SetOf)((), span=node.span), expected)
+    [operand] = node.arguments
+    match name:
+        case "bool":
+            return form.infer(syntax.IfElse(syntax.Name("true"), operand, syntax.Name("false"), span=node.span))
+        case "int":
+            actual = infer_unwrapped(ctx, operand)
+            if actual == Bool():
+                return form.infer(syntax.IfElse(syntax.Number(1), operand, syntax.Number(0), span=node.span))
+            check_inferred(ctx, operand, actual, Int())
+            _refuse_quotient(ctx, operand)
+            return form.infer(form.binary(operand, "+", syntax.Number(0)))
+        case "all" | "any":
+            return _quantified(form, name, operand)
+        case _:
+            return _collection(ctx, form, name, operand, expected)
+
+
+def _refuse_quotient(ctx: Context, operand: syntax.Expression) -> None:
+    """Refuse `int(a / b)`, which Python rounds towards 0, whereas `/` has already rounded down."""
+    for part in walk(operand):
+        if isinstance(part, syntax.Binary) and part.operator == "/":
+            advice = "remove `int`; `/` and `//` give an integer, which they round down"
+            ctx.findings.error("DS0310", "`int` cannot round a quotient", operand.span, advice=advice)
+
+
+def _quantified(form: Template, name: str, operand: syntax.Expression) -> Type:
+    binder, member = form.each("member", operand)
+    generators = (syntax.Generator(binder, None),)
+    return form.infer(syntax.Aggregate("all" if name == "all" else "any", member(), generators, span=form.span))
+
+
+def _collection(ctx: Context, form: Template, name: str, operand: syntax.Expression, expected: Type | None) -> Type:
+    if name == "list":
+        ctx.tables.count_repetitions(operand)
+    elif name != "dict":
+        ctx.tables.discard_order(operand)
+    element = check_iterable(ctx, operand)
+    actual = plain(ctx.tables.type_of[id(operand)])
+    binder, member = form.each("member", operand)
+    match name, actual:
+        case _, Empty():
+            return form.infer((syntax.ListOf if name == "list" else syntax.SetOf)((), span=form.span), expected)
+        case _ if element == Unknown():
+            return Unknown()
+        case ("list", List()) | ("dict", Map()):
+            form.infer(operand)
+            return actual
+        case "list", _:
+            return form.infer(syntax.View("list", member(), binder, None, span=form.span))
+        case "dict", _:
+            key, value = (syntax.Unpacked(member(), syntax.Number(at), 2, span=operand.span) for at in (0, 1))
+            return form.infer(syntax.MapComprehension(key, value, binder, None, span=form.span), expected)
+        case _, Set():
+            form.infer(operand)
+            return Set(element)
+        case _:
+            return form.infer(syntax.Comprehension("set", member(), binder, None, span=form.span), expected)

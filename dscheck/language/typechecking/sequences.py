@@ -1,0 +1,153 @@
+"""Typing rules for Python's slices, `range`, `reversed`, `enumerate` and `zip`. All are lists over indices.
+
+l[a:b]          l[i..j], where i and j are a and b counted from the end if negative, and clamped
+range(a, b)     [i for i in a..b - 1]
+reversed(l)     [l[len(l) - 1 - i] for i in 0..len(l) - 1]
+enumerate(l)    [(i, l[i]) for i in 0..len(l) - 1]
+zip(k, l)       [(k[i], l[i]) for i in 0..len(k) - 1 if i < len(l)]
+"""
+
+from functools import reduce
+
+from dscheck.language import syntax
+from dscheck.language.scopes import Context
+from dscheck.language.syntax.traversal import copied, literal_integer
+from dscheck.language.typechecking.collections import report_not_indexable
+from dscheck.language.typechecking.derived_forms import refuse_lazy_sequence
+from dscheck.language.typechecking.expectations import check, infer_unwrapped, refuse_order, report_wrong_type
+from dscheck.language.typechecking.templates import Template, Use
+from dscheck.language.typechecking.type_rules import plain
+from dscheck.language.types import Int, List, Map, Nothing, Optional, Set, Type, Unknown, Unordered
+
+
+def infer_clamped_slice(ctx: Context, node: syntax.ClampedSlice) -> Type:
+    """The type of `l[a:b]` or `l[a:b:step]`, which is that of the list."""
+    if core := ctx.tables.core.get(id(node)):  # Typing the operands twice more would be exponential in their depth.
+        return ctx.infer(core)
+    base = infer_unwrapped(ctx, node.base)
+    if isinstance(base, Unordered):
+        return refuse_order(ctx, node.base, "a slice")
+    if not isinstance(base, List):
+        return report_not_indexable(ctx, node, base)
+    step = _step(ctx, node.step)
+    if step is None:
+        return Unknown()
+    form = Template(ctx, node)
+    items = form.let("items", node.base)
+    # Backwards, `l[a:b:-1]` has the elements of `l[b + 1..a + 1]`.
+    shift = 0 if step > 0 else 1
+    defaults = [syntax.Number(0), form.length(items)][:: 1 if step > 0 else -1]
+    first = _position(ctx, form, items, "first", node.low, defaults[0], shift)
+    second = _position(ctx, form, items, "second", node.high, defaults[1], shift)
+    start, stop = (first, second) if step > 0 else (second, first)
+    result: syntax.Expression = syntax.Slice(items(), form.call("min", start(), stop()), stop(), span=node.span)
+    if step != 1:
+        result = _every(form, form.let("part", result), step)
+    return form.infer(result)
+
+
+def _position(
+    ctx: Context,
+    form: Template,
+    items: Use,
+    stem: str,
+    bound: syntax.Expression | None,
+    default: syntax.Expression,
+    shift: int,
+) -> Use:
+    """Name the position that a bound of a slice stands for, plus `shift`, within `0..len(items)`."""
+    actual = Nothing() if bound is None else ctx.infer(bound)
+    if bound is None or actual == Nothing():
+        return form.let(stem, default)
+    check(ctx, bound, Optional(Int()))
+    given = form.let(f"{stem}_given", bound)
+
+    def shifted() -> syntax.Expression:
+        return form.binary(given(), "+", syntax.Number(shift))
+
+    from_start = form.call("min", shifted(), form.length(items))
+    from_end = form.call("max", form.binary(form.length(items), "+", shifted()), syntax.Number(0))
+    position: syntax.Expression = syntax.IfElse(from_end, form.compared(given(), "<", syntax.Number(0)), from_start)
+    if isinstance(actual, Optional):  # As in Python, `none` is a bound that is omitted.
+        position = syntax.IfElse(default, form.compared(given(), "==", syntax.Name("none")), position)
+    return form.let(stem, position)
+
+
+def _every(form: Template, items: Use, step: int) -> syntax.Expression:
+    """Return `items[::step]`."""
+    binder, index = form.each_position(items)
+    position = index() if step > 0 else form.binary(form.last_position(items), "-", index())
+    is_taken = form.compared(form.binary(index(), "%", syntax.Number(abs(step))), "==", syntax.Number(0))
+    return form.listed(form.at(items, position), binder, None if abs(step) == 1 else is_taken)
+
+
+def _step(ctx: Context, node: syntax.Expression | None) -> int | None:
+    """Return the step of a slice or range, or None after reporting an error."""
+    if node is None:
+        return 1
+    check(ctx, node, Int())
+    if step := literal_integer(node):
+        return step
+    advice = "for a computed step, filter the indices: `[i for i in range(n) if i % step == 0]`"
+    ctx.findings.error("DS0310", "a step must be a number other than 0, such as 2 or -1", node.span, advice=advice)
+    return None
+
+
+def infer_sequence(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
+    """The type of a call of `range`, `reversed`, `enumerate` or `zip`."""
+    if core := ctx.tables.core.get(id(node)):
+        return ctx.infer(core, expected)
+    name = node.function.name
+    form = Template(ctx, node)
+    if name == "range":
+        return _range(ctx, form, node.arguments, expected)
+    operands = node.arguments[:1] if name == "enumerate" else node.arguments
+    if not all(_is_sequence(ctx, operand, name) for operand in operands):
+        return Unknown()
+    if not (expected and isinstance(plain(expected), List)) and not isinstance(node, syntax.BuiltinCall):
+        return refuse_lazy_sequence(ctx, node, "in Python it can be visited only once")
+    first, *others = (form.let(f"items_{at}_", operand) for at, operand in enumerate(operands))
+    if name == "reversed":
+        return form.infer(_every(form, first, -1))
+    binder, index = form.each_position(first)
+    elements = [form.at(items, index()) for items in (first, *others)]
+    if name == "enumerate":
+        elements.insert(0, form.binary(index(), "+", _start(ctx, form, node.arguments[1:])))
+    tests = [form.compared(index(), "<", form.length(items)) for items in others]
+    is_in_all = reduce(lambda one, other: form.binary(one, "and", other), tests) if tests else None
+    return form.infer(form.listed(syntax.TupleOf(tuple(elements), span=node.span), binder, is_in_all))
+
+
+def _is_sequence(ctx: Context, operand: syntax.Expression, function: str) -> bool:
+    """Return whether an operand is a list with an order, and report an error if not."""
+    actual = infer_unwrapped(ctx, operand)
+    if isinstance(actual, Set | Map | Unordered):
+        refuse_order(ctx, operand, f"`{function}`")
+    elif not isinstance(actual, List):
+        report_wrong_type(ctx, "DS0310", f"`{function}` needs a list", operand, actual)
+    return type(actual) is List
+
+
+def _start(ctx: Context, form: Template, given: tuple[syntax.Expression, ...]) -> syntax.Expression:
+    """Return the first index of `enumerate`, given its arguments after the list."""
+    match given:
+        case (syntax.NamedArgument(syntax.Identifier("start"), value),) | (value,):
+            check(ctx, value, Int())
+            return form.let("start", value)()
+    return syntax.Number(0)
+
+
+def _range(ctx: Context, form: Template, arguments: tuple[syntax.Expression, ...], expected: Type | None) -> Type:
+    start, stop = arguments[:2] if len(arguments) > 1 else (syntax.Number(0), *arguments)
+    step = _step(ctx, arguments[2] if len(arguments) > 2 else None)
+    if Unknown() in (check(ctx, start, Int()), check(ctx, stop, Int())) or step is None:
+        return Unknown()
+    one = syntax.Number(1)
+    if step == 1:
+        binder, number = form.each("number", syntax.Interval(start, form.binary(stop, "-", one), span=form.span))
+        return form.infer(form.listed(number(), binder), expected)
+    distance = form.binary(stop, "-", start) if step > 0 else form.binary(start, "-", stop)
+    last = form.binary(form.binary(distance, "-", one), "/", syntax.Number(abs(step)))
+    binder, steps = form.each("steps", syntax.Interval(syntax.Number(0), last, span=form.span))
+    moved = form.binary(steps(), "*", syntax.Number(abs(step)))
+    return form.infer(form.listed(form.binary(copied(start), "+" if step > 0 else "-", moved), binder), expected)
