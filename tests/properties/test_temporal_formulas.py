@@ -34,7 +34,8 @@ def assert_agreement(texts):
     seen = Counter()
     for text in texts:
         native = checked(text, "native")
-        if not native.statistics.complete or any(run.loop_from is None for run in native.counterexamples):
+        has_other_violation = any(run.property not in holding(native) for run in native.counterexamples)
+        if not native.statistics.complete or has_other_violation:
             continue
         assert holding(checked(text, "reference")) == holding(native), text
         try:

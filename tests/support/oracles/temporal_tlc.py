@@ -42,7 +42,8 @@ def compare(text, directory):
 
     def holding(formulas):
         check = unreduced(spec(formulas), max_states=300, max_depth=40)[0]
-        if not check.statistics.complete or any(run.loop_from is None for run in check.counterexamples):
+        has_other_violation = any(not re.fullmatch(r"f\d+", run.property) for run in check.counterexamples)
+        if not check.statistics.complete or has_other_violation:
             return None
         outcomes = {prop.name: prop.outcome for prop in check.properties}
         return [outcomes[f"f{number}"] == "holds" for number in range(len(formulas))]
