@@ -3,7 +3,7 @@
 The *main process*, which the user has started, reads a run file (`run_file`). It then starts a *worker* process for
 each run (`series`):
 
-    main process ── guard ── worker ── a keeper for each service, node and client ── its processes
+    main process ── fork server ── guard ── worker ── a keeper for each service, node and client ── its processes
 
 The worker reads all output and injects the faults, and the main process verifies the log. A run has a process of its
 own because it enters namespaces, adopts orphans, and must go on reading while its log is verified. If the main process

@@ -30,7 +30,7 @@ from dscheck.fault_injection.preloading import worker_variables
 from dscheck.fault_injection.run_file.reading import read_config
 from dscheck.fault_injection.run_file.scripts import script_of
 from dscheck.host.channel import readable
-from dscheck.host.child import Child
+from dscheck.host.fork_server import ForkServers
 from dscheck.report.text.runs_as_text import script_as_toml
 from dscheck.traces.run_results import AbandonedRun, RunOutcome, RunReport, RunResult, RunVerdict
 from dscheck.version import VERSION
@@ -39,6 +39,7 @@ _STATUS_SECONDS = 0.5
 _CONFIRMING_SECONDS = 10  # A run whose violation is known already may exceed `--timeout` by this much, to report it.
 _CONTROL_FOLDER = ".control"  # No process can have this name.
 _SCRIPT_NAME = "run.faults.toml"
+_WORKER_MODULES = ("dscheck.fault_injection.worker.main", "dscheck.fault_injection.network.node_networks")
 _CONTINUING = (RunOutcome.ACCEPTED, RunOutcome.UNKNOWN)
 
 
@@ -61,6 +62,11 @@ class SeriesOptions:
     is_trial: bool = False
 
 
+def worker_servers() -> ForkServers:
+    """Return what starts the workers. Several series may share it, and whoever has created it must close it."""
+    return ForkServers(_WORKER_MODULES, "main")
+
+
 class _Worker:
     """The main process's handle of a worker, and so of a run in progress.
 
@@ -69,7 +75,8 @@ class _Worker:
         failure: the result of the run, while its control run goes on.
     """
 
-    def __init__(self, number: int, job: Job, folder: Path) -> None:
+    def __init__(self, number: int, job: Job, folder: Path, servers: ForkServers) -> None:
+        self._servers = servers
         self.number = number
         self.seed = job.seed
         self.folder = folder
@@ -81,9 +88,9 @@ class _Worker:
 
     def _start(self, job: Job) -> None:
         self.job = job
-        variables = worker_variables() if job.config.skip_idle_time else None
+        variables = worker_variables() if job.config.skip_idle_time else {}
         # In a session of its own, it survives whatever kills this process group, and cleans up.
-        self.child = Child.start("dscheck.fault_injection.worker.main", "main", new_session=True, variables=variables)
+        self.child = self._servers.start(variables)
         self.child.send(job)
 
     def start_control_run(self, failure: Finished, control: ControlRun) -> None:
@@ -128,6 +135,7 @@ class Series:
 
     Args:
         inspect: is called with each run that ends, before its files may be deleted.
+        servers: the result of `worker_servers`, to share it with other series.
 
     Attributes:
         config: the run file.
@@ -141,8 +149,14 @@ class Series:
     """
 
     def __init__(
-        self, options: SeriesOptions, verifier: Verifier, inspect: Callable[[RunConfig, RunResult], None] | None = None
+        self,
+        options: SeriesOptions,
+        verifier: Verifier,
+        inspect: Callable[[RunConfig, RunResult], None] | None = None,
+        servers: ForkServers | None = None,
     ) -> None:
+        self._servers = servers or worker_servers()
+        self._owns_servers = servers is None
         self._inspect = inspect
         self.deadline = time.monotonic() + (options.timeout or inf)
         _require_valid(options)
@@ -189,6 +203,8 @@ class Series:
                 self._discard(worker.folder)
             else:
                 self._abandoned.append(AbandonedRun(str(log), worker.status))
+        if self._owns_servers:
+            self._servers.close()
         if self.options.keep is None:
             with suppress(OSError):  # It holds the runs that were not accepted.
                 self._root.rmdir()
@@ -238,7 +254,7 @@ class Series:
         folder = self._root / f"run-{self._started}"
         folder.mkdir()
         job = Job(self.config, self.options.seed + self._started - 1, folder.absolute(), self.deadline)
-        self.workers.append(_Worker(self._started, job, folder))
+        self.workers.append(_Worker(self._started, job, folder, self._servers))
 
     def serve(self) -> RunResult | None:
         """Handle at most one message of each worker. Return early with the result of a run, if one has ended."""

@@ -10,11 +10,12 @@ import json
 import re
 import time
 from collections.abc import Callable, Iterator
+from contextlib import closing
 from dataclasses import replace
 from math import ceil
 
 from dscheck.fault_injection.judging.verifier import Verifier
-from dscheck.fault_injection.series import Series
+from dscheck.fault_injection.series import Series, worker_servers
 from dscheck.traces.run_results import RunOutcome, RunResult, RunVerdict, ShrunkScript
 
 Script = tuple[str, ...]
@@ -95,6 +96,7 @@ class Shrinking:
         self._failed = failed
         self._verifier = verifier
         self._show_status = show_status
+        self._servers = worker_servers()
         self._search = Search(faults_to_shrink(failed), self._attempt)
 
     @property
@@ -105,7 +107,8 @@ class Shrinking:
     def perform(self) -> None:
         """Search until the runs, or the time of `--timeout`, are used up."""
         last = self._failed.faults[self.best.original_count - 1]
-        self._search.perform(is_last_repeatable=last.seconds is not None)
+        with closing(self._servers):
+            self._search.perform(is_last_repeatable=last.seconds is not None)
 
     def _attempt(self, script: Script) -> Iterator[bool]:
         options = self._series.options
@@ -122,7 +125,7 @@ class Shrinking:
         def show(status: str) -> None:
             self._show_status(f"shrinking {len(self.best.script)} faults to {len(script)}; {status}")
 
-        with Series(replace(options, is_trial=True), self._verifier) as trial:
+        with Series(replace(options, is_trial=True), self._verifier, servers=self._servers) as trial:
             while run := trial.next_run(show):
                 yield is_same_failure(run.verdict, self._failed.verdict)
 

@@ -1,7 +1,7 @@
 """Starts a child process that runs one function of this package, and exchanges messages with its parent.
 
-dscheck uses such children for work that must run in parallel or be killed safely: checks, proofs, and the runs of
-`dscheck run`. The function is on the left, and the parent's code on the right:
+dscheck uses such children for work that must run in parallel or be killed safely: checks and proofs.
+The function is on the left, and the parent's code on the right:
 
     def double(parent: Channel) -> None:        child = Child.start(__name__, "double")
         parent.send(2 * parent.receive())       child.send(21)
@@ -16,7 +16,7 @@ import os
 import signal
 import sys
 import warnings
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from importlib import import_module
 from typing import Protocol, Self
@@ -48,27 +48,16 @@ class Child(Channel):
         self._process = process
 
     @classmethod
-    def start(
-        cls,
-        module: str,
-        function: str,
-        *,
-        new_session: bool = False,
-        is_repeatable: bool = False,
-        variables: Mapping[str, str] | None = None,
-    ) -> Self:
+    def start(cls, module: str, function: str, *, is_repeatable: bool = False) -> Self:
         """Call `function` with its `Channel` in a new interpreter, which Ctrl-C does not reach.
 
-        Its standard input and output are the null device, and its own children do not inherit the channel.
+        Its standard streams are the null device, and its own children do not inherit the channel.
 
         Args:
             module: the name of the module that defines the function.
             function: the name of the function.
-            new_session: whether it leaves this session, and so survives the terminal. Only then does it keep the
-                standard error, since the parent may not be there to report its failure.
             is_repeatable: whether to set `PYTHONHASHSEED`, so that its work is the same each time. Otherwise it has the
                 environment of this process.
-            variables: these are added to its environment.
 
         Raises:
             OSError: It cannot be started.
@@ -76,20 +65,16 @@ class Child(Channel):
         import subprocess
 
         is_posix = sys.platform != "win32"  # Windows passes on no other descriptors than the standard streams.
-        environment = {**os.environ, **(variables or {})}
-        if is_repeatable:
-            environment["PYTHONHASHSEED"] = "0"
         with _pipes() as (ours, theirs):
             descriptors = theirs if is_posix else (0, 1)
             process = subprocess.Popen(  # noqa: S603 - no shell is involved
                 [sys.executable, "-P", "-c", _PROGRAM, module, function, *map(str, [*descriptors, *sys.path])],
                 stdin=subprocess.DEVNULL if is_posix else theirs[0],
                 stdout=subprocess.DEVNULL if is_posix else theirs[1],
-                stderr=None if new_session else subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
                 pass_fds=theirs if is_posix else (),
-                env=environment,
-                start_new_session=new_session,
-                process_group=0 if is_posix and not new_session else None,
+                env={**os.environ, "PYTHONHASHSEED": "0"} if is_repeatable else None,
+                process_group=0 if is_posix else None,
             )
         return cls(*ours, process)
 
@@ -155,17 +140,17 @@ def _serve_in_fork(function: Callable[[Channel], object], channel: Channel, of_p
 def _pipes() -> Iterator[tuple[tuple[int, int], tuple[int, int]]]:
     """Yield the reader and the writer of the parent, and those of the child. Only the former stay open on success."""
     with ExitStack() as always, ExitStack() as on_failure:
-        down_reader, down_writer = _pipe(always)
+        down_reader, down_writer = pipe_above_streams(always)
         always.callback(os.close, down_reader)
         on_failure.callback(os.close, down_writer)
-        up_reader, up_writer = _pipe(always)
+        up_reader, up_writer = pipe_above_streams(always)
         always.callback(os.close, up_writer)
         on_failure.callback(os.close, up_reader)
         yield (up_reader, down_writer), (down_reader, up_writer)
         on_failure.pop_all()
 
 
-def _pipe(cleanup: ExitStack) -> tuple[int, int]:
+def pipe_above_streams(cleanup: ExitStack) -> tuple[int, int]:
     """Return a new pipe whose descriptors are above 2. Any lower ones that come up stay open until `cleanup` ends.
 
     If dscheck was started with a standard stream closed, a pipe could get its descriptor, which the child replaces.

@@ -70,7 +70,7 @@ def scripts(tmp_path, monkeypatch):
         close = wait = staticmethod(lambda: None)
 
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
-    monkeypatch.setattr(series, "Child", SimpleNamespace(start=lambda *_, **__: Child()))
+    monkeypatch.setattr(series, "ForkServers", lambda *_: Mock(start=lambda _: Child()))
     monkeypatch.setattr(series, "readable", lambda children, _: children)
     monkeypatch.setattr("dscheck.fault_injection.network.support.network_obstacle", lambda **_: None)
     return scripts

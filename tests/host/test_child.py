@@ -79,7 +79,7 @@ def test_messages_and_the_end_of_one_of_several_children():
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("options", "described"),
-    [({"new_session": True}, (None, True, False)), ({"is_repeatable": True}, ("0", False, False))],
+    [({}, (None, False, False)), ({"is_repeatable": True}, ("0", False, False))],
 )
 def test_new_interpreter_outlives_its_channel(server, options, described):
     with closing(Child.start(*server, **options)) as child:

@@ -24,7 +24,7 @@ from dscheck.fault_injection.faults.kinds import KILL, kind_that_needs
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.run_file.reading import read_config
 from dscheck.fault_injection.run_file.toml_table import KeyProblem
-from dscheck.fault_injection.series import Series, SeriesOptions, await_messages, require_linux
+from dscheck.fault_injection.series import Series, SeriesOptions, await_messages, require_linux, worker_servers
 from dscheck.fault_injection.sweep.outcomes import (
     after_repeating,
     has_only_stalled,
@@ -103,6 +103,7 @@ class Sweep:
         self._verifier = verifier
         self._show_status = show_status
         self._show_row = show_row
+        self._servers = worker_servers()
         self._has_written_file = False
         is_killing = options.settings.get(KINDS) == KILL.name
         faults = self._config_of({**options.settings, COUNT: "1"} if is_killing else options.settings).faults
@@ -130,6 +131,8 @@ class Sweep:
                 others = []
         except KeyboardInterrupt:
             is_interrupted = True
+        finally:
+            self._servers.close()
         rows = (row.result or _result(row, RowOutcome.UNKNOWN, "interrupted") for row in (first, *others))
         return SurvivalReport(VERSION, self._options.file, tuple(rows), is_interrupted)
 
@@ -241,7 +244,7 @@ class Sweep:
             series = min(startable, key=lambda one: len(one.workers), default=None)
             if waiting and (series is None or series.workers):
                 row = waiting.pop(0)
-                series = Series(replace(row.options, jobs=jobs), self._verifier, self._look_for_files)
+                series = Series(replace(row.options, jobs=jobs), self._verifier, self._look_for_files, self._servers)
                 active.append((row, series))
             if series is None:
                 return
