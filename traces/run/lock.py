@@ -46,18 +46,33 @@ def server():
         threading.Thread(target=serve, args=(connection, lock)).start()
 
 
-def node():
+def connect():
     connection = socket.create_connection(("127.0.0.1", int(PORT_FILE.read_text())))
     connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    return connection
+
+
+def is_granted(connection):
+    try:
+        connection.sendall(b"+")
+        return connection.recv(1) == b"!"
+    except ConnectionError:
+        return False
+
+
+def node():
+    connection = connect()
     say(f"node {NAME} is ready")
     for _ in sys.stdin:
         say(f"node {NAME} requests the lock")
-        connection.sendall(b"+")
-        connection.recv(1)
+        while not is_granted(connection):  # The connection has broken.
+            connection.close()
+            connection = connect()
         say(f"node {NAME} takes the lock")
         time.sleep(0.03)
         say(f"node {NAME} releases the lock")
-        connection.sendall(b"-")
+        with contextlib.suppress(ConnectionError):  # That frees the lock too.
+            connection.sendall(b"-")
 
 
 def client():

@@ -6,6 +6,7 @@ A node holds a message back until it has delivered all that the sender had. With
 only the messages of one sender. `dscheck examples causal_broadcast` has a spec of that bug, in `fifo_channels`.
 """
 
+import contextlib
 import json
 import os
 import queue
@@ -33,8 +34,9 @@ def connect(node):
 
 
 def read_messages(connection):
-    for line in connection.makefile():
-        inbox.put(json.loads(line))
+    with contextlib.suppress(ConnectionError):
+        for line in connection.makefile():
+            inbox.put(json.loads(line))
 
 
 def read_input():
@@ -47,7 +49,8 @@ def multicast():
     message = {"id": f"m{ME}-{number}", "sender": ME, "clock": delivered | {ME: number}}
     print(f"node {ME} multicasts {message['id']}", flush=True)
     for peer in peers:
-        peer.sendall(json.dumps(message).encode() + b"\n")
+        with contextlib.suppress(ConnectionError):  # A broken connection is never opened again.
+            peer.sendall(json.dumps(message).encode() + b"\n")
     deliver(message)
 
 
