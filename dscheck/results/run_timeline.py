@@ -32,7 +32,7 @@ class TimedOperation:
     """An operation of the history.
 
     Attributes:
-        line: the number of the line of the history that invokes it.
+        line: the number of the line of the history by which a report cites it: its result, or else its invocation.
         latency: the seconds until its completion; None if it has none.
         outcome: as in Jepsen, `ok` if it took effect, `fail` if it did not, and `info` if that is unknown.
         is_in_core: the report quotes it to explain the outcome.

@@ -199,6 +199,7 @@ class RunVerdict:
         warnings: what weakens an acceptance.
         assumptions: what an acceptance rests on.
         notes: advice on any other outcome.
+        anomaly: after a failure of a `[workload]`, one sentence such as `stale read: node 1 returned …`; or empty.
         storage: after an acceptance with losses of power, which files these could reach.
     """
 
@@ -215,6 +216,7 @@ class RunVerdict:
     assumptions: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
     storage: Storage | None = None
+    anomaly: str = ""
 
     @property
     def findings(self) -> tuple[TraceFinding, ...]:

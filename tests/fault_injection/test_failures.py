@@ -11,6 +11,7 @@ from dscheck.fault_injection.fault import Hit
 from dscheck.fault_injection.faults.kinds import RESTART
 from dscheck.fault_injection.judging.advice import may_be_settled, notes_on_restarts, suspected_restarts
 from dscheck.fault_injection.judging.signs import Signs
+from dscheck.fault_injection.judging.timing import Sign
 from dscheck.fault_injection.messages import VerifyRequest, Violation
 from dscheck.fault_injection.output.excerpts import first_exception, last_lines, last_lines_of_all, lines_up_to
 from dscheck.fault_injection.processes.exits import remedy_for_early_exit
@@ -18,6 +19,7 @@ from dscheck.fault_injection.worker.failures import with_timing
 from dscheck.traces.run_results import InjectedFault, Position, ProblemKind, RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import RULES
 from tests.support.fixtures.scripted_runs import ScriptedRun
+from tests.support.fixtures.workloads import SET
 
 pytestmark = pytest.mark.second_tier  # An explanation guards no pass.
 
@@ -271,6 +273,18 @@ def test_buffered_line_of_a_trace_is_placed_by_its_time(tmp_path, second, positi
     violation = Violation("linearizability", moment=40, time=run.log.unix_time(round((1 + second) * 10**6)))
     verdict = with_timing(replace(STALL, faults_before=0), [signs.of_violation(violation)], signs, run.config, run.log)
     assert (verdict.timing.position, verdict.faults_before) == (position, int(position is DURING))
+
+
+def test_wrong_read_of_a_store_gets_only_the_output_since_the_last_fault(tmp_path):
+    run = ScriptedRun(tmp_path, trace="history.jsonl", verify="--checks linearizability")
+    run.add(
+        "1 1 starts", "1.1 1 Traceback (most recent call last):", '1.2 1   File "a.py", line 2', "1.3 1 KeyError: 7"
+    )
+    run.add("5.2 1 loses its lease")
+    signs = signs_of(run)
+    sign = Sign("the violation", line=0, seconds=6.5, begun=1)
+    verdict = with_timing(RunVerdict(RunOutcome.FAILED), [sign], signs, replace(run.config, workload=SET), run.log)
+    assert ([line.text for line in verdict.output], verdict.exception) == (["loses its lease"], ())
 
 
 @pytest.mark.parametrize(("active", "suspected"), [((), {"1"}), ((3,), {"1"}), ((7,), set())])

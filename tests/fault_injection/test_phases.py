@@ -11,7 +11,7 @@ from dscheck.fault_injection.config.workload import ACKNOWLEDGED, DRIVER, HISTOR
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.messages import RunEnded, Verification
 from dscheck.fault_injection.network.resource import Networks
-from dscheck.traces.run_results import NodeOperations, ProblemKind, RunOutcome, RunVerdict, WorkloadSummary
+from dscheck.traces.run_results import ProblemKind, RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import RULES, config_of, needs_linux
 from tests.support.fixtures.simulated_clusters import Simulation
 from tests.support.fixtures.workloads import workload_config
@@ -190,13 +190,10 @@ def workload_run(tmp_path, monkeypatch):
         run = Simulation(config, tmp_path, monkeypatch)
 
         def control(cluster):
-            unrecovered = []
             return Mock(
                 start=lambda: cluster.start(DRIVER),
-                finish=lambda stall: stall,
-                summary=lambda: WorkloadSummary((NodeOperations("1", 1, 1),), {}, ()),
-                note_recovery=lambda: unrecovered.append("1"),
-                unrecovered_nodes=lambda: unrecovered,
+                finish=lambda _, stall: stall,
+                with_remarks=lambda verdict, _: replace(verdict, warnings=("remark",)),
             )
 
         return run.perform(workload=control)[0], run.now
@@ -204,7 +201,7 @@ def workload_run(tmp_path, monkeypatch):
     return perform
 
 
-def test_workload_warns_of_a_node_that_has_not_recovered(workload_run):
+def test_workload_adds_its_remarks_to_the_verdict(workload_run):
     verdict, _ = workload_run()
     assert (verdict.outcome, len(verdict.warnings)) == (ACCEPTED, 1)
 

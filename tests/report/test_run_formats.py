@@ -10,7 +10,16 @@ import pytest
 from dscheck.report.runs.as_html import MAX_BYTES
 from dscheck.report.runs.as_junit import runs_as_junit
 from dscheck.report.serialization.reports import SavedError, report_as_json, report_from_json
-from dscheck.traces.run_results import Coverage, OutputLine, RunOutcome, RunResult, RunVerdict
+from dscheck.report.text.runs_as_text import runs_as_text
+from dscheck.traces.run_results import (
+    Coverage,
+    NodeOperations,
+    OutputLine,
+    RunOutcome,
+    RunResult,
+    RunVerdict,
+    WorkloadSummary,
+)
 from dscheck.traces.runner import run_timelines
 from tests.support.fixtures.manual import ROOT
 from tests.support.fixtures.run_reports import (
@@ -83,6 +92,24 @@ def test_operations_are_placed_among_the_faults(tmp_path, origin, shift):
     assert [one.outcome for one in operations] == ["ok", "info", "fail", "ok"]
     assert operations[-1].is_in_core
     assert bool(found.note) == bool(shift)
+
+
+@pytest.mark.second_tier
+def test_core_of_a_history_is_its_operations_by_the_lines_of_their_results(tmp_path):
+    run = run_with_history(tmp_path, START.timestamp())
+    found = timeline(replace(run, verdict=replace(run.verdict, output=(OutputLine("n2", "context", line=2),))))
+    cited = {witness.place.line for finding in run.verdict.findings for witness in finding.core}
+    assert {one.line for one in found.operations if one.is_in_core} == cited
+    assert not any(line.is_in_core for line in found.lines)
+
+
+@pytest.mark.second_tier
+def test_anomaly_leads_the_report_and_the_tallies_follow(tmp_path):
+    run = run_with_history(tmp_path, START.timestamp())
+    summary = WorkloadSummary((NodeOperations("1", 3, 4),), {"write": "OK"}, ())
+    text = runs_as_text(report_of(replace(run, verdict=replace(run.verdict, anomaly="stale read"), workload=summary)))
+    positions = [text.index(word) for word in ("stale read", " clients", "REJECTED", "answered", "learned")]
+    assert positions == sorted(positions)
 
 
 @pytest.mark.second_tier

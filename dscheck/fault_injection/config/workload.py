@@ -13,6 +13,9 @@ READ = "read"
 WRITE = "write"
 CAS = "cas"
 ADD = "add"
+APPEND = "append"
+ENQUEUE = "enqueue"
+DEQUEUE = "dequeue"
 SETUP = "setup"
 TRANSACTION = "transaction"
 
@@ -29,6 +32,7 @@ class WorkloadSettings:
         ports: the first port of each node that has one.
         clients: the number of concurrent clients.
         timeout: the seconds after which an operation is given up, with an unknown outcome.
+        rate: the most operations that a client begins in a second.
     """
 
     kind: str
@@ -38,6 +42,7 @@ class WorkloadSettings:
     ports: Mapping[str, int]
     clients: int
     timeout: float
+    rate: int
 
     def role_of_client(self, index: int) -> tuple[str, bool]:
         """Return the node of the client with this 0-based index, and whether that client only reads registers.

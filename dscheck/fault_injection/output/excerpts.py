@@ -98,10 +98,10 @@ def lines_up_to(log: RunLog, culprit: Line) -> tuple[OutputLine, ...]:
     return _quoted(log, [*output.before(culprit.time, _LINES_OF_CULPRIT), culprit, *trace], culprit.time)
 
 
-def lines_before(log: RunLog, names: Collection[str], moment: int) -> tuple[OutputLine, ...]:
-    """Quote a few lines of some processes up to a time of the log, without those of the runner."""
+def lines_before(log: RunLog, names: Collection[str], moment: int, earliest: int = 0) -> tuple[OutputLine, ...]:
+    """Quote the last few lines of some processes between two times of the log, without those of the runner."""
     lines = [line for name in names for line in _Output(log, name).before(moment, _share(names))]
-    return log.quoted(sorted(lines, key=attrgetter("time")))
+    return log.quoted(sorted((line for line in lines if line.time >= earliest), key=attrgetter("time")))
 
 
 def last_lines_of_all(config: RunConfig, log: RunLog, since: Line | None = None) -> tuple[OutputLine, ...]:
@@ -123,13 +123,16 @@ def last_lines_of_all(config: RunConfig, log: RunLog, since: Line | None = None)
     return (*_quoted(log, lines, moment, similar, last), *_silent(log, names))
 
 
-def first_exception(log: RunLog, names: Iterable[str], latest: int, quoted: Collection[int] = ()) -> StackTrace | None:
-    """Return the stack trace that is the likeliest cause of a failure, among those that began by the time `latest`.
+def first_exception(
+    log: RunLog, names: Iterable[str], latest: int, quoted: Collection[int] = (), earliest: int = 0
+) -> StackTrace | None:
+    """Return the stack trace that is the likeliest cause of a failure, among those that began between two times.
 
     That is the first uncaught one, since servers also log the exceptions that they handle. Next come those whose
     message is among the `quoted` lines, as that of a process which has exited is.
     """
-    traces = [trace for name in names for trace in _Output(log, name).traces if trace.gist[0].time <= latest]
+    printed = (trace for name in names for trace in _Output(log, name).traces)
+    traces = [trace for trace in printed if earliest <= trace.gist[0].time <= latest]
 
     def rank(trace: StackTrace) -> tuple[bool, bool, int]:
         return not trace.is_uncaught, log.number_of(trace.message) not in quoted, trace.message.time

@@ -6,17 +6,12 @@ The table gives a shell command for each operation, or names a Python class with
     read = "redis-cli -p $PORT get $KEY"
     write = "redis-cli -p $PORT set $KEY $VALUE"
 
-The operations determine what is tested:
-
-    read, write, and optionally cas    registers, which must be linearizable
-    read and add                       a set, which must lose no acknowledged value
-    read, write and transaction        transactions, which must be serializable
+The operations determine what is tested; see `workload.kinds`.
 
 To the rest of `dscheck run`, a workload is an ordinary client process, the *driver*, which writes a history file that
 is then verified. `implied_keys` returns the keys of the run file that say so.
 """
 
-import inspect
 import os
 import shlex
 import sys
@@ -28,8 +23,11 @@ from dscheck.base.wording import hint
 from dscheck.fault_injection.config.workload import (
     ACKNOWLEDGED,
     ADD,
+    APPEND,
     CAS,
+    DEQUEUE,
     DRIVER,
+    ENQUEUE,
     HISTORY_NAME,
     READ,
     SETUP,
@@ -38,7 +36,9 @@ from dscheck.fault_injection.config.workload import (
     WorkloadSettings,
 )
 from dscheck.fault_injection.run_file.toml_table import Table
+from dscheck.fault_injection.workload.classes import aborts_of
 from dscheck.fault_injection.workload.kinds.catalogue import WORKLOADS
+from dscheck.fault_injection.workload.kinds.definition import Workload
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.runner.python_models import classes_in
 
@@ -47,14 +47,25 @@ _EXAMPLES = {
     WRITE: "redis-cli -p $PORT set $KEY $VALUE",
     CAS: "redis-cli -p $PORT set $KEY $VALUE ifeq $OLD",
     ADD: "redis-cli -p $PORT sadd $KEY $VALUE",
+    ENQUEUE: "amqp-publish --port $PORT -r $KEY -b $VALUE",
+    DEQUEUE: "redis-cli -p $PORT lpop $KEY",
     SETUP: "$HERE/create_table.sh $PORT",
 }
+_NEED_A_CLASS = (APPEND, TRANSACTION)
+_OPERATIONS = (*_EXAMPLES, *_NEED_A_CLASS)
+_OF_LISTS_AND_QUEUES = (APPEND, ENQUEUE, DEQUEUE)
+_CHOICES = (
+    "give `read` and `write` for registers, `read` and `add` for a set, or `enqueue` and `dequeue` for a queue; "
+    "see `dscheck docs stores`"
+)
 _CHECK_OPTIONS = ("--model", "--workload", "--isolation", "--checks")
 _REPLACED_KEYS = ("clients", "progress", "trace")  # `implied_keys` sets these, so the run file may not.
 # The driver finds its modules where this process has found them.
 _PROGRAM = "import sys; sys.path[:] = sys.argv[1:]; from dscheck.fault_injection.workload.driver import main; main()"
 _MIN_DEFAULT_CLIENTS = 6
 _MAX_CLIENTS = 500
+_DEFAULT_RATE = 10
+_MAX_RATE = 10_000
 
 
 def read_workload(top: Table, folder: Path, ports: Mapping[str, int]) -> WorkloadSettings:
@@ -71,9 +82,10 @@ def read_workload(top: Table, folder: Path, ports: Mapping[str, int]) -> Workloa
     for key in _REPLACED_KEYS:
         if key in top.values:
             raise top.error(key, "cannot be combined with [workload], which replaces it", "remove one of the two")
-    if TRANSACTION in table.values:
-        raise table.error(TRANSACTION, "needs a class", 'write client = "client.py:Store"; see `dscheck docs stores`')
-    table.allow_only((*_EXAMPLES, "client", "clients", "timeout"))
+    for key in _NEED_A_CLASS:
+        if key in table.values:
+            raise table.error(key, "needs a class", 'write client = "client.py:Store"; see `dscheck docs stores`')
+    table.allow_only((*_EXAMPLES, "client", "clients", "rate", "timeout"))
     commands = {name: table.string(name, example) for name, example in _EXAMPLES.items() if name in table.values}
     client_class = None
     operations = tuple(commands)
@@ -81,26 +93,31 @@ def read_workload(top: Table, folder: Path, ports: Mapping[str, int]) -> Workloa
         if commands:
             raise table.error(operations[0], "cannot be combined with `client`", "make it a method of that class")
         client_class, operations = _class_and_methods(table, folder)
-    if problem := _problem_of(operations):
-        remedy = "give `read` and `write` for registers, or `read` and `add` for a set; see `dscheck docs stores`"
+    kind = _closest_kind(operations)
+    if problem := _problem_of(operations, kind):
         if client_class:
-            raise table.error("client", f"names a class that {problem}", remedy)
-        raise top.error("workload", problem, remedy)
+            raise table.error("client", f"names a class that {problem}", _CHOICES)
+        raise top.error("workload", problem, _CHOICES)
     if not ports:
         remedy = "write [ports], and below it a line such as 1 = [5001] for each node; clients use its first port"
         raise top.error("ports", "must say where the nodes listen, since the file has [workload]", remedy)
     clients = table.count("clients", max(_MIN_DEFAULT_CLIENTS, 2 * len(ports)), _MAX_CLIENTS)
     if not clients:
         raise table.error("clients", "is 0, so nothing would be tested", "remove it, for two clients per node")
+    rate = table.values.get("rate", _DEFAULT_RATE)
+    if type(rate) is not int or not 1 <= rate <= _MAX_RATE:
+        remedy = f"write a client's operations per second, as in rate = {_DEFAULT_RATE}"
+        raise table.error("rate", f"must be an integer from 1 to {_MAX_RATE:,}", remedy)
     timeout = table.seconds("timeout", "1s")
-    return WorkloadSettings(_kind_of(operations), operations, commands, client_class, ports, clients, timeout)
+    return WorkloadSettings(kind.name, operations, commands, client_class, ports, clients, timeout, rate)
 
 
 def with_default_check(settings: WorkloadSettings, options: Sequence[str]) -> tuple[str, ...]:
-    """Add the default check of a workload to options of `dscheck verify`, unless they select a check."""
-    if any(word.partition("=")[0] in _CHECK_OPTIONS for word in options):
-        return tuple(options)
-    return (*WORKLOADS[settings.kind].check, *options)
+    """Add the checks of a workload to options of `dscheck verify`. These may replace its main check."""
+    kind = WORKLOADS[settings.kind]
+    is_selected = any(word.partition("=")[0] in _CHECK_OPTIONS for word in options)
+    main = () if is_selected else kind.check
+    return (*main, *options, *(word for word in kind.further_check if word not in options))
 
 
 def implied_keys(top: Table) -> dict[str, Any]:
@@ -126,24 +143,40 @@ def _class_and_methods(table: Table, folder: Path) -> tuple[tuple[str, str], tup
     if name not in classes:
         remedy = hint(name, classes, f"it defines {', '.join(classes) or 'no class'}")
         raise table.error("client", f"names the class `{name}`, which {file} lacks", remedy)
-    methods = tuple(method for method in (*_EXAMPLES, TRANSACTION) if hasattr(classes[name], method))
-    for method in methods:
-        if inspect.iscoroutinefunction(getattr(classes[name], method)):
-            remedy = "use `def`, and call `asyncio.run` inside; each client has its own thread"
-            raise table.error("client", f"names a class whose `{method}` is a coroutine", remedy)
+    _require_valid_aborts(table, classes[name])
+    methods = tuple(method for method in _OPERATIONS if hasattr(classes[name], method))
+    if READ in methods and (WRITE in methods or ADD in methods):  # Any `append` or `enqueue` is then only a helper.
+        methods = tuple(method for method in methods if method not in _OF_LISTS_AND_QUEUES)
     return (path, name), methods
 
 
-def _problem_of(operations: Collection[str]) -> str | None:
-    if READ not in operations:
-        return "has no `read`"
-    if WRITE not in operations and ADD not in operations:
+def _require_valid_aborts(table: Table, client_class: type) -> None:
+    for entry in aborts_of(client_class):
+        if not (isinstance(entry, type) and issubclass(entry, BaseException)):
+            remedy = "list classes of exceptions, as in aborts = (SerializationFailure,)"
+            raise table.error("client", f"names a class whose `aborts` holds {entry!r:.60}", remedy)
+        if issubclass(TimeoutError, entry) or issubclass(ConnectionResetError, entry):
+            remedy = "list only errors after which the operation certainly has no effect, unlike a lost reply"
+            raise table.error("client", f"names a class whose `aborts` holds {entry.__name__}", remedy)
+
+
+def _closest_kind(operations: Collection[str]) -> type[Workload]:
+    """Return the first kind whose required operations are all given, or else the one that lacks the fewest."""
+
+    def distance(kind: type[Workload]) -> tuple[bool, bool, int]:
+        missing = set(kind.required).difference(operations)
+        return bool(missing), kind.update not in operations, len(missing)
+
+    return min(WORKLOADS.values(), key=distance)
+
+
+def _problem_of(operations: Collection[str], kind: type[Workload]) -> str | None:
+    if kind.update not in operations and kind.query == READ and READ in operations:
         return "has neither `write` nor `add`"
-    for first, second in ((WRITE, ADD), (CAS, ADD), (TRANSACTION, ADD), (TRANSACTION, CAS)):
-        if first in operations and second in operations:
-            return f"has both `{first}` and `{second}`"
+    for name in kind.required:
+        if name not in operations:
+            return f"has no `{name}`"
+    for name in operations:
+        if name not in (*kind.required, *kind.optional, SETUP):
+            return f"has both `{name}` and `{kind.required[-1]}`"
     return None
-
-
-def _kind_of(operations: Collection[str]) -> str:
-    return next(name for name, kind in WORKLOADS.items() if set(kind.required).issubset(operations))

@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from dscheck.fault_injection.config import RunConfig
+from dscheck.fault_injection.config.workload import DRIVER
 from dscheck.fault_injection.faults.injector import Injector
 from dscheck.fault_injection.faults.kinds import faults_using
 from dscheck.fault_injection.judging import advice
@@ -83,7 +84,8 @@ def with_timing(verdict: RunVerdict, found: list[Sign], signs: Signs, config: Ru
     faults = signs.faults
     sign = min(found, key=lambda one: (not one.is_before_faults, one.awaits_line, one.begun, one.seconds or 0))
     latest = _latest_cause(sign, faults, log)
-    trace = first_exception(log, config.commands, latest, [line.line for line in verdict.output])
+    earliest = _earliest_cause(sign, faults, log) if config.workload and not verdict.problem else 0
+    trace = first_exception(log, config.commands, latest, [line.line for line in verdict.output], earliest)
     if trace is None and sign.is_repairable:
         later = first_exception(log, config.commands, _end_of_same_faults(sign, faults, log))
         trace = later if later and later.is_uncaught else None
@@ -96,7 +98,8 @@ def with_timing(verdict: RunVerdict, found: list[Sign], signs: Signs, config: Ru
         if _tells_no_more(exception, sign):
             exception = None
     if config.trace and sign.seconds is not None and not any(line.line for line in verdict.output):
-        printed = lines_before(log, [*config.services, *config.nodes], latest)  # A history has only the clients' view.
+        # A history has only the clients' view.
+        printed = lines_before(log, [*config.services, *config.nodes], latest, earliest)
         verdict = replace(verdict, output=(*verdict.output, *printed))
     timing = timing_of(sign, exception, faults, signs.log_name)
     faults_before = verdict.faults_before
@@ -127,6 +130,16 @@ def _signs_of_violations(
             yield sign
         else:
             yield signs.of_unanswered(violation, at_first_fault)
+
+
+def _earliest_cause(sign: Sign, faults: tuple[InjectedFault, ...], log: RunLog) -> int:
+    """Return the time, in microseconds of the run, of the last fault before a sign, or else of the first update.
+
+    Servers such as ZooKeeper print pages when they start, with exceptions, and these say nothing about a wrong read.
+    """
+    if sign.begun:
+        return round(faults[sign.begun - 1].start * MICROSECONDS)
+    return next((line.time for line in log.output_of(DRIVER)), 0)
 
 
 def _latest_cause(sign: Sign, faults: tuple[InjectedFault, ...], log: RunLog) -> int:

@@ -42,7 +42,7 @@ from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.fault_injection.processes.reach import require_within_reach
 from dscheck.fault_injection.worker.failures import explained
 from dscheck.fault_injection.worker.log_checks import LogChecks
-from dscheck.fault_injection.workload.control import WorkloadControl, with_remarks
+from dscheck.fault_injection.workload.control import WorkloadControl
 from dscheck.traces.run_results import ProblemKind, RunOutcome, RunVerdict
 
 _SILENT_SERVICE_SECONDS = 1.0  # after which a service without its own `ready` counts as ready
@@ -81,7 +81,7 @@ class Run:
                 self._cluster.log.save()
         verdict = self._reviewed(verdict)
         if self.workload:
-            verdict = with_remarks(verdict, self.workload.summary(), self.workload.unrecovered_nodes())
+            verdict = self.workload.with_remarks(verdict, self._injector.injected())
         if verdict.outcome is not RunOutcome.FAILED:
             return verdict
         violations = () if verdict.verification is None else self._attempts[-1].verification.violations
@@ -114,7 +114,8 @@ class Run:
         if self.workload:
             self._report("reading the keys")
             cluster.say(WORKLOAD_ENDS)
-            return self._verdict(is_at_rest=True, without_progress=self.workload.finish(without_progress))
+            without_progress = self.workload.finish(self._injector.injected(), without_progress)
+            return self._verdict(is_at_rest=True, without_progress=without_progress)
         self._end_clients()
         self._run_final_command()
         self._report("coming to rest")

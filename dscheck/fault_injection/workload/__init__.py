@@ -6,7 +6,7 @@
 
 The driver is an ordinary client process of the run, so whatever a command or a library leaves behind ends with it.
 Each of its clients is a thread. It learns what the store's replies mean (`trial`), works while the faults last
-(`kinds`), and then reads what is left (`final_reads`).
+(`work`), and then reads what is left (`final_reads`). What it sends depends on the kind of workload (`kinds`).
 
 Start reading at `Driver.perform` in `driver`.
 """

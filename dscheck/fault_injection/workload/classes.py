@@ -8,112 +8,147 @@ shell commands (see `commands`), or by a class that wraps its client library:
         def read(self, key): ...
         def write(self, key, value): ...
 
-Under faults, a call may hang, and Python cannot interrupt it. So each instance lives in a thread of its own, which is
-abandoned after a timeout. An instance is also replaced after an exception, since its connection may still deliver the
-reply to the failed request. In both cases the operation is *indeterminate*: it may or may not take effect.
+Each instance lives in a thread of its own, and is replaced after an exception or a timeout; see `instances`. The
+operation is then *indeterminate*: it may or may not take effect. An exception that the class lists in its attribute
+`aborts` means that it certainly has not.
 """
 
-from collections.abc import Callable, Sequence
+import inspect
+from collections.abc import Awaitable, Callable, Iterable, Sequence
+from contextlib import AsyncExitStack
 from functools import partial
-from queue import Empty, SimpleQueue
-from threading import Thread
+from queue import Empty
 from typing import Any, TypeVar
 
-from dscheck.fault_injection.config.workload import CAS, READ, SETUP, TRANSACTION
-from dscheck.fault_injection.workload.replies import VALUE_MASK, Indeterminate, Reply, Request, shortened, timed_out
+from dscheck.fault_injection.config.workload import CAS, SETUP, TRANSACTION
+from dscheck.fault_injection.workload.instances import AsyncInstance, BlockingInstance, Instance
+from dscheck.fault_injection.workload.replies import (
+    NOTHING_FOUND,
+    VALUE_MASK,
+    Reply,
+    Request,
+    TimedOut,
+    Unanswered,
+    Value,
+    shortened,
+    timed_out,
+)
 
 MAX_ABANDONED_CALLS = 20  # of one client
 
 _Result = TypeVar("_Result")
 
 
-class _InstanceThread(Thread):
-    """Constructs an instance, and applies the functions in `calls` to it, until one raises or None arrives."""
-
-    def __init__(self, construct: Callable[[], Any]) -> None:
-        super().__init__(daemon=True)
-        self._construct = construct
-        self.calls: SimpleQueue[Callable[[Any], Any] | None] = SimpleQueue()
-        self.results: SimpleQueue[Any] = SimpleQueue()
-
-    def run(self) -> None:
-        try:
-            instance = self._construct()
-            while call := self.calls.get():
-                self.results.put(call(instance))
-        except BaseException as error:  # noqa: BLE001 - even `sys.exit` in a library only leaves the outcome open
-            self.results.put(Indeterminate(shortened(f"{type(error).__name__}: {error}")))
+def aborts_of(client_class: type) -> tuple[Any, ...]:
+    """Return the entries of the attribute `aborts`, which may also be a single exception."""
+    aborts = getattr(client_class, "aborts", ())
+    return tuple(aborts) if isinstance(aborts, tuple | list | set | frozenset) else (aborts,)
 
 
 class ClassConnection:
-    """Calls the methods of an instance, which is constructed with the port of one node."""
+    """Calls the methods of an instance, which is constructed with the port of one node.
 
-    def __init__(self, client_class: type, port: int, *, reads_collections: bool) -> None:
-        self._construct = partial(client_class, port)
-        self._has_transactions = hasattr(client_class, TRANSACTION)
+    Args:
+        operations: the names of the methods that the workload uses.
+        reads_collections: `read` returns a set or a list of values.
+    """
+
+    def __init__(self, client_class: type, port: int, operations: Sequence[str], *, reads_collections: bool) -> None:
+        is_async = any(_is_async(getattr(client_class, name)) for name in operations)
+        kind: type[Instance] = AsyncInstance if is_async else BlockingInstance
+        self._new_instance = partial(kind, partial(client_class, port), aborts_of(client_class))
+        self._has_transactions = TRANSACTION in operations
         self._reads_collections = reads_collections
-        self._thread: _InstanceThread | None = None
-        self._abandoned: list[_InstanceThread] = []
+        self._instance: Instance | None = None
+        self._closing: Instance | None = None
+        self._abandoned: list[Instance] = []
 
     def send(self, request: Request, seconds: float) -> Reply:
         """Call the method of a request, in a transaction if the class has them.
 
         Raises:
-            Indeterminate: it has raised an exception or taken too long.
+            Unanswered: it has raised an exception or taken too long.
         """
         if self._has_transactions and request.operation != SETUP:
             return self.transact([request], seconds)[0]
-        return self._call(lambda instance: self._reply(instance, request), seconds)
+        return self._call(partial(self._reply, request), seconds)
 
     def transact(self, requests: Sequence[Request], seconds: float) -> list[Reply]:
         """Like `send`, for the steps of one transaction."""
 
-        def in_transaction(instance: Any) -> list[Reply]:
+        async def in_transaction(instance: Instance) -> list[Reply]:
             replies = None
-            with instance.transaction():
-                replies = [self._reply(instance, request) for request in requests]
+            async with AsyncExitStack() as stack:
+                await instance.begin_transaction(stack)
+                replies = [await self._reply(request, instance) for request in requests]
             if replies is None:
                 raise RuntimeError("`transaction` has suppressed an exception")
             return replies
 
         return self._call(in_transaction, seconds)
 
-    def _reply(self, instance: Any, request: Request) -> Reply:
+    def close(self, seconds: float) -> None:
+        """Call the method `close` of the instance, if it has one, and wait for at most `seconds`."""
+        self._retire()
+        if self._closing is not None:
+            self._closing.closed.wait(seconds)
+            self._closing = None
+
+    async def _reply(self, request: Request, instance: Instance) -> Reply:
         """Call a method, and describe its result as a `Reply`, whose text has a placeholder in place of any value."""
         arguments = [argument for argument in (request.key, request.old, request.value) if argument]
-        result = getattr(instance, request.operation)(*arguments)
+        result = await instance.invoke(request.operation, *arguments)
         if request.operation == CAS:
             return Reply(None, f"returns {bool(result)}")
-        if request.operation != READ:  # Some libraries report a failure by returning False.
+        if request.operation not in NOTHING_FOUND:  # Some libraries report a failure by returning False.
             return Reply(None, "returns False" if result is False else "returns")
         if result is None:
-            values: tuple[int, ...] = ()
-        elif self._reads_collections:
-            values = tuple(map(int, result))
+            values: tuple[Value, ...] = ()
+        elif self._reads_collections and isinstance(result, Iterable):
+            values = tuple(map(_value_of, result))
         else:
-            values = (int(result),)
+            values = (_value_of(result),)
         return Reply(None, f"returns {VALUE_MASK if values else None}", values)
 
-    def _call(self, call: Callable[[Any], _Result], seconds: float) -> _Result:
-        """Apply a function to the instance in its thread. The thread is used again only if that succeeds in time."""
-        thread = self._thread or self._new_thread()
-        self._thread = None
-        thread.calls.put(call)
+    def _call(self, call: Callable[[Instance], Awaitable[_Result]], seconds: float) -> _Result:
+        """Perform a call in the thread of the instance, which is used again only if that succeeds in time."""
+        instance = self._instance or self._replace_instance(seconds)
+        instance.submit(call)
+        if instance is not self._instance:
+            self._instance = instance
+            instance.start()
         try:
-            result: _Result = thread.results.get(timeout=seconds)
+            result: _Result = instance.results.get(timeout=seconds)
         except Empty:
-            thread.calls.put(None)
-            self._abandoned.append(thread)
+            self._abandoned.append(instance)
+            self._retire()
             raise timed_out(seconds) from None
-        if isinstance(result, Indeterminate):
+        if isinstance(result, Unanswered):
+            self._retire()
             raise result
-        self._thread = thread
         return result
 
-    def _new_thread(self) -> _InstanceThread:
-        self._abandoned = [thread for thread in self._abandoned if thread.is_alive()]
+    def _retire(self) -> None:
+        if self._instance is not None:
+            self._instance.retire()
+            self._closing, self._instance = self._instance, None
+
+    def _replace_instance(self, seconds: float) -> Instance:
+        self.close(seconds)  # The server may have no room for both connections.
+        self._abandoned = [instance for instance in self._abandoned if instance.is_calling]
         if len(self._abandoned) >= MAX_ABANDONED_CALLS:
-            raise Indeterminate(f"not sent, since {MAX_ABANDONED_CALLS} calls still hang; give the library a timeout")
-        thread = _InstanceThread(self._construct)
-        thread.start()
-        return thread
+            raise TimedOut(f"not sent, since {MAX_ABANDONED_CALLS} calls still hang; give the library a timeout")
+        return self._new_instance()
+
+
+def _is_async(method: Any) -> bool:
+    """Return whether a method is `async def`, also below `asynccontextmanager`."""
+    return inspect.iscoroutinefunction(method) or inspect.isasyncgenfunction(inspect.unwrap(method))
+
+
+def _value_of(result: Any) -> Value:
+    """Return the number that a method has read. Anything else enters the history as a text, which nobody wrote."""
+    try:
+        return int(result)
+    except (TypeError, ValueError, OverflowError):
+        return shortened(repr(result))

@@ -4,63 +4,34 @@ A `Client` records the invocation of an operation, sends it through its connecti
 is one that the store gave while it was healthy (see `replies`), the operation is `ok`. After any other reply, or a
 timeout, it is *indeterminate*, which Jepsen calls `info`: it may take effect at any time, or never.
 
-No operation is recorded as failed, since an error does not prove that it had no effect. None is retried either, since
-it could then take effect twice.
+An error does not prove that an operation had no effect, so only one that is `Aborted` is recorded as failed. No update
+is retried, since it could then take effect twice.
 """
 
-import re
 import time
-from collections import Counter
 from collections.abc import Sequence
-from threading import Lock
 
-from dscheck.fault_injection.config.workload import CAS, READ, WorkloadSettings
-from dscheck.fault_injection.workload.classes import ClassConnection
-from dscheck.fault_injection.workload.other_replies import OtherReplies
-from dscheck.fault_injection.workload.replies import Connection, Indeterminate, LearnedReplies, Request, Result
-from dscheck.traces.recorder import TraceRecorder
-
-# Ports, ids and times are masked, so that errors which differ only in these are counted together. A 503 is not.
-_VARYING_NUMBER = re.compile(r"0x[0-9a-f]+|\d[\d.:T-]{3,}|\d+(?= ?ms\b)")
-_MAX_OTHER_REPLIES = 1000
-
-
-class Tally:
-    """Counts for the report the operations of all clients by node, and the replies that were not understood."""
-
-    def __init__(self) -> None:
-        self._lock = Lock()
-        self._attempted: Counter[str] = Counter()
-        self._answered: Counter[str] = Counter()
-        self._others: Counter[str] = Counter()
-        self._last_answers: dict[str, float] = {}
-        self.other_replies = OtherReplies()
-
-    def add(self, node: str, operation: str, error: Indeterminate | None = None) -> None:
-        """Count an operation that has ended: with an `error` if it is indeterminate, and otherwise as answered."""
-        with self._lock:
-            self._attempted[node] += 1
-            if error is None:
-                self._answered[node] += 1
-                self._last_answers[node] = time.monotonic()
-                return
-            text = f"{operation}: {_VARYING_NUMBER.sub('N', str(error))}"
-            if text in self._others or len(self._others) < _MAX_OTHER_REPLIES:
-                self._others[text] += 1
-
-    def counts(self) -> tuple[Counter[str], Counter[str], Counter[str]]:
-        """Return the answered and the attempted operations by node, and how often each unknown reply came."""
-        with self._lock:
-            return self._answered.copy(), self._attempted.copy(), self._others.copy()
-
-    def last_answers(self) -> dict[str, float]:
-        """Return when each node last answered, by `time.monotonic`."""
-        with self._lock:
-            return self._last_answers.copy()
+from dscheck.fault_injection.config.workload import APPEND, CAS, DEQUEUE, READ, TRANSACTION, WRITE
+from dscheck.fault_injection.workload.replies import (
+    Aborted,
+    Connection,
+    LearnedReplies,
+    Request,
+    Result,
+    TransactionalConnection,
+    Unanswered,
+)
+from dscheck.fault_injection.workload.tally import Tally
+from dscheck.traces.recorder import RecordedTransaction, TraceRecorder
 
 
 class Client:
-    """One sequential client. It always uses the same node, and the history names it after that, as in `c3@2`."""
+    """One sequential client. It always uses the same node, and the history names it after that, as in `c3@2`.
+
+    Args:
+        timeout: of each operation, in seconds.
+        is_final: it reads after the faults, and the history marks its operations so.
+    """
 
     def __init__(
         self,
@@ -68,27 +39,31 @@ class Client:
         node: str,
         connection: Connection,
         *,
-        settings: WorkloadSettings,
+        timeout: float,
         replies: LearnedReplies,
         recorder: TraceRecorder,
         tally: Tally,
+        is_final: bool = False,
     ) -> None:
         self.node = node
         self._name = f"{name}@{node}"
         self._connection = connection
-        self._settings = settings
+        self._timeout = timeout
         self._replies = replies
         self._recorder = recorder
         self._tally = tally
+        self._is_final = is_final
 
     def perform(self, request: Request) -> Result:
         """Perform and record one operation.
 
         Raises:
-            Indeterminate: its outcome is not known.
+            Unanswered: it has no result.
         """
         argument = [request.old, request.value] if request.operation == CAS else request.value
-        with self._recorder.call(self._name, request.operation, argument, key=request.key) as call:
+        with self._recorder.call(
+            self._name, request.operation, argument, key=request.key, fail_on=Aborted, final=self._is_final
+        ) as call:
             result = self.perform_unrecorded(request)
             call.ok(result)
         return result
@@ -99,38 +74,55 @@ class Client:
         start_time = others.begin(request)
         reply = None
         try:
-            reply = self._connection.send(request, self._settings.timeout)
-            if request.operation == READ:
+            reply = self._connection.send(request, self._timeout)
+            if request.value is None:
                 others.add_values(reply)
             result = self._replies.result_of(request.operation, reply)
-        except Indeterminate as error:
+        except Unanswered as error:
             others.add(self.node, request, start_time, str(error), reply)
-            self._tally.add(self.node, request.operation, error)
+            self._tally.add_error(self.node, request.operation, request.key, error)
+            # An indeterminate dequeue would excuse a loss, and a node that is down or follows has taken nothing.
+            if request.operation == DEQUEUE and (self._replies.is_outage(error) or self._replies.is_of_follower(error)):
+                raise Aborted(str(error)) from None
             raise
-        self._tally.add(self.node, request.operation)
+        self._tally.add_answer(self.node, start_time)
         return result
 
-    def record_read(self, key: str, result: Result) -> None:
-        """Record an earlier read. That is sound only if no other operation has been open since it began."""
-        self._recorder.call(self._name, READ, key=key).ok(result)
+    def record_result(self, operation: str, key: str, result: Result) -> None:
+        """Record an earlier read. That is sound only if no update has been acknowledged since it began."""
+        self._recorder.call(self._name, operation, key=key, final=self._is_final).ok(result)
+
+    def record_attempt(self, request: Request) -> None:
+        """Record an earlier update as indeterminate."""
+        self._recorder.call(self._name, request.operation, request.value, key=request.key).info()
 
     def transact(self, requests: Sequence[Request]) -> list[Result]:
-        """Like `perform`, for the reads and writes of a transaction."""
-        assert isinstance(self._connection, ClassConnection)
-        with self._recorder.transaction(self._name) as transaction:
+        """Like `perform`, for the steps of a transaction."""
+        assert isinstance(self._connection, TransactionalConnection)
+        start_time = time.monotonic()
+        with self._recorder.transaction(self._name, fail_on=Aborted, final=self._is_final) as transaction:
             try:
-                replies = self._connection.transact(requests, self._settings.timeout)
+                replies = self._connection.transact(requests, self._timeout)
                 results = list(map(self._replies.result_of, (request.operation for request in requests), replies))
-            except Indeterminate as error:
-                self._tally.add(self.node, "transaction", error)
+            except Unanswered as error:
+                self._tally.add_error(self.node, TRANSACTION, "", error)
                 for request in requests:
-                    if request.operation != READ:  # It may have committed, so others may read this.
-                        transaction.write(request.key, request.value)
+                    _record_update(transaction, request)  # Others may read it.
                 raise
             for request, result in zip(requests, results, strict=True):
                 if request.operation == READ:
                     transaction.read(request.key, result)
-                else:
-                    transaction.write(request.key, request.value)
-        self._tally.add(self.node, "transaction")
+                _record_update(transaction, request)
+        self._tally.add_answer(self.node, start_time)
         return results
+
+    def close(self) -> None:
+        """Release the connection."""
+        self._connection.close(self._timeout)
+
+
+def _record_update(transaction: RecordedTransaction, request: Request) -> None:
+    if request.operation == WRITE:
+        transaction.write(request.key, request.value)
+    elif request.operation == APPEND:
+        transaction.append(request.key, request.value)

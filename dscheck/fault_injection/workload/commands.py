@@ -63,6 +63,9 @@ class CommandConnection:
                 raise
         return reply_of_command(process.returncode, output.decode(errors="replace"), request.key)
 
+    def close(self, seconds: float) -> None:
+        """Do nothing, since no command outlives its operation."""
+
 
 def _output_of(process: subprocess.Popen[bytes], seconds: float, max_bytes: int) -> bytearray:
     """Read the output of a process to its end, and await its exit."""

@@ -14,12 +14,13 @@ Afterwards, `summary` and `with_remarks` add to the report what the driver has c
 import os
 import time
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Sequence
 from dataclasses import replace
 
-from dscheck.fault_injection.config.workload import DRIVER, FINAL_READER, HISTORY_NAME, READ, WorkloadSettings
+from dscheck.fault_injection.config.workload import DRIVER, HISTORY_NAME, WorkloadSettings
 from dscheck.fault_injection.messages import Job, RunEnded
 from dscheck.fault_injection.processes.cluster import Cluster
+from dscheck.fault_injection.workload.anomalies import STALE, anomaly_of, sentence_of
 from dscheck.fault_injection.workload.messages import (
     JOB_FILE,
     START_FILE,
@@ -32,11 +33,14 @@ from dscheck.fault_injection.workload.messages import (
     load,
     save,
 )
+from dscheck.fault_injection.workload.replies import NOTHING_FOUND
 from dscheck.host import linux
 from dscheck.traces.checks import linearizability, workload_findings
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.histories.workloads.sets import RECOVERED
+from dscheck.traces.histories.workloads.queues import DUPLICATED, RECOVERED
+from dscheck.traces.logs.readers import read_traces
 from dscheck.traces.run_results import (
+    InjectedFault,
     NodeOperations,
     OtherReply,
     OutputLine,
@@ -47,9 +51,9 @@ from dscheck.traces.run_results import (
 )
 
 _MAX_OTHER_REPLIES = 20
-# The check of a set remarks on values that were read although their `add` had timed out. That remark is dropped: faults
-# cause such values in every run, and the history that it cites is deleted after a pass.
-_RECOVERED_VALUES = f"{workload_findings.CHECK}: {RECOVERED.name} "
+# The checks of a set and of a queue list the values that were read although their update had timed out, or were read
+# twice. Those remarks are dropped: faults cause such values, and the history that they cite is deleted after a pass.
+_LISTED_VALUES = tuple(f"{workload_findings.CHECK}: {category.name} " for category in (RECOVERED, DUPLICATED))
 _WEAKER_CHECKS = (
     "If the store allows stale reads, test a set with `add`, which finds lost writes. Registers without `cas` can also "
     'have verify = "--checks session-guarantees", which may miss them.'
@@ -68,7 +72,7 @@ class WorkloadControl:
         self._settings = settings
         self._cluster = cluster
         self._folder = cluster.folder_of(DRIVER)
-        self._recovery_times: dict[str, float] = {}  # of the nodes that outlive the faults
+        self._recovery_time = 0.0
 
     def start(self) -> None:
         """Start the driver before the nodes, and wait until it has seen what errors look like."""
@@ -97,30 +101,27 @@ class WorkloadControl:
         self._await_phase_after(Phase.AWAITING_NODES)
 
     def note_recovery(self) -> None:
-        """Note that the last fault is over. Each node that still runs should answer again."""
-        self._recovery_times = dict.fromkeys(self._cluster.running, time.monotonic())
+        """Note that the last fault is over, so that the store should work again."""
+        self._recovery_time = time.monotonic()
 
-    def unrecovered_nodes(self) -> list[str]:
-        """Return the nodes that have answered, but not since `note_recovery`, although they were running."""
-        state = self._state()
-        last_answers = state.last_answers if state else {}
-        return sorted(node for node, last in last_answers.items() if last < self._recovery_times.get(node, last))
-
-    def finish(self, stall: RunVerdict | None = None) -> RunVerdict | None:
+    def finish(self, faults: Sequence[InjectedFault], stall: RunVerdict | None = None) -> RunVerdict | None:
         """Stop the clients, and await the final reads. Return a verdict if updates or reads no longer work, or None.
 
         That verdict is unknown, and not failed, if the store seems to work, but with other replies than it gave at
         first.
 
         Args:
+            faults: those of the run.
             stall: the failure, if no update was acknowledged after the faults. The replies that came instead are added.
         """
-        (self._folder / STOP_FILE).touch()
+        # A node's command may also exit because it only launches the server.
+        victims = {node for fault in faults if fault.seconds is None for node in fault.nodes}
+        save(self._folder / STOP_FILE, frozenset(victims.difference(self._cluster.running)))
         state = self._await_phase_after(Phase.WORKING)
-        since = max(self._recovery_times.values(), default=0)
+        since = self._recovery_time
         successes = {operation: one.text for operation, one in state.unknown_successes.items() if one.time > since}
         if stall:
-            if updates := sorted(successes.keys() - {READ}):
+            if updates := sorted(successes.keys() - NOTHING_FOUND.keys()):
                 return _changed_reply(updates[0], successes[updates[0]], state)
             quotes = [one.text for _, one in sorted(state.failed_updates.items()) if one.time > since]
             notes = (
@@ -130,8 +131,8 @@ class WorkloadControl:
             return replace(stall, output=(*output, *stall.output), notes=(*stall.notes, *notes))
         if state.problem is None:
             return None
-        if READ in successes:
-            return _changed_reply(READ, successes[READ], state)
+        if queries := sorted(successes.keys() & NOTHING_FOUND):
+            return _changed_reply(queries[0], successes[queries[0]], state)
         return replace(_ended(RunOutcome.FAILED, state.problem).verdict, problem_kind=ProblemKind.STALLED)
 
     def summary(self) -> WorkloadSummary | None:
@@ -145,6 +146,39 @@ class WorkloadControl:
         )
         others = (OtherReply(*row) for row in Counter(state.others).most_common(_MAX_OTHER_REPLIES))
         return WorkloadSummary(tuple(nodes), state.learned, tuple(others))
+
+    def with_remarks(self, verdict: RunVerdict, faults: Sequence[InjectedFault]) -> RunVerdict:
+        """Add to a verdict what the workload has shown. A malformed value makes an acceptance unknown."""
+        state = self._state()
+        if state and verdict.outcome is RunOutcome.ACCEPTED:
+            return _malformed_value(state) if state.malformed else self._with_warnings(verdict, state)
+        if verdict.outcome is RunOutcome.FAILED and verdict.findings:
+            return self._with_anomaly(verdict, faults)
+        return verdict
+
+    def _with_warnings(self, verdict: RunVerdict, state: DriverState) -> RunVerdict:
+        warnings = list(verdict.warnings)
+        for node in self._settings.ports:
+            if not state.answered.get(node) and node not in state.final.followers:
+                warnings.append(f"Node {node} never answered, so its replies were not tested.")
+            elif node in state.final.silent_nodes:
+                warnings.append(
+                    f"Node {node} did not answer all reads within {self._job.config.patience:g} s after the faults, "
+                    "so its recovery was not tested. If it is only slow, raise `patience`."
+                )
+        assumptions = (text for text in verdict.assumptions if not text.startswith(_LISTED_VALUES))
+        return replace(verdict, warnings=tuple(warnings), assumptions=(*assumptions, *state.final.remarks))
+
+    def _with_anomaly(self, verdict: RunVerdict, faults: Sequence[InjectedFault]) -> RunVerdict:
+        """Name the anomaly. If a register may merely be stale, the verdict also gets a note on weaker checks."""
+        (trace,) = read_traces([str(self._job.folder / HISTORY_NAME)])
+        anomaly = anomaly_of(trace, verdict.findings)
+        if anomaly is None:
+            return verdict
+        rejections = {finding.check for finding in verdict.findings if finding.outcome is TraceOutcome.REJECTED}
+        if anomaly.name.startswith(STALE) and linearizability.CHECK in rejections:
+            verdict = replace(verdict, notes=(*verdict.notes, _WEAKER_CHECKS))
+        return replace(verdict, anomaly=sentence_of(anomaly, faults, self._cluster.log.unix_time(0)))
 
     def _state(self) -> DriverState | None:
         state: DriverState | None = load(self._folder / STATE_FILE)
@@ -166,29 +200,13 @@ class WorkloadControl:
         return state
 
 
-def with_remarks(verdict: RunVerdict, summary: WorkloadSummary | None, unrecovered: Iterable[str] = ()) -> RunVerdict:
-    """Add to a verdict what the workload has shown.
-
-    An acceptance gets a warning for each node that never answered, or that is `unrecovered`: silent since the faults. A
-    violation of linearizability that may be a mere stale read gets a note on weaker checks.
-    """
-    if summary and verdict.outcome is RunOutcome.ACCEPTED:
-        silent = (one.node for one in summary.nodes if not one.answered)
-        warnings = [f"Node {node} never answered, so its replies were not tested." for node in silent]
-        warnings += (
-            f"Node {node} did not answer after the last fault, so its recovery was not tested. "
-            "If it is only slow, raise `rest`."
-            for node in unrecovered
-        )
-        assumptions = tuple(text for text in verdict.assumptions if not text.startswith(_RECOVERED_VALUES))
-        return replace(verdict, warnings=(*verdict.warnings, *warnings), assumptions=assumptions)
-    traces = () if verdict.verification is None else verdict.verification.traces
-    for finding in (finding for trace in traces for finding in trace.findings):
-        is_rejected = finding.check == linearizability.CHECK and finding.outcome is TraceOutcome.REJECTED
-        # What the final reads miss is lost, which a weaker check would only hide.
-        if is_rejected and not any(witness.text.startswith(FINAL_READER) for witness in finding.events):
-            return replace(verdict, notes=(*verdict.notes, _WEAKER_CHECKS))
-    return verdict
+def _malformed_value(state: DriverState) -> RunVerdict:
+    text = "a read seems to have succeeded, but its value is damaged"
+    remedy = (
+        "If that reply is an error, let the command say so, or exit with another code. Otherwise the store is at fault."
+    )
+    learned = (f"learned: {reply}" for query, reply in state.learned.items() if query in NOTHING_FOUND)
+    return _ended(RunOutcome.UNKNOWN, Problem(text, remedy, (state.malformed, *learned))).verdict
 
 
 def _changed_reply(operation: str, quote: str, state: DriverState) -> RunVerdict:

@@ -18,15 +18,12 @@ import time
 import traceback
 from collections.abc import Callable, Sequence
 from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from random import Random
 from threading import Event
 
 from dscheck.fault_injection.config.workload import ACKNOWLEDGED
 from dscheck.fault_injection.workload.classes import ClassConnection
-from dscheck.fault_injection.workload.clients import Client, Tally
 from dscheck.fault_injection.workload.commands import CommandConnection
 from dscheck.fault_injection.workload.final_reads import Unreadable
 from dscheck.fault_injection.workload.kinds.catalogue import WORKLOADS
@@ -37,18 +34,19 @@ from dscheck.fault_injection.workload.messages import (
     STOP_FILE,
     DriverJob,
     DriverState,
+    FinalSummary,
     Phase,
     Problem,
     load,
     save,
 )
-from dscheck.fault_injection.workload.replies import FIRST_VALUE, LAST_VALUE, Connection, Indeterminate, LearnedReplies
+from dscheck.fault_injection.workload.replies import FIRST_VALUE, LAST_VALUE, Connection, LearnedReplies
 from dscheck.fault_injection.workload.rounds import Refusal
+from dscheck.fault_injection.workload.tally import Tally
 from dscheck.fault_injection.workload.trial import Trial
+from dscheck.fault_injection.workload.work import Work
 from dscheck.traces.recorder import TraceRecorder
 from dscheck.traces.runner.python_models import classes_in
-
-TICK_SECONDS = 0.1  # All clients wake together, so that their operations overlap.
 
 _POLL_SECONDS = 0.02
 _SAVE_SECONDS = 0.2  # The state is saved this often, so that the counts can be reported even if the run ends early.
@@ -79,8 +77,9 @@ class Driver:
         self._values = iter(range(FIRST_VALUE, LAST_VALUE + 1))
         self._workload = WORKLOADS[settings.kind](settings, self._values)
         self._recorder = TraceRecorder(stream_to=self._job.history)
-        self._tally = Tally()
-        self._replies = LearnedReplies({}, is_set=False)
+        self._tally = Tally(settings.ports)
+        self._replies = LearnedReplies({}, reads_collections=False)
+        self._final = FinalSummary()
         self._is_stopping = Event()
 
     def perform(self) -> None:
@@ -93,14 +92,24 @@ class Driver:
             time.sleep(_POLL_SECONDS)
         try:
             self._replies = trial.learn_replies()
-            self._in_parallel([partial(self._work, index) for index in range(self._settings.clients)])
+            work = Work(
+                job,
+                self._workload,
+                self._connect,
+                replies=self._replies,
+                recorder=self._recorder,
+                tally=self._tally,
+                announce=_announce,
+            )
+            self._in_parallel([partial(self._work, work, index) for index in range(self._settings.clients)])
+            self._in_parallel([client.close for client in work.clients])
             time.sleep(job.rest)
-            self._in_parallel(self._workload.final_reads(self._client, job.patience))
+            self._final = work.read_finally(load(self._folder / STOP_FILE))
         except Refusal as refusal:
             self._save(Phase.REFUSED, Problem(refusal.problem, refusal.remedy, tuple(refusal.quotes)))
         except StopIteration:
             text = f"the workload has used all of its {LAST_VALUE - FIRST_VALUE + 1:,} values"
-            self._save(Phase.REFUSED, Problem(text, "Lower `clients` or `count`.", ()))
+            self._save(Phase.REFUSED, Problem(text, "Lower `rate`, `clients` or `count`.", ()))
         except Unreadable as error:
             text = f"no node answered a read of {error.key} within {job.patience:g} s after the faults"
             remedy = "If the store is only slow, raise `patience` or `timeout`."
@@ -109,15 +118,11 @@ class Driver:
         else:
             self._save(Phase.DONE)
 
-    def _work(self, index: int) -> None:
-        """Run the client with this 0-based index: one operation at each tick, until the faults are over."""
-        node, is_reader = self._settings.role_of_client(index)
-        client = self._client(f"c{index + 1}", node)
-        random = Random(f"{self._job.seed} {index}")  # noqa: S311 - it must be repeatable
-        while not self._is_stopping.wait(TICK_SECONDS - time.monotonic() % TICK_SECONDS):
-            with suppress(Indeterminate):
-                if self._workload.step(client, random, is_reader=is_reader):
-                    os.write(sys.stdout.fileno(), f"{ACKNOWLEDGED} by {client.node}\n".encode())
+    def _work(self, work: Work, index: int) -> None:
+        """Run the client with this 0-based index: one step at each tick, until the faults are over."""
+        tick = 1 / self._settings.rate  # All clients wake together, so that their operations overlap.
+        while not self._is_stopping.wait(tick - time.monotonic() % tick):
+            work.step(index)
 
     def _in_parallel(self, tasks: Sequence[Callable[[], None]]) -> None:
         """Give each task a thread, and raise the first exception. Meanwhile save the state, and await `STOP_FILE`."""
@@ -141,22 +146,16 @@ class Driver:
         reads_collections = self._workload.reads_collections
         if self._class is None:
             return CommandConnection(settings.commands, node, port, reads_collections=reads_collections)
-        return ClassConnection(self._class, port, reads_collections=reads_collections)
-
-    def _client(self, name: str, node: str) -> Client:
-        return Client(
-            name,
-            node,
-            self._connect(node),
-            settings=self._settings,
-            replies=self._replies,
-            recorder=self._recorder,
-            tally=self._tally,
-        )
+        return ClassConnection(self._class, port, settings.operations, reads_collections=reads_collections)
 
     def _save(self, phase: Phase, problem: Problem | None = None) -> None:
         answered, attempted, others = self._tally.counts()
         learned = {meaning: str(reply) for meaning, reply in self._replies.replies.items()}
         quotes = self._tally.other_replies.quotes()
-        state = DriverState(phase, answered, attempted, learned, others, problem, self._tally.last_answers(), *quotes)
+        malformed = self._tally.malformed
+        state = DriverState(phase, answered, attempted, learned, others, problem, *quotes, malformed, self._final)
         save(self._folder / STATE_FILE, state)
+
+
+def _announce(node: str) -> None:
+    os.write(sys.stdout.fileno(), f"{ACKNOWLEDGED} by {node}\n".encode())

@@ -18,7 +18,7 @@ from dscheck.fault_injection.workload.other_replies import Quote
 
 JOB_FILE = ".job"  # a `DriverJob`
 START_FILE = ".start"  # exists once the nodes are ready
-STOP_FILE = ".stop"  # exists once the faults are over
+STOP_FILE = ".stop"  # exists once the faults are over, and holds the set of the nodes that were killed
 STATE_FILE = ".state"  # the latest `DriverState`
 
 
@@ -61,6 +61,21 @@ class Problem:
 
 
 @record
+class FinalSummary:
+    """What the final reads have shown, besides the history.
+
+    Attributes:
+        silent_nodes: those that still run, but have not answered for some key.
+        followers: those that refuse all operations by design, since another node leads.
+        remarks: what an acceptance should mention.
+    """
+
+    silent_nodes: frozenset[str] = frozenset()
+    followers: frozenset[str] = frozenset()
+    remarks: tuple[str, ...] = ()
+
+
+@record
 class DriverState:
     """What the driver has seen so far.
 
@@ -68,9 +83,9 @@ class DriverState:
         answered: the number of operations with a known outcome, by node. `attempted` counts all operations.
         learned: the replies that the store gave before the faults, by their meaning, such as `read of a missing key`.
         others: how often each reply came that was not among those.
-        last_answers: when each node last answered, by `time.monotonic`, which all processes share.
         failed_updates: the latest indeterminate update of each node.
         unknown_successes: for each operation, the latest reply that was not learned, but seems to be a success.
+        malformed: the first read whose command has printed a damaged value, if any.
     """
 
     phase: Phase
@@ -79,12 +94,13 @@ class DriverState:
     learned: Mapping[str, str]
     others: Mapping[str, int]
     problem: Problem | None = None
-    last_answers: Mapping[str, float] = field(default_factory=dict)
     failed_updates: Mapping[str, Quote] = field(default_factory=dict)
     unknown_successes: Mapping[str, Quote] = field(default_factory=dict)
+    malformed: str = ""
+    final: FinalSummary = field(default_factory=FinalSummary)
 
 
-def save(path: Path, message: DriverJob | DriverState) -> None:
+def save(path: Path, message: DriverJob | DriverState | frozenset[str]) -> None:
     """Pickle a message to a file, atomically, so that a reader never sees a part of it."""
     new = path.with_suffix(".new")
     new.write_bytes(pickle.dumps(message))

@@ -13,8 +13,7 @@ import time
 from threading import Lock
 from typing import NamedTuple
 
-from dscheck.fault_injection.config.workload import READ
-from dscheck.fault_injection.workload.replies import Reply, Request
+from dscheck.fault_injection.workload.replies import Reply, Request, Value
 
 
 class Quote(NamedTuple):
@@ -29,8 +28,8 @@ class OtherReplies:
 
     def __init__(self) -> None:
         self._lock = Lock()
-        self._written: set[int] = set()
-        self._unconfirmed: dict[int, tuple[str, Quote]] = {}  # the updates that may have succeeded, by their values
+        self._written: set[Value] = set()
+        self._unconfirmed: dict[Value, tuple[str, Quote]] = {}  # the updates that may have succeeded, by their values
         self._latest: dict[str, Quote] = {}
         self._successes: dict[str, Quote] = {}
 
@@ -54,14 +53,14 @@ class OtherReplies:
         """
         quote = Quote(start_time, f"node {node}, {request.operation}: {text}")
         with self._lock:
-            if request.operation != READ:
+            if request.value is not None:
                 self._latest[node] = quote
             if reply is None or reply.code != 0:
                 return
             if request.value is not None:
                 self._unconfirmed[request.value] = (request.operation, quote)
             elif reply.values and self._written.issuperset(reply.values):
-                self._add_success(READ, quote)
+                self._add_success(request.operation, quote)
 
     def _add_success(self, operation: str, quote: Quote) -> None:
         self._successes[operation] = max(quote, self._successes.get(operation, quote))

@@ -7,7 +7,7 @@ import time
 from collections.abc import Mapping
 
 from dscheck.fault_injection.config.workload import READ
-from dscheck.fault_injection.workload.replies import MISSING, Connection, Indeterminate, Reply, Request
+from dscheck.fault_injection.workload.replies import MISSING, Connection, Reply, Request, Unanswered
 
 Replies = Mapping[str, Reply]
 
@@ -55,7 +55,7 @@ class Round:
         asked = f"node {self._node}, {' '.join(str(word) for word in words if word)}"
         try:
             reply = self._connection.send(Request(operation, self._key, value, old), self._timeout)
-        except Indeterminate as error:
+        except Unanswered as error:
             self.quotes.append(f"{asked}: {error}")
             raise FailedRound(f"`{operation}` fails") from None
         values = f" (with {', '.join(map(str, reply.values[:3]))})" if reply.values else ""
@@ -77,10 +77,10 @@ class Round:
             raise FailedRound(f"`{update}` fails")
         return {MISSING: missing, update: success, READ: self.read_back([{value}])}
 
-    def read_back(self, allowed: list[set[int]]) -> Reply:
+    def read_back(self, allowed: list[set[int]], query: str = READ) -> Reply:
         """Wait briefly, and read the key, which must show one of the `allowed` sets of values."""
         time.sleep(self._lag)
-        reply = self.send(READ)
+        reply = self.send(query)
         if set(reply.values) not in allowed:
-            raise FailedRound(f"`read` does not return exactly {' and '.join(map(str, sorted(allowed[-1])))}")
+            raise FailedRound(f"`{query}` does not return exactly {' and '.join(map(str, sorted(allowed[-1])))}")
         return reply

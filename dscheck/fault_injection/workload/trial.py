@@ -4,26 +4,31 @@ A `[workload]` in the run file gives commands such as `redis-cli get $KEY`, but 
 *trial* finds that out, and refuses a workload that cannot tell success from failure. `replies` then uses the result.
 
 Each operation is first tried while no node runs, which shows what an error looks like. Then each *round* takes the next
-node and a new key, reads the key, and twice updates and reads it. The trial ends when two rounds agree.
+node and a new key, reads the key, and twice updates and reads it. When two rounds agree, each node is asked once more,
+which shows how the *followers* of a store with a leader refuse.
 """
 
 import re
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from dataclasses import replace
 from itertools import count, cycle
 
-from dscheck.fault_injection.config.workload import CAS, READ, SETUP, WRITE, WorkloadSettings
+from dscheck.fault_injection.config.workload import CAS, SETUP, WRITE, WorkloadSettings
 from dscheck.fault_injection.workload.kinds.definition import Workload
 from dscheck.fault_injection.workload.replies import (
     MISMATCH,
-    MISSING,
+    NOTHING_FOUND,
     OVERWRITE,
     Connection,
-    Indeterminate,
     LearnedReplies,
     Reply,
     Request,
+    TimedOut,
+    Unanswered,
+    shape_of_refusal,
     trial_key,
 )
 from dscheck.fault_injection.workload.rounds import FailedRound, Refusal, Replies, Round, VaryingRound
@@ -62,22 +67,24 @@ class Trial:
         self._values = values
         self._patience = patience
         self._errors: dict[str, Reply] = {}
+        self._outage: str | None = None
         self._quotes: dict[str, list[str]] = {}  # the latest round of each node
 
     def learn_errors(self) -> None:
         """Try each operation while no node runs."""
         node = next(iter(self._settings.ports))
         requests = [
-            Request(READ, trial_key(0)),
+            Request(self._workload.query, trial_key(0)),
             Request(self._workload.update, trial_key(0), next(self._values)),
             Request(CAS, trial_key(0), next(self._values), next(self._values)),
         ]
 
         def learn(request: Request) -> None:
-            try:
-                self._errors[request.operation] = self._connect(node).send(request, self._settings.timeout)
-            except Indeterminate:
-                return  # Such an outcome is never taken for a success.
+            outcome = self._outcome_of(self._connect(node), request)
+            if isinstance(outcome, Reply):  # An exception or a timeout is never taken for a success.
+                self._errors[request.operation] = outcome
+            if request.operation == self._workload.query and not isinstance(outcome, TimedOut):
+                self._outage = shape_of_refusal(outcome)
 
         with ThreadPoolExecutor(len(requests)) as pool:  # Some clients wait for a server until the timeout.
             list(pool.map(learn, (one for one in requests if one.operation in self._settings.operations)))
@@ -94,7 +101,30 @@ class Trial:
         self._require_distinct(replies)
         if OVERWRITE in replies and replies[OVERWRITE] == replies[WRITE]:
             replies = {name: reply for name, reply in replies.items() if name != OVERWRITE}
-        return LearnedReplies(replies, self._workload.reads_collections)
+        learned = LearnedReplies(replies, self._workload.reads_collections, self._outage)
+        with ThreadPoolExecutor(len(self._connections)) as pool:
+            shapes = list(pool.map(lambda one: self._refusal_of(one, learned), self._connections.values()))
+        refusals = {node: shape for node, shape in zip(self._connections, shapes, strict=True) if shape is not None}
+        return replace(learned, refusals=refusals)
+
+    def _outcome_of(self, connection: Connection, request: Request) -> Reply | Unanswered:
+        """Send the last request of a connection, and close it."""
+        try:
+            return connection.send(request, self._settings.timeout)
+        except Unanswered as error:
+            return error
+        finally:
+            connection.close(self._settings.timeout)
+
+    def _refusal_of(self, connection: Connection, learned: LearnedReplies) -> str | None:
+        """Return how a node refuses a query, or None if it answers, hangs or is down."""
+        query = self._workload.query
+        outcome = self._outcome_of(connection, Request(query, trial_key(0)))
+        if isinstance(outcome, Reply):
+            with suppress(Unanswered):
+                learned.result_of(query, outcome)
+                return None
+        return None if isinstance(outcome, TimedOut) or learned.is_outage(outcome) else shape_of_refusal(outcome)
 
     def _set_up(self) -> None:
         deadline = time.monotonic() + self._patience
@@ -162,7 +192,9 @@ class Trial:
         else:
             remedy = f"Let the command print its errors, as `curl -fsS` does; a pipe can hide them. {_WITH_A_CLASS}"
         update = self._workload.update
-        for name, operation in ((update, update), (OVERWRITE, WRITE), (MISSING, READ), (CAS, CAS), (MISMATCH, CAS)):
+        query = self._workload.query
+        meanings = {update: update, OVERWRITE: WRITE, NOTHING_FOUND[query]: query, CAS: CAS, MISMATCH: CAS}
+        for name, operation in meanings.items():
             if name not in replies:
                 continue
             subject = f"`{name}`" if name == operation else f"a {name}"

@@ -60,9 +60,8 @@ def run_as_text(run: RunResult, style: Style = plain) -> str:
     if triggered := sum(fault.trigger is not None for fault in run.faults):
         faults += f"; {triggered} triggered by a line"
     lines = [f"{style(role, pad(label, _LEFT))}run {run.number}, seed {run.seed}, {run.seconds:.0f} s: {faults}"]
-    if run.workload:
-        counts = (f"{one.answered:,} of {one.attempted:,} by {one.node}" for one in run.workload.nodes)
-        lines += _remarks("answered", [", ".join(counts)], style)
+    if run.verdict.outcome is not RunOutcome.FAILED:  # Its tallies would bury the finding.
+        lines += _answers(run, style)
     if run.verdict.outcome is RunOutcome.ACCEPTED:
         lines += _remarks("warning", run.verdict.warnings, style)
     elif run.verdict.outcome is RunOutcome.UNKNOWN and run.verdict.problem:  # The full report awaits the other runs.
@@ -74,7 +73,9 @@ def ending_as_text(report: RunReport, style: Style = plain) -> str:
     """Render what follows the lines of the runs."""
     lines = list(_replies(report, style))
     if worst := report.worst_run:
-        lines += ["", *details_of(worst, report, style), *_shrunk(report, style), ""]
+        if worst.verdict.outcome is RunOutcome.FAILED:
+            lines[:0] = _answers(worst, style)
+        lines = ["", *details_of(worst, report, style), *_shrunk(report, style), "", *lines]
     elif report.runs:
         lines += _remarks("assumed", report.assumptions, style)
         for label, text in coverage_lines(report):
@@ -139,11 +140,15 @@ def _shrunk(report: RunReport, style: Style) -> Iterator[str]:
         yield _rows("shrunk", [summary, printable(script_as_toml(shrunk.script))], style)
 
 
-def _replies(report: RunReport, style: Style) -> Iterator[str]:
-    """Show the replies of the store that a workload has learned, and the commonest ones that it has not understood.
+def _answers(run: RunResult, style: Style) -> Iterator[str]:
+    """Show how many operations of a workload each node has answered."""
+    if run.workload:
+        counts = (f"{one.answered:,} of {one.attempted:,} by {one.node}" for one in run.workload.nodes)
+        yield from _remarks("answered", [", ".join(counts)], style)
 
-    They are shown even after a pass, because a garbled value is not understood either, and so counts as a mere error.
-    """
+
+def _replies(report: RunReport, style: Style) -> Iterator[str]:
+    """Show the replies that a workload has learned, and the commonest ones that it has not understood."""
     summaries = [run.workload for run in report.runs if run.workload]
     learned = dict.fromkeys(f"{meaning}: {reply}" for one in summaries for meaning, reply in one.learned.items())
     if learned:
@@ -166,8 +171,10 @@ def details_of(run: RunResult, report: RunReport, style: Style = plain) -> Itera
     """Yield the lines that explain a run that was not accepted."""
     verdict = run.verdict
     verification = verdict.verification
+    if verdict.anomaly:
+        yield style("bad", printable(verdict.anomaly)) + "\n"
     if verification is not None:
-        text = traces_as_text(verification, TextOptions(quiet=True), style=style)
+        text = traces_as_text(verification, TextOptions(quiet=True, of_clients=run.workload is not None), style=style)
         yield text.rstrip().removesuffix(summary_of_traces(verification, style=style)).rstrip()
     # The line of an unknown run has given its problem.
     if verdict.problem and (verdict.outcome is not RunOutcome.UNKNOWN or verification is None):

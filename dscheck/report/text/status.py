@@ -39,6 +39,7 @@ class TextOptions:
         details: print the details of the results that are met, including their expected counterexamples.
         quiet: omit results that meet their expectation.
         arguments: those of the command that prints the report, which is never suggested as the next one.
+        of_clients: the nodes of a trace are the clients of a store, and are counted as such.
     """
 
     _: KW_ONLY
@@ -46,6 +47,7 @@ class TextOptions:
     details: bool = False
     quiet: bool = False
     arguments: tuple[str, ...] = ()
+    of_clients: bool = False
 
     @property
     def shows_met(self) -> bool:

@@ -30,7 +30,7 @@ from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import OPEN, HistoryError, OperationTable, history_of
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.histories.linearizability.formatting import describe_operation
+from dscheck.traces.histories.linearizability.formatting import describe_operation, location
 from dscheck.traces.logs.readers import read_traces
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TIME
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by, run_log_lines
@@ -87,8 +87,10 @@ def timeline_of(run: RunResult, options: VerifyOptions) -> RunTimeline:
     activity = np.bincount(cells, minlength=len(log.lanes) * parts).reshape(-1, parts)
 
     quoted = (line.line for line in (*run.verdict.output, *run.verdict.exception) if line.process != RUNNER)
-    core = _core_lines(run, run.log).union(quoted)
-    indices = _ranked_lines(log, cells, sorted(core), [fault.line for fault in run.faults]).tolist()
+    cited = _core_lines(run, run.log).union(quoted)
+    # What the nodes have printed near a violation in the history is only its context.
+    core = set() if run.trace and _core_lines(run, run.trace) else cited
+    indices = _ranked_lines(log, cells, sorted(cited), [fault.line for fault in run.faults]).tolist()
     texts = _texts_at(run.log, set(indices))
     events = [*(template.event for template in templates), ""]  # The last is that of `_NO_EVENT`.
     lines = (
@@ -245,7 +247,7 @@ def _with_operations(
     chosen = _first_of_each(ranked)[:MAX_OPERATIONS]
     operations = (
         TimedOperation(
-            operation.invoked.line,
+            location(operation).line,
             starts.item(at),
             latencies.item(at) if has_end[at] else None,
             operation.outcome,

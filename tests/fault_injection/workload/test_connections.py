@@ -1,7 +1,8 @@
 """Commands and methods get their arguments, and are given up after a timeout."""
 
+import asyncio
 import sys
-from contextlib import suppress
+from contextlib import asynccontextmanager, contextmanager, suppress
 from pathlib import Path
 from threading import Event, get_ident
 
@@ -9,7 +10,7 @@ import pytest
 
 from dscheck.fault_injection.workload.classes import MAX_ABANDONED_CALLS, ClassConnection
 from dscheck.fault_injection.workload.commands import CommandConnection
-from dscheck.fault_injection.workload.replies import Indeterminate, Reply, Request
+from dscheck.fault_injection.workload.replies import Aborted, Indeterminate, Reply, Request
 from tests.support.fixtures.run_files import eventually, needs_linux
 
 LONG = 60  # seconds
@@ -60,7 +61,8 @@ def connection_to(reads_collections=False, **methods):
         instances.append(get_ident())
 
     store = type("Store", (), {"__init__": construct, **methods})
-    return ClassConnection(store, 5001, reads_collections=reads_collections), instances
+    operations = [name for name in methods if name not in ("__init__", "close", "aborts")]
+    return ClassConnection(store, 5001, operations, reads_collections=reads_collections), instances
 
 
 @pytest.mark.parametrize(
@@ -69,6 +71,9 @@ def connection_to(reads_collections=False, **methods):
         (False, b"7000001", (7000001,)),
         (False, 0, (0,)),
         (False, None, ()),
+        (False, b"", ("b''",)),
+        (False, {"value": 7}, ("{'value': 7}",)),
+        (True, [9, "x", 7], (9, "'x'", 7)),
         (True, ["7000001", b"42"], (7000001, 42)),
         (True, set(), ()),
     ],
@@ -122,6 +127,82 @@ def test_transaction_that_suppresses_an_exception_is_indeterminate():
     connection, _ = connection_to(transaction=lambda _: suppress(KeyError), read=lambda _, key: {}[key])
     with pytest.raises(Indeterminate, match="suppressed"):
         connection.send(READ, LONG)
+
+
+@pytest.mark.parametrize(("error", "outcome"), [(KeyError, Aborted), (ValueError, Indeterminate)])
+def test_instance_is_closed_before_it_is_replaced(error, outcome):
+    events = []
+
+    def read(*_):
+        raise error
+
+    methods = {"__init__": lambda *_: events.append("open"), "close": lambda _: events.append("close")}
+    connection, _ = connection_to(read=read, aborts=(LookupError,), **methods)
+    for _ in range(2):
+        with pytest.raises(outcome):
+            connection.send(READ, LONG)
+    connection.close(LONG)
+    assert events == ["open", "close"] * 2
+
+
+def test_operation_that_could_not_connect_is_aborted():
+    with pytest.raises(Aborted):
+        connection_to(read=len, __init__=lambda *_: 1 / 0)[0].send(READ, LONG)
+
+
+def test_instance_that_hangs_is_closed_and_does_not_go_on_with_its_transaction():
+    closed, ended = Event(), Event()
+    writes = []
+
+    @contextmanager
+    def transaction(_):
+        try:
+            yield
+        finally:
+            ended.set()
+
+    methods = {"read": lambda *_: closed.wait(), "write": lambda *step: writes.append(step)}
+    connection, _ = connection_to(transaction=transaction, close=lambda _: closed.set(), **methods)
+    with pytest.raises(Indeterminate, match="no reply"):
+        connection.transact([READ, Request("write", "key1", 7000001)], 0.01)
+    assert ended.wait(LONG)
+    assert not writes
+
+
+def test_close_that_hangs_does_not_stop_the_client():
+    release = Event()
+    connection, _ = connection_to(read=lambda *_: 1 / 0, close=lambda _: release.wait())
+    for _ in range(3):
+        with pytest.raises(Indeterminate):
+            connection.send(READ, 0.001)
+    release.set()
+
+
+def test_async_instance_has_its_own_loop_and_is_cancelled_and_closed_after_a_timeout():
+    loops, events = [], []
+
+    @asynccontextmanager
+    async def transaction(_):
+        yield
+        events.append("commit")
+
+    async def read(_, key):
+        assert asyncio.get_running_loop() is loops[-1]
+        await asyncio.sleep(600 if key == "slow" else 0)
+        return b"7000001"
+
+    async def close(_):
+        await asyncio.sleep(0)
+        events.append("close")
+
+    methods = {"__init__": lambda *_: loops.append(asyncio.get_running_loop()), "close": close}
+    connection, _ = connection_to(read=read, transaction=transaction, **methods)
+    assert connection.send(READ, LONG).values == (7000001,)
+    with pytest.raises(Indeterminate, match="no reply"):
+        connection.send(Request("read", "slow"), 0.001)
+    assert connection.send(READ, LONG).values == (7000001,)
+    connection.close(LONG)
+    assert (events, len(set(loops))) == (["commit", "close"] * 2, 2)
 
 
 @needs_linux

@@ -3,7 +3,6 @@
 import os
 import socket
 from contextlib import suppress
-from math import inf
 from types import SimpleNamespace
 from unittest.mock import Mock
 
@@ -11,28 +10,39 @@ import pytest
 
 import dscheck
 from dscheck.fault_injection.messages import Job, RunEnded, Verification
-from dscheck.fault_injection.workload.control import WorkloadControl, with_remarks
-from dscheck.fault_injection.workload.messages import STATE_FILE, DriverState, Phase, Problem, save
+from dscheck.fault_injection.workload.control import WorkloadControl
+from dscheck.fault_injection.workload.messages import (
+    STATE_FILE,
+    STOP_FILE,
+    DriverState,
+    FinalSummary,
+    Phase,
+    Problem,
+    load,
+    save,
+)
 from dscheck.fault_injection.workload.replies import FIRST_VALUE, Indeterminate, Request
-from dscheck.traces.run_results import RunOutcome, RunVerdict
+from dscheck.traces.run_results import InjectedFault, RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import needs_linux
 from tests.support.fixtures.workloads import REGISTERS, MemoryStore, clients_of, workload_config
 
+ACCEPTED = RunVerdict(RunOutcome.ACCEPTED)
 PROBLEM = Problem("it has failed", "Repair it.", ("node 1: exit 7",))
 
 
-def control_after(folder, phase, problem=None, running=(), last_answers=(), **keys):
+def control_after(folder, phase, problem=None, running=(), state=(), **keys):
     """Return the control of a driver that has exited in a phase."""
     config = workload_config(folder, **keys)
-    state = DriverState(phase, {"1": 3}, {"1": 4, "2": 5}, {"write": "OK"}, {"busy": 6}, problem, dict(last_answers))
+    state = DriverState(phase, {"1": 3}, {"1": 4, "2": 5}, {"write": "OK"}, {"busy": 6}, problem, **dict(state))
     save(folder / STATE_FILE, state)
     cluster = SimpleNamespace(folder_of=lambda _: folder, running=running, wait=lambda condition: condition())
+    cluster.log = SimpleNamespace(unix_time=int)
     return WorkloadControl(Job(config, 1, folder), config.workload, cluster)
 
 
 def test_unreadable_key_fails_the_run(tmp_path):
-    assert control_after(tmp_path, Phase.DONE).finish() is None
-    assert control_after(tmp_path, Phase.UNREADABLE, PROBLEM).finish().outcome is RunOutcome.FAILED
+    assert control_after(tmp_path, Phase.DONE).finish(()) is None
+    assert control_after(tmp_path, Phase.UNREADABLE, PROBLEM).finish(()).outcome is RunOutcome.FAILED
 
 
 @needs_linux
@@ -47,8 +57,8 @@ def test_accepted_history_passes_only_if_the_final_reads_succeed(tmp_path, phase
     cluster = Mock(running=(), resources=(), folder_of=lambda _: tmp_path)
     run = Run(job, Mock(), cluster, Mock(injected=tuple, lines_before=tuple))
     run.workload = control_after(tmp_path, phase, problem)
-    run._start_processes = run._await_new_progress = lambda: None
-    run._verify = lambda _: Verification(RunVerdict(RunOutcome.ACCEPTED))
+    run._start_processes = run._await_new_progress = lambda *_: None
+    run._verify = lambda *_, **__: Verification(RunVerdict(RunOutcome.ACCEPTED))
     assert run._test().outcome is expected
 
 
@@ -58,7 +68,7 @@ def test_accepted_history_passes_only_if_the_final_reads_succeed(tmp_path, phase
 )
 def test_driver_that_ends_early_is_an_error(tmp_path, step, phase, problem):
     with pytest.raises(RunEnded) as end:
-        getattr(control_after(tmp_path, phase, problem), step)()
+        getattr(control_after(tmp_path, phase, problem), step)(*[()] * (step == "finish"))
     assert end.value.verdict.outcome is RunOutcome.INVALID
 
 
@@ -88,10 +98,29 @@ def test_workload_does_not_write_to_a_program_that_it_has_not_started(tmp_path):
             control.start()
 
 
-def test_acceptance_warns_of_a_node_that_never_answered(tmp_path):
-    summary = control_after(tmp_path, Phase.DONE).summary()
-    (warning,) = with_remarks(RunVerdict(RunOutcome.ACCEPTED), summary).warnings
-    assert "Node 2" in warning
+@pytest.mark.parametrize(
+    ("final", "warned"),
+    [(FinalSummary(), ["2"]), (FinalSummary(followers={"2"}), []), (FinalSummary(silent_nodes={"1", "2"}), ["1", "2"])],
+)
+def test_acceptance_warns_of_a_node_that_does_not_answer_unless_it_follows(tmp_path, final, warned):
+    verdict = control_after(tmp_path, Phase.DONE, state={"final": final}).with_remarks(ACCEPTED, ())
+    assert [warning.split()[1] for warning in verdict.warnings] == warned
+
+
+def test_malformed_value_prevents_a_pass(tmp_path):
+    (client,), _, tally = clients_of([MemoryStore(missing=(0, "{key}: 7000"))], REGISTERS)
+    with suppress(Indeterminate):
+        client.perform(Request("read", "key1"))
+    control = control_after(tmp_path, Phase.DONE, state={"malformed": tally.malformed})
+    verdict = control.with_remarks(ACCEPTED, ())
+    assert (verdict.outcome, verdict.output[0].text) == (RunOutcome.UNKNOWN, "node 1, read key1: exit 0: key1: 7000")
+    assert control.with_remarks(RunVerdict(RunOutcome.FAILED), ()).outcome is RunOutcome.FAILED
+
+
+@pytest.mark.parametrize(("seconds", "running", "killed"), [(None, [], {"1"}), (None, ["1"], set()), (1, [], set())])
+def test_only_a_node_that_a_fault_has_ended_is_not_read(tmp_path, seconds, running, killed):
+    control_after(tmp_path, Phase.DONE, running=running).finish([InjectedFault("own", "1", seconds, None, 0)])
+    assert load(tmp_path / STOP_FILE) == killed
 
 
 def test_acceptance_does_not_list_the_indeterminate_adds(tmp_path):
@@ -102,29 +131,18 @@ def test_acceptance_does_not_list_the_indeterminate_adds(tmp_path):
     verdict = RunVerdict(
         RunOutcome.ACCEPTED, assumptions=dscheck.verify(recorder, workload="set").traces[0].assumptions
     )
-    remaining = with_remarks(verdict, control_after(tmp_path, Phase.DONE).summary()).assumptions
+    remaining = control_after(tmp_path, Phase.DONE).with_remarks(verdict, ()).assumptions
     assert ["7000001" in text for text in verdict.assumptions if text not in remaining] == [True]
 
 
 @pytest.mark.parametrize(("reader", "notes"), [("c2@1", 1), ("final1@1", 0)])
-def test_weaker_checks_are_named_under_a_stale_read_but_not_under_a_loss(reader, notes):
-    recorder = dscheck.TraceRecorder()
+def test_weaker_checks_are_named_under_a_stale_read_but_not_under_a_loss(tmp_path, reader, notes):
+    recorder = dscheck.TraceRecorder(stream_to=tmp_path / "history.jsonl")
     recorder.call("c1@1", "write", 7000001).ok()
-    recorder.call(reader, "read").ok(None)
+    recorder.call(reader, "read", final=not notes).ok(None)
     verdict = RunVerdict(RunOutcome.FAILED, verification=dscheck.verify(recorder, model="cas-register"))
-    assert len(with_remarks(verdict, None).notes) == notes
-
-
-@pytest.mark.parametrize(
-    ("last_answer", "running", "is_warned"),
-    [(-inf, ["1"], True), (inf, ["1"], False), (-inf, [], False)],
-    ids=["silent since", "answers again", "killed"],
-)
-def test_acceptance_warns_of_a_node_that_did_not_answer_after_the_faults(tmp_path, last_answer, running, is_warned):
-    control = control_after(tmp_path, Phase.DONE, running=running, last_answers={"1": last_answer})
-    control.note_recovery()
-    verdict = with_remarks(RunVerdict(RunOutcome.ACCEPTED), control.summary(), control.unrecovered_nodes())
-    assert any("Node 1" in warning for warning in verdict.warnings) == is_warned
+    verdict = control_after(tmp_path, Phase.DONE).with_remarks(verdict, ())
+    assert (len(verdict.notes), verdict.anomaly.startswith("lost write")) == (notes, not notes)
 
 
 class ReadOnlyStore(MemoryStore):
@@ -157,7 +175,7 @@ def test_changed_reply_is_told_from_a_store_that_has_stopped(tmp_path, store, is
     quotes = tally.other_replies.quotes()
     stall = RunVerdict(RunOutcome.FAILED) if quotes[0] else None
     learned = {"write": "OK", "read": "$VALUE"}
-    save(tmp_path / STATE_FILE, DriverState(Phase.UNREADABLE, {}, {}, learned, {}, PROBLEM, {}, *quotes))
-    verdict = control.finish(stall)
+    save(tmp_path / STATE_FILE, DriverState(Phase.UNREADABLE, {}, {}, learned, {}, PROBLEM, *quotes))
+    verdict = control.finish((), stall)
     assert verdict.outcome is outcome
     assert [quoted in line.text for line in verdict.output[:1]] == [True] * bool(quoted)

@@ -1,14 +1,12 @@
 """The driver goes through all its phases with a store in memory, and saves why it has ended."""
 
 from dataclasses import replace
-from itertools import count
-from types import SimpleNamespace
 
 import pytest
 
 import dscheck
 from dscheck.fault_injection.config.workload import ACKNOWLEDGED
-from dscheck.fault_injection.workload import driver, final_reads, rounds, trial
+from dscheck.fault_injection.workload import driver
 from dscheck.fault_injection.workload.messages import (
     JOB_FILE,
     START_FILE,
@@ -39,10 +37,10 @@ class Store(MemoryStore):
         name = super().apply(request)
         if self._fault == "refuses" and not request.key.startswith("try"):
             if not request.value:
-                (self._folder / STOP_FILE).touch()
+                save(self._folder / STOP_FILE, frozenset())
             return "down" if request.value else name
         if request.value and not request.key.startswith("try"):
-            (self._folder / STOP_FILE).touch()
+            save(self._folder / STOP_FILE, frozenset())
             if self._fault == "loses":
                 del self.data[request.key]
             self.is_down = self._fault == "dies"
@@ -50,10 +48,7 @@ class Store(MemoryStore):
 
 
 @pytest.fixture
-def perform(tmp_path, monkeypatch):
-    for module in (trial, rounds, final_reads):
-        monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=count().__next__, sleep=lambda _: None))
-    monkeypatch.setattr(driver, "TICK_SECONDS", 0.001)
+def perform(tmp_path, monkeypatch, fake_time):
     monkeypatch.setattr(driver, "_SAVE_SECONDS", 0.001)
 
     def perform(settings, fault=None, **outputs):

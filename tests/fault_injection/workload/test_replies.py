@@ -2,8 +2,15 @@
 
 import pytest
 
-from dscheck.fault_injection.workload.replies import OVERWRITE, Indeterminate, Reply, reply_of_command
-from tests.support.fixtures.workloads import REGISTERS, SET, learned
+from dscheck.fault_injection.workload.replies import (
+    MISSING,
+    OVERWRITE,
+    Indeterminate,
+    Malformed,
+    Reply,
+    reply_of_command,
+)
+from tests.support.fixtures.workloads import QUEUE, REGISTERS, SET, learned
 
 
 @pytest.mark.parametrize(
@@ -28,8 +35,9 @@ def test_known_reply_has_a_result(settings, operation, code, output, result):
     [
         (REGISTERS, "read", 22, "503"),
         (REGISTERS, "read", 18, "key3: 7000005"),
-        (REGISTERS, "read", 0, "key3: 700"),
-        (REGISTERS, "read", 0, "key3: 70000051"),
+        (REGISTERS, "read", 0, "LOADING 700"),
+        (REGISTERS, "read", 0, "key3: error"),
+        (REGISTERS, "read", 1, ""),
         (REGISTERS, "read", 0, "key3: 7000005, 7000006"),
         (REGISTERS, "write", 0, "READONLY"),
         (REGISTERS, "write", 1, "OK"),
@@ -37,12 +45,54 @@ def test_known_reply_has_a_result(settings, operation, code, output, result):
         (REGISTERS, "cas", 1, "no leader"),
         (SET, "read", 0, "key3: 7000005, error"),
         (SET, "read", 18, "key3: 7000005"),
-        (SET, "read", 0, ""),
+        (SET, "read", 0, "503"),
     ],
 )
 def test_other_reply_is_indeterminate(settings, operation, code, output):
-    with pytest.raises(Indeterminate, match=f"exit {code}"):
+    with pytest.raises(Indeterminate, match=f"exit {code}") as error:
         learned(settings).result_of(operation, reply_of_command(code, output, "key3"))
+    assert error.type is Indeterminate
+
+
+@pytest.mark.parametrize(
+    ("settings", "output", "quote"),
+    [
+        (REGISTERS, "key3: 700", "key3: 700"),
+        (REGISTERS, "key3: 70000051", "key3: 70000051"),
+        (REGISTERS, "key3: 70\0\0\0\0\0", "key3: 70\0"),
+        (REGISTERS, "key3: 7000005\0", "key3: 7000005\0"),
+        (REGISTERS, "key3: \n", "key3:"),
+        (REGISTERS, "", "no output"),
+        (QUEUE, "key3: 700", "key3: 700"),
+        (SET, "", "no output"),
+        (SET, "key3: 7000005,\n" * 100 + "7000\n7000006", "exit 0: 7000$"),
+    ],
+    ids=range(9),
+)
+def test_damaged_value_is_malformed_and_quoted_as_it_came(settings, output, quote):
+    with pytest.raises(Malformed, match=quote):
+        learned(settings).result_of("dequeue" if settings is QUEUE else "read", reply_of_command(0, output, "key3"))
+
+
+@pytest.mark.parametrize("output", ['{"value": 70}', '{"value": 70', '{"value": }'])
+def test_damaged_value_within_json_is_malformed(output):
+    replies = learned(REGISTERS)
+    replies.replies["read"] = reply_of_command(0, '{"value": 7000001}', "key3")
+    with pytest.raises(Malformed):
+        replies.result_of("read", reply_of_command(0, output, "key3"))
+
+
+@pytest.mark.parametrize("known", [{"outage": "exit N, no output"}, {"refusals": {"2": "exit N, no output"}}])
+def test_empty_reply_that_was_learned_as_an_error_is_not_malformed(known):
+    with pytest.raises(Indeterminate) as error:
+        learned(REGISTERS, **known).result_of("read", Reply(0, ""))
+    assert error.type is Indeterminate
+
+
+def test_empty_reply_that_was_learned_for_a_missing_key_is_not_malformed():
+    replies = learned(REGISTERS)
+    replies.replies[MISSING] = Reply(0, "")
+    assert replies.result_of("read", Reply(0, "")) is None
 
 
 def test_read_that_shows_two_values_of_a_register_is_indeterminate():

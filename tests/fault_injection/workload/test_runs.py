@@ -52,9 +52,12 @@ def test_correct_store_is_accepted_and_its_replies_are_shown(tmp_path, capsys):
 
 
 @pytest.mark.second_tier
-def test_final_reads_find_a_loss(tmp_path):
-    verdict = run_of(tmp_path, read=f"{AFTER_FAULTS} rm -f ../1/data/$KEY; {READ}").verdict
+def test_final_reads_find_a_wrong_value(tmp_path):
+    # The value is back for the second attempt, so that the run does not wait for all of its `patience`.
+    hides_once = f"{AFTER_FAULTS} mkdir $KEY 2> /dev/null && cd $KEY && exec cat $KEY"
+    verdict = run_of(tmp_path, read=f"{hides_once}; {READ}").verdict
     assert (verdict.outcome, verdict.verification.outcome) == (RunOutcome.FAILED, "rejected")
+    assert verdict.anomaly.startswith("stale read: node 1 returned nil")
 
 
 @pytest.mark.slow

@@ -24,6 +24,17 @@ class Mixed(Registers):
     def add(self, key, value): ...
 class Awaiting(Registers):
     async def read(self, key): ...
+    def append(self, line): ...
+class Appending:
+    def read(self, key): ...
+    def append(self, key, value): ...
+class Lists(Appending):
+    aborts = KeyError
+    def transaction(self): ...
+class Named(Registers):
+    aborts = ("Conflict",)
+class Broad(Registers):
+    aborts = (KeyError, OSError)
 """
 
 
@@ -39,7 +50,10 @@ def folder(tmp_path):
     [
         ({}, (), "--model cas-register"),
         ({"workload": {"read": "get", "add": "add"}}, (), "--workload set"),
-        ({"workload": {"client": "client.py:Transactions"}}, (), "--isolation serializable"),
+        ({"workload": {"client": "client.py:Transactions"}}, (), "--isolation serializable --durable"),
+        ({"workload": {"client": "client.py:Lists"}}, ("--isolation=causal",), "--isolation=causal --durable"),
+        ({"workload": {"client": "client.py:Awaiting"}}, (), "--model cas-register"),
+        ({"workload": {"enqueue": "put", "dequeue": "get", "rate": 50}}, (), "--workload queue"),
         ({"verify": "--timeout 5"}, (), "--model cas-register --timeout 5"),
         ({"verify": "--checks=session-guarantees"}, (), "--checks=session-guarantees"),
         ({}, ("--checks", "session-guarantees"), "--checks session-guarantees"),
@@ -79,8 +93,16 @@ def test_few_clients_are_spread_over_the_nodes_as_writers(folder, clients, roles
         ({"workload": {"client": "client.py:Register"}}, "lacks"),
         ({"workload": {"client": "absent.py:Store"}}, "absent.py"),
         ({"workload": {"client": "broken.py:Store"}}, "absent_library"),
-        ({"workload": {"client": "client.py:Mixed"}}, "both `write` and `add`"),
-        ({"workload": {"client": "client.py:Awaiting"}}, "coroutine"),
+        ({"workload": {"client": "client.py:Mixed"}}, "both `add` and `write`"),
+        ({"workload": {"client": "client.py:Appending"}}, "no `transaction`"),
+        ({"workload": {"client": "client.py:Named"}}, "'Conflict'"),
+        ({"workload": {"client": "client.py:Broad"}}, "OSError"),
+        ({"workload": {"read": "get", "append": "push"}}, "needs a class"),
+        ({"workload": {"enqueue": "put"}}, "no `dequeue`"),
+        ({"workload": {"dequeue": "get"}}, "no `enqueue`"),
+        ({"workload": COMMANDS | {"dequeue": "get"}}, "both `dequeue` and `write`"),
+        ({"workload": COMMANDS | {"rate": 0}}, "`rate`"),
+        ({"workload": COMMANDS | {"rate": "10/s"}}, "`rate`"),
         ({"ports": None}, "`ports`"),
         ({"ports": {"1": 5001}}, "`1` in"),
         ({"clients": {"ann": IDLE}}, "`clients`"),

@@ -12,7 +12,7 @@ from dscheck.fault_injection.workload.kinds.catalogue import WORKLOADS
 from dscheck.fault_injection.workload.replies import FIRST_VALUE, OVERWRITE, Reply, trial_key, work_key
 from dscheck.fault_injection.workload.rounds import Refusal
 from dscheck.fault_injection.workload.trial import Trial
-from tests.support.fixtures.workloads import REGISTERS, SET, MemoryStore, learned
+from tests.support.fixtures.workloads import OUTPUTS, QUEUE, REGISTERS, SET, MemoryStore, learned
 
 
 @pytest.fixture(autouse=True)
@@ -21,20 +21,24 @@ def _fake_time(monkeypatch):
     monkeypatch.setattr(rounds, "time", trial_module.time)
 
 
-def replies_of(settings, first, second=None):
+def learned_from(settings, first, second=None):
     stores = {"1": first, "2": second or first}
     values = count(FIRST_VALUE)
     trial = Trial(settings, WORKLOADS[settings.kind](settings, values), stores.get, values, patience=10)
     first.is_down = True
     trial.learn_errors()
     first.is_down = False
-    return trial.learn_replies().replies
+    return trial.learn_replies()
 
 
-@pytest.mark.parametrize("settings", [REGISTERS, SET], ids=["registers", "set"])
+def replies_of(settings, first, second=None):
+    return learned_from(settings, first, second).replies
+
+
+@pytest.mark.parametrize("settings", [REGISTERS, SET, QUEUE], ids=["registers", "set", "queue"])
 def test_replies_are_learned(settings):
     replies = replies_of(settings, MemoryStore())
-    assert len(replies) == (3 if settings is SET else 5)
+    assert len(replies) == (5 if settings is REGISTERS else 3)
     assert replies.items() <= learned(settings).replies.items()
 
 
@@ -42,6 +46,13 @@ def test_error_of_a_replica_with_exit_code_0_is_not_learned():
     replica = MemoryStore(down=(0, "READONLY"))
     replica.is_down = True
     assert replies_of(REGISTERS, MemoryStore(), replica)["write"] == Reply(0, "OK")
+
+
+@pytest.mark.parametrize(("reply", "followers"), [((22, "421"), {"2"}), (OUTPUTS["down"], set())])
+def test_node_that_refuses_is_a_follower_unless_it_is_down(reply, followers):
+    other = MemoryStore(down=reply)
+    other.is_down = True
+    assert learned_from(REGISTERS, MemoryStore(), other).refusals.keys() == followers
 
 
 def test_setup_is_retried_until_it_succeeds_once():
@@ -70,6 +81,12 @@ def test_setup_is_retried_until_it_succeeds_once():
         (REGISTERS, {"overwrite": (1, "duplicate key")}, "existing key fails"),
         (REGISTERS, {"overwrite": (0, ""), "down": (0, "")}, "existing key gets the same reply"),
         (SET, {"add": (0, "{size}")}, "vary"),
+        (QUEUE, {"enqueue": (0, "{size}")}, "vary"),
+        (QUEUE, {"enqueue": (1, "denied")}, "`enqueue` fails"),
+        (QUEUE, {"down": (0, "OK")}, "`enqueue` gets the same reply"),
+        (QUEUE, {"down": (22, "404")}, "empty queue gets the same reply"),
+        (QUEUE, {"missing": (0, "7000001")}, "never finds the queue empty"),
+        (QUEUE, {"dequeue": (0, "found")}, "`dequeue` does not return"),
         (replace(SET, operations=("read", "add", "setup")), {"setup": (1, "denied")}, "`setup` did not succeed"),
     ],
 )

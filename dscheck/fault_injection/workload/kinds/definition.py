@@ -1,13 +1,16 @@
 """The interface of a kind of workload, which decides what the clients of `dscheck run` send to a data store."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator
 from random import Random
 from typing import ClassVar
 
-from dscheck.fault_injection.config.workload import WorkloadSettings
+from dscheck.fault_injection.config.workload import READ, WorkloadSettings
 from dscheck.fault_injection.workload.clients import Client
+from dscheck.fault_injection.workload.final_reads import FinalReads
+from dscheck.fault_injection.workload.replies import Result
 from dscheck.fault_injection.workload.rounds import Replies, Round
+from dscheck.traces.recorder import TraceRecorder
 
 
 class Workload(ABC):
@@ -19,15 +22,23 @@ class Workload(ABC):
     Attributes:
         name: identifies the kind.
         required: the commands or methods that the user must give.
+        optional: those that it also uses, besides `setup`.
         check: the options of `dscheck verify` that check its history, unless the user selects others.
+        further_check: options that are added to any check.
         update: the operation that stores a value unconditionally.
+        query: the operation that returns values.
+        reads_during_faults: a query may follow an update. Otherwise all come after the faults.
         reads_collections: a read returns all values that were stored under its key, and not only the last.
     """
 
     name: ClassVar[str]
     required: ClassVar[tuple[str, ...]]
+    optional: ClassVar[tuple[str, ...]] = ()
     check: ClassVar[tuple[str, ...]]
+    further_check: ClassVar[tuple[str, ...]] = ()
     update: ClassVar[str]
+    query: ClassVar[str] = READ
+    reads_during_faults: ClassVar[bool] = False
     reads_collections: ClassVar[bool] = False
 
     def __init__(self, settings: WorkloadSettings, values: Iterator[int]) -> None:
@@ -45,20 +56,24 @@ class Workload(ABC):
         """
 
     @abstractmethod
-    def step(self, client: Client, random: Random, *, is_reader: bool) -> bool:
-        """Perform the next operation of a client, and return whether it was an update that took effect.
+    def step(self, client: Client, random: Random, *, is_reader: bool) -> str | None:
+        """Perform the next operation of a client, and return a key that it has updated, if any.
 
         Args:
             is_reader: the client only reads registers. A client that is blocked in a write would miss a stale read.
 
         Raises:
-            Indeterminate: its outcome is not known.
+            Unanswered: it has no result.
         """
 
     @abstractmethod
-    def final_reads(self, client_of: Callable[[str, str], Client], patience: float) -> Sequence[Callable[[], None]]:
-        """Return the tasks that read what the store holds after the faults. They may run in parallel.
+    def read(self, client: Client, key: str) -> Result:
+        """Let a client perform the `query` of one key. It may raise `Unanswered`."""
 
-        Args:
-            client_of: returns a new client with a name, for a node.
+    @abstractmethod
+    def read_finally(self, reads: FinalReads, recorder: TraceRecorder) -> tuple[str, ...]:
+        """Perform the final reads, which complete the history in `recorder`. Return remarks for an accepted run.
+
+        Raises:
+            Unreadable: no node has answered for some key.
         """
