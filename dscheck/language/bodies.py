@@ -15,7 +15,7 @@ from dscheck.language.typechecking.builtin_calls import timer_index_type
 from dscheck.language.typechecking.calls import check_count, expand_with
 from dscheck.language.typechecking.expectations import bind_all, check, check_condition
 from dscheck.language.typechecking.referenced_specs import check_refines
-from dscheck.language.typechecking.statements import check_block, report_unknown_message, timer_owner
+from dscheck.language.typechecking.statements import check_body, report_unknown_message, timer_owner
 from dscheck.language.typechecking.temporal import check_leads_to, check_temporal_property
 from dscheck.language.types import Int, Map, Set, Type, Unknown
 
@@ -70,7 +70,7 @@ def _check_initial(ctx: Context, variable: syntax.Variable, process: str, name: 
 def _check_step(ctx: Context, when: syntax.Expression | None, body: syntax.Block) -> None:
     if when is not None:
         check_condition(ctx, when)
-    check_block(ctx, body)
+    check_body(ctx, body)
     check_guards_first(ctx, body, ctx.declarations.helpers[ctx.scope.process])
 
 

@@ -14,7 +14,7 @@ from dscheck.language import syntax
 from dscheck.language.checked import Expansion, OperationUses, ProcessInfo, QueuedSend, Tables
 from dscheck.language.declarations import Declarations, report_shadowing
 from dscheck.language.findings import Findings
-from dscheck.language.types import Type, Unknown
+from dscheck.language.types import Optional, Type, Unknown
 
 ScopeKind = Literal["constant", "initial", "body", "property", "step", "bound", "assumption"]
 BodyKind = Literal["", "action", "handler", "timeout", "start", "recover", "crash"]
@@ -81,6 +81,28 @@ class Local:
         """Whether it is a `var`."""
         return self.declaration is not None
 
+    @property
+    def is_stored_as_optional(self) -> bool:
+        """Whether it holds `none` before its first assignment, although its type has no such value."""
+        return self.declaration is not None and self.declaration.is_deferred and not isinstance(self.type, Optional)
+
+
+@mutable
+class Guesses:
+    """The types that the assignments of one body give to its locals; see `typechecking.local_types`.
+
+    Attributes:
+        active: The `Context.active` of that body.
+        open: The locals whose type is guessed, by the identity of their declarations.
+        types: Their types so far.
+        is_final: Whether the trials are over.
+    """
+
+    active: tuple[int, ...]
+    open: set[int] = field(default_factory=set)
+    types: dict[int, Type] = field(default_factory=dict)
+    is_final: bool = False
+
 
 @mutable
 class DeclaredTypes:
@@ -113,6 +135,7 @@ class Usage:
         events: The first location of each (process, event label).
         signed: The message types that occur in calls to `signed`.
         queued_sends: See `CheckedSpec`.
+        receivers: The kind of each collection that `shorthands.methods` took for another, by the span of its change.
     """
 
     read: set[tuple[str, str]] = field(default_factory=set)
@@ -123,6 +146,7 @@ class Usage:
     signed: set[str] = field(default_factory=set)
     operations: OperationUses = field(default_factory=OperationUses)
     queued_sends: list[QueuedSend] = field(default_factory=list)
+    receivers: dict[Span, str] = field(default_factory=dict)
 
 
 @record
@@ -139,6 +163,7 @@ class Context:
         loop: The enclosing `for` loop in the same body, if any.
         results: In a function with statements, collects the values that it returns.
         choosing: The whole right side of the statement that is being checked, if that may make a choice.
+        guesses: The types of the locals that have no declared type, from the first such local to the end of its block.
     """
 
     source: SourceFile
@@ -157,6 +182,7 @@ class Context:
     loop: Span | None = None
     results: list[syntax.Expression] | None = None
     choosing: syntax.Expression | None = None
+    guesses: Guesses | None = None
 
     def infer(self, node: syntax.Expression, expected: Type | None = None) -> Type:
         """Infer and record the type of `node`. `expected` is a hint for literals and is not enforced."""

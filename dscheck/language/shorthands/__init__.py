@@ -3,31 +3,28 @@
 The type checker and all later stages thus never see them, and need no code for them:
 
     written                     rewritten
-    break, continue             Boolean locals, or a quantifier; see `jumps`
-    a, b = b, a                 let old = a
-                                a = b, b = old
+    on Vote(true), and so on    see `declarations`
+    x = e, l.append(x), break   see `python_forms`
     expect violates assert      expect violates assertion
     expect violates final       expect deadlock
 
-`break` and `continue` are called *jumps*. The last two rows are the expected results of a check. They are rewritten
-only if the spec declares no property of that name.
+The last two rows are the expected results of a check. They are rewritten only if the spec declares no property of that
+name. New nodes have the span of the text that they stand for, and new names occur nowhere in the spec.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Mapping
 from dataclasses import replace
 
-from dscheck.base.diagnostics import SpecError
-from dscheck.base.source import SourceFile
+from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
 from dscheck.language.findings import Findings
 from dscheck.language.keywords import FIELD_VALUES
-from dscheck.language.omitted_features import method_call
 from dscheck.language.syntax.traversal import walk
 
-MAX_JUMPS = 40  # in one body. Each nests the statements after it, and later passes recurse through them.
-_STATELESS_FUNCTIONS = frozenset({"min", "max", "len"})  # No spec can redefine these.
 _BUILT_IN_CHECKS = {"assert": "assertion", "final": "deadlock", "deadlock": "deadlock"}
+_CORE_SIGNS = ("=", "+=", "-=")
+_MAY_BE_REWRITTEN = syntax.Shorthand | syntax.MemberCall | syntax.FunctionBody | syntax.Unpacking
 
 
 def without_declaration_shorthands(spec: syntax.Spec, source: SourceFile, findings: Findings) -> syntax.Spec:
@@ -58,19 +55,19 @@ def without_declaration_shorthands(spec: syntax.Spec, source: SourceFile, findin
     return expand_declarations(spec, values, source, findings)
 
 
-def without_shorthands(spec: syntax.Spec, source: SourceFile, findings: Findings) -> syntax.Spec:
-    """Return the rewritten spec, which shares its expressions with `spec`.
-
-    A jump outside a loop is added to `findings` as an error.
+def without_shorthands(
+    spec: syntax.Spec, source: SourceFile, findings: Findings, receivers: Mapping[Span, str]
+) -> syntax.Spec:
+    """Return the rewritten spec, which shares most of its expressions with `spec`. For `receivers`, see `methods`.
 
     Raises:
-        SpecError: The body of a handler, action or function has more than `MAX_JUMPS` jumps.
+        SpecError: The body of a handler, action or function is too large.
     """
     declared = {node.name.name for node in spec.declarations if isinstance(node, syntax.Property)}
     declared |= {assumption_name(node) for node in spec.declarations if isinstance(node, syntax.Assume)}
     finals = {node.name.name: "deadlock" for node in spec.declarations if isinstance(node, syntax.Final) and node.name}
     checks = {word: name for word, name in (_BUILT_IN_CHECKS | finals).items() if word not in declared}
-    statements = _Statements(source, findings)
+    shared = {node.variable.name.name for node in spec.declarations if isinstance(node, syntax.SharedVariable)}
 
     def rewritten(node: syntax.Declaration) -> syntax.Declaration:
         match node:
@@ -80,10 +77,10 @@ def without_shorthands(spec: syntax.Spec, source: SourceFile, findings: Findings
                 return replace(node, expectation=replace(expected, property=replace(item, name=checks[item.name])))
             case syntax.Scenario(lines=lines):
                 return replace(node, lines=tuple(map(in_scenario, lines)))
-            case syntax.Process(members=members) if _has_shorthand(node):
-                return replace(node, members=tuple(map(statements.member, members)))
-            case syntax.Function() if _has_shorthand(node):
-                return statements.function(node)
+            case syntax.Process() | syntax.Function() if _has_shorthand(node, shared):
+                from dscheck.language.shorthands.python_forms import rewritten_declaration
+
+                return rewritten_declaration(node, spec, source, findings, receivers)
         return node
 
     def in_scenario(line: syntax.ScenarioLine) -> syntax.ScenarioLine:
@@ -94,120 +91,17 @@ def without_shorthands(spec: syntax.Spec, source: SourceFile, findings: Findings
     return replace(spec, declarations=tuple(map(rewritten, spec.declarations)))
 
 
-def _has_shorthand(node: syntax.Node) -> bool:
-    return any(
-        isinstance(part, syntax.Shorthand) or (isinstance(part, syntax.Assign) and part.operator[0] in "*/%|&")
-        for part in walk(node)
-    )
-
-
-class _Statements:
-    """Rewrites the statements in the bodies of handlers, actions and functions, from the innermost loop outwards."""
-
-    def __init__(self, source: SourceFile, findings: Findings) -> None:
-        self._source = source
-        self._findings = findings
-        self._is_in_function = False
-
-    def member(self, node: syntax.Member) -> syntax.Member:
-        if isinstance(node, syntax.Action | syntax.Handler | syntax.Hook | syntax.Timeout | syntax.Helper):
-            return replace(node, body=self._body(node.body))
-        return self.function(node) if isinstance(node, syntax.Function) else node
-
-    def function(self, node: syntax.Function) -> syntax.Function:
-        if not isinstance(node.body, syntax.FunctionBody):
-            return node
-        self._is_in_function = True
-        statements = self._body(node.body.statements)
-        self._is_in_function = False
-        return replace(node, body=replace(node.body, statements=statements))
-
-    def _body(self, body: syntax.Block) -> syntax.Block:
-        jumps = [node for node in walk(body) if isinstance(node, syntax.Jump)]
-        if len(jumps) > MAX_JUMPS:
-            message = f"this body has more than {MAX_JUMPS} `break` and `continue` statements"
-            advice = "join their conditions with `or`, or move a part into a helper or function"
-            self._findings.error("DS0505", message, jumps[MAX_JUMPS].span, advice=advice)
-            raise SpecError(self._source, self._findings.errors())
-        return self._block(body, in_loop=False)
-
-    def _block(self, block: Sequence[syntax.Statement | syntax.Shorthand], *, in_loop: bool) -> syntax.Block:
-        return tuple(new for node in block for new in self._statement(node, in_loop=in_loop))
-
-    def _statement(self, node: syntax.Statement | syntax.Shorthand, *, in_loop: bool) -> syntax.Block:
-        match node:
-            case syntax.CallMethod(call):
-                self._findings.add(method_call(call.member.name.name, call.member.name.span))
-                return (syntax.Pass(span=node.span),)
-            case syntax.Delete() | syntax.ParallelAssignment(_, (_,)):
-                self._findings.error("DS0127", "this statement is not supported", node.span)
-                return (syntax.Pass(span=node.span),)
-            case syntax.Assignments(items) if any(item.operator not in ("=", "+=", "-=") for item in items):
-                self._findings.error("DS0109", "only `+=` and `-=` exist", node.span)
-                return (syntax.Pass(span=node.span),)
-            case syntax.ParallelAssignment() if in_loop and _are_independent(node.items):
-                # Temporaries would hide from the type checker that `n, total = n + 1, total + x[q]` only adds up,
-                # and so is the same in any order of the loop.
-                return (syntax.Assignments(node.items, span=node.span),)
-            case syntax.ParallelAssignment():
-                return tuple(self._in_sequence(node))
-            case syntax.Break() | syntax.Continue() if not in_loop:
-                message = f"`{self._source.slice(node.span)}` is outside a loop"
-                advice = "write `return` to end a body or a helper"
-                self._findings.error("DS0406", message, node.span, "no `for` encloses it", advice=advice)
-                return (syntax.Pass(span=node.span),)
-            case syntax.If(branches, otherwise):
-                tested = tuple((condition, self._block(body, in_loop=in_loop)) for condition, body in branches)
-                return (
-                    replace(node, branches=tested, otherwise=otherwise and self._block(otherwise, in_loop=in_loop)),
-                )
-            case syntax.Choose(_, body):
-                return (replace(node, body=self._block(body, in_loop=in_loop)),)
-            case syntax.For(_, body, joined):
-                from dscheck.language.shorthands.jumps import without_jumps
-
-                loop = replace(node, body=self._block(body, in_loop=True))
-                # The inner loop of `for a in S, b in T:` is `joined`, and is rewritten together with the outer one.
-                return (loop,) if joined else without_jumps(loop, self._source, has_coverage=not self._is_in_function)
-        return (node,)  # type: ignore[return-value]  # A jump stays until its loop is rewritten.
-
-    def _in_sequence(self, node: syntax.ParallelAssignment) -> Iterator[syntax.Statement]:
-        """Turn a parallel assignment into assignments from left to right.
-
-        A value is first saved in a new local if an earlier assignment may change it, or if evaluating it may fail.
-        """
-        items = list(node.items)
-        targets = [item.root.name for item in items]
-        saved = [at for at, item in enumerate(items) if not _can_wait(item.value, targets[:at])]
-        if saved == [0]:  # The first value is evaluated first anyway.
-            saved = []
-        for position in saved:
-            value = items[position].value
-            stem = f"value_{position + 1}_in_line_{self._source.line_of(node.span)}"
-            name = syntax.Identifier(self._source.unused_name(stem), span=value.span)
-            yield syntax.LocalValue(name, value, saved_for=targets[position], span=node.span)
-            items[position] = replace(items[position], value=syntax.Name(name.name, span=value.span))
-        yield syntax.Assignments(tuple(items), span=node.span)
-
-
-def _are_independent(items: Sequence[syntax.Assign]) -> bool:
-    """Return whether no value can read an earlier target. Assigning in turn then only reorders run-time errors."""
-    assigned = {items[0].root.name}
-    for item in items[1:]:
-        for part in walk(item.value):
-            if isinstance(part, syntax.Name | syntax.Identifier) and part.name in assigned:
-                return False
-            if isinstance(part, syntax.Call) and part.function.name not in _STATELESS_FUNCTIONS:
-                return False
-        assigned.add(item.root.name)
-    return True
-
-
-def _can_wait(value: syntax.Expression, assigned: list[str]) -> bool:
-    """Return whether a value cannot fail, and is the same after some variables are assigned."""
-    match value:
-        case syntax.Name(name):
-            return name not in assigned
-        case syntax.Number() | syntax.Unary("-", syntax.Number()) | syntax.SetOf(()) | syntax.ListOf(()):
+def _has_shorthand(node: syntax.Process | syntax.Function, shared: set[str]) -> bool:
+    """Return whether `python_forms` may find something to rewrite. Most specs never load it."""
+    members = node.members if isinstance(node, syntax.Process) else ()
+    variables = shared | {member.name.name for member in members if isinstance(member, syntax.Variable)}
+    for part in walk(node):
+        if isinstance(part, _MAY_BE_REWRITTEN):
+            return True
+        if isinstance(part, syntax.Assign) and (part.root.name not in variables or part.operator not in _CORE_SIGNS):
+            return True
+        if isinstance(part, syntax.Attribute) and part.base == syntax.Name("self"):
+            return True
+        if isinstance(part, syntax.For) and isinstance(part.binder.over, syntax.Call | syntax.IfElse):
             return True
     return False

@@ -25,15 +25,16 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import islice
 
-from dscheck.base.source import SourceFile, Span
+from dscheck.base.source import Span
 from dscheck.language import syntax
+from dscheck.language.shorthands.environment import Environment
 from dscheck.language.syntax.traversal import copied, has_key, walk
 
 _Written = Sequence[syntax.Statement | syntax.Jump]
 _TRUE, _FALSE = syntax.Name("true"), syntax.Name("false")
 
 
-def without_jumps(loop: syntax.For, source: SourceFile, *, has_coverage: bool) -> syntax.Block:
+def without_jumps(loop: syntax.For, environment: Environment, *, has_coverage: bool) -> syntax.Block:
     """Return statements that do what a loop does. The loops nested in it must have no jumps left.
 
     `break` leaves the whole of `for a in S, b in T:`. `has_coverage` is false in a function, whose branches are
@@ -45,7 +46,7 @@ def without_jumps(loop: syntax.For, source: SourceFile, *, has_coverage: bool) -
         return (loop,)
     if search := _as_search(loop, tuple(level.binder for level in levels), body, has_coverage=has_coverage):
         return search
-    flags = _Flags(loop, source)
+    flags = _Flags(loop, environment)
     rewritten = flags.iteration(body)
     for level in reversed(levels):  # After `break`, not even the range of an inner level is evaluated.
         rewritten = (replace(level, body=flags.until_break(body, rewritten), flags=tuple(flags.used)),)
@@ -86,10 +87,10 @@ class _Flags:
         used: The flags that some jump sets.
     """
 
-    def __init__(self, loop: syntax.For, source: SourceFile) -> None:
-        line = source.line_of(loop.span)
-        self.stopped = source.unused_name(f"left_loop_in_line_{line}")
-        self.skipped = source.unused_name(f"continued_loop_in_line_{line}")
+    def __init__(self, loop: syntax.For, environment: Environment) -> None:
+        line = environment.source.line_of(loop.span)
+        self.stopped = environment.fresh_name(f"left_loop_in_line_{line}")
+        self.skipped = environment.fresh_name(f"continued_loop_in_line_{line}")
         self.used: dict[str, None] = {}
         self._span = loop.binder.span
 

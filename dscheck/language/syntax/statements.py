@@ -5,8 +5,9 @@ inside `process Name:`, such as a variable, a timer or a message handler, and st
 Each docstring shows the syntax that its node stands for; docs/reference/language.md gives the meaning.
 """
 
-from dataclasses import field
-from typing import Literal
+from collections.abc import Callable
+from dataclasses import field, replace
+from typing import Literal, TypeVar
 
 from dscheck.base.record import record
 from dscheck.language.syntax.expressions import (
@@ -208,6 +209,11 @@ class PlainValue(LocalValue):
 
 
 @record
+class MemberLookup(Index):
+    """What the analysis makes of `s.remove(x)`: a lookup that fails if the set lacks that element"""
+
+
+@record
 class LocalVariable(Node):
     """`var total = 0` in a body: a name that can be assigned until the end of its block, and is not state.
 
@@ -275,6 +281,7 @@ Statement = (
     | If | For | Choose | LocalValue | LocalVariable | InvokeOperation | Respond
 )  # fmt: skip
 Block = tuple[Statement, ...]
+_Statement = TypeVar("_Statement", bound=Statement)
 Jump = Break | Continue
 Shorthand = Jump | ParallelAssignment | CallMethod | Delete | ConditionalSend
 """The statements that a block holds only until `language.shorthands` has rewritten it."""
@@ -291,9 +298,26 @@ def joined_loops(loop: For) -> list[For]:
 def always_returns(block: Block) -> bool:
     """Return whether every path through a block ends in `return`. A loop may have no iteration."""
     return any(
-        isinstance(node, Return) or (isinstance(node, If) and all(map(always_returns, blocks_of(node))))
+        isinstance(node, Return)
+        or (isinstance(node, If) and all(map(always_returns, blocks_of(node))))
+        or (isinstance(node, Choose) and always_returns(node.body))
         for node in block
     )
+
+
+def is_plain(node: object) -> bool:
+    """Return whether a node declares a local that was written as in Python, without `let` or `var`."""
+    return isinstance(node, PlainValue) or (isinstance(node, LocalVariable) and node.is_plain)
+
+
+def with_blocks(node: _Statement, change: Callable[[Block], Block]) -> _Statement:
+    """Return a statement with `change` applied to each block directly inside it."""
+    if isinstance(node, If):
+        branches = tuple((condition, change(block)) for condition, block in node.branches)
+        return replace(node, branches=branches, otherwise=node.otherwise and change(node.otherwise))
+    if isinstance(node, For | Choose):
+        return replace(node, body=change(node.body))
+    return node
 
 
 def blocks_of(branching: If) -> list[Block]:
@@ -423,12 +447,16 @@ class Timeout(Node):
 
 @record
 class Helper(Node):
-    """`def campaign(): …` inside a process. As in Python, a `result` type after `->` is only a comment."""
+    """`def campaign(): …` inside a process. As in Python, a `result` type after `->` is only a comment.
+
+    A function with effects is inlined where its value is used, and becomes a helper that `was_function`.
+    """
 
     name: Identifier
     parameters: tuple[Parameter, ...]
     body: Block
     result: Type | None = None
+    was_function: bool = field(default=False, repr=False)
 
 
 @record

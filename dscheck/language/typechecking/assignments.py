@@ -1,19 +1,19 @@
 """Checks the targets and values of assignments."""
 
-from dscheck.base.diagnostics import Fix, Label
+from dscheck.base.diagnostics import Label
 from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import LocalMeaning, OwnVariableMeaning, SharedVariableMeaning
-from dscheck.language.findings import nearest
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.attributes import field_type
 from dscheck.language.typechecking.collections import entry_type
 from dscheck.language.typechecking.expectations import check, report_mismatch, unwrapped
 from dscheck.language.typechecking.functions import refuse_effect
+from dscheck.language.typechecking.local_types import learn_from
 from dscheck.language.typechecking.names import WORDS
 from dscheck.language.typechecking.operators import combine
-from dscheck.language.typechecking.type_rules import fits
-from dscheck.language.types import Id, Type, Unknown
+from dscheck.language.typechecking.type_rules import fits, plain
+from dscheck.language.types import Id, List, Map, Set, Type, Unknown
 
 
 def check_assign(ctx: Context, node: syntax.Assign) -> None:
@@ -22,7 +22,8 @@ def check_assign(ctx: Context, node: syntax.Assign) -> None:
     variable = None if root is None else _variable(ctx, root)
     local = ctx.locals.get(node.root.name)
     ctx = ctx.for_value(node.value)
-    if local is not None and local.is_assignable:
+    if local is not None and local.declaration is not None:
+        learn_from(ctx, node, local.declaration)
         _check_value(ctx, node, Label(local.span, f"`{node.root.name}` is declared here"))
         return
     if root is None or variable is None or variable.kind == "one":
@@ -41,12 +42,29 @@ def check_assign(ctx: Context, node: syntax.Assign) -> None:
 
 def _check_value(ctx: Context, node: syntax.Assign, because: Label) -> None:
     wanted = _target_type(ctx, node.target)
+    local = ctx.locals.get(node.root.name)
+    if local is not None and local.is_stored_as_optional and (node.operator != "=" or node.target is not node.root):
+        ctx.tables.unwrap.add(id(node.root))
+    if node.method and not _is_assumed_receiver(ctx, node, plain(wanted)):
+        return
     if node.operator == "=":
         check(ctx, node.value, wanted, because)
         return
     result = combine(ctx, node.operator[0], node.target, wanted, node.value, node, wanted)
     if not fits(result, wanted, ctx.declarations.ordered):
         report_mismatch(ctx, node.value, ctx.tables.type_of[id(node.value)], wanted, because)
+
+
+def _is_assumed_receiver(ctx: Context, node: syntax.Assign, actual: Type) -> bool:
+    """Return whether a method was rewritten for the right kind of collection. If not, the analysis starts again."""
+    kinds = {"list": List, "set": Set, "map": Map}
+    kind = next((name for name, kind in kinds.items() if isinstance(actual, kind)), "other")
+    if kind == node.receiver or isinstance(actual, Unknown):
+        return True
+    ctx.usage.receivers[node.span] = kind
+    message = f"`{ctx.text(node.target)}` is not a {node.receiver} in every call"
+    ctx.findings.error("DS0310", message, node.target.span, advice="write a `def` for each kind of collection")
+    return False
 
 
 def _root(target: syntax.Expression) -> tuple[syntax.Name | None, syntax.Attribute | None]:
@@ -133,15 +151,6 @@ def _report_target(
     known = ctx.declarations
     name = root.name
     local = ctx.locals.get(root.name)
-    if dotted is not None and name == "self" and ctx.own_variable(dotted.name.name) is not None:
-        ctx.findings.error(
-            "DS0315",
-            f"assign to `{dotted.name.name}` without `self`",
-            dotted.span,
-            "not needed here",
-            fix=Fix(dotted.span, dotted.name.name, "remove `self.`"),
-        )
-        return
     owner = local.type if local is not None else Id(name) if name in known.processes else None
     if dotted is not None and isinstance(owner, Id):
         _report_remote(ctx, dotted, node.target.span, owner.process)
@@ -157,10 +166,6 @@ def _report_target(
     elif name in WORDS:
         ctx.findings.error("DS0315", f"`{name}` cannot be assigned", root.span, "a built-in value")
         return
-    elif node.target is root and node.operator == "=" and _is_new_name(ctx, name):
-        advice = f"write `let {name} = …` or `var {name} = …` for a local, or declare `var {name}: …` in the process"
-        ctx.findings.error("DS0201", f"nothing named `{name}` is in scope", root.span, "not declared", advice=advice)
-        return
     else:
         ctx.infer(root)
         return
@@ -170,15 +175,8 @@ def _report_target(
         root.span,
         f"it is {what}",
         related=(Label(span, "declared here"),),
-        advice="declare a `var` in the process or in this body, and assign that",
+        advice=f"give the new value another name, as in `new_{name} = …`, or use a `var` of the process",
     )
-
-
-def _is_new_name(ctx: Context, name: str) -> bool:
-    """Return whether `name` does not even resemble a variable or timer."""
-    known = ctx.declarations
-    members = [member for process in known.processes.values() for member in (*process.variables, *process.timers)]
-    return nearest(name, [*members, *known.shared]) is None
 
 
 def _report_remote(ctx: Context, dotted: syntax.Attribute, span: Span, process: str) -> None:

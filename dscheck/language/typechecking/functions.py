@@ -6,10 +6,11 @@ from dscheck.base.diagnostics import Label
 from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.scopes import Context
+from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.literal_widening import widen
 from dscheck.language.typechecking.sorting import KEY
 from dscheck.language.typechecking.type_rules import join, phrase
-from dscheck.language.types import Difference, Type, Unknown
+from dscheck.language.types import Bool, Difference, Optional, Type, Unknown
 
 FUNCTION_STATEMENTS = (
     syntax.LocalValue | syntax.LocalVariable | syntax.Assignments | syntax.If | syntax.For | syntax.Return | syntax.Pass
@@ -23,16 +24,14 @@ def infer_function_body(ctx: Context, node: syntax.FunctionBody, expected: Type 
     kind = "property" if ctx.scope.kind == "step" else ctx.scope.kind
     inner = replace(ctx, scope=replace(ctx.scope, kind=kind, yields_key=expected == KEY), results=results)
     inner.statements(inner, node.statements)
-    if not syntax.always_returns(node.statements):
-        start = node.statements[-1].span.start
-        ctx.findings.error(
-            "DS0440",
-            "this function can end without a value",
-            Span(start, start + len(ctx.source.slice(node.statements[-1].span).partition("\n")[0])),
-            "some path continues after this",
-            advice="add a last `return …`, or an `else` that returns; write `return none` if there is no value",
-        )
-    return _joined(ctx, results) if results else Unknown()
+    joined = _joined(ctx, results) if results else Unknown()
+    ends = (part for part in walk(node) if isinstance(part, syntax.Return) and part.is_implicit)
+    if joined == Optional(Bool()) and (end := next(ends, None)):
+        label = "some path gives `none`, which is not a condition"
+        advice = "add a last `return false`, and a value to each `return`"
+        ctx.findings.error("DS0440", "this function can end without a Boolean", end.span, label, advice=advice)
+        return Unknown()
+    return joined
 
 
 def _joined(ctx: Context, results: list[syntax.Expression]) -> Type:
@@ -53,14 +52,11 @@ def _joined(ctx: Context, results: list[syntax.Expression]) -> Type:
 
 
 def check_return(ctx: Context, node: syntax.Return) -> None:
-    """Check a `return` that has a value or is in a function. It must be both."""
+    """Check a `return` with a value, which `shorthands` has given to each one in a function."""
+    assert node.value is not None
     if ctx.results is None:
         advice = "write `return` alone, and keep the value in a variable"
         ctx.findings.error("DS0440", "only a function returns a value", node.span, "not in a `def`", advice=advice)
-    elif node.value is None:
-        advice = "write `return none` if there is no value"
-        label = "another `return` makes this a function"
-        ctx.findings.error("DS0440", "this `return` needs a value", node.span, label, advice=advice)
     elif ctx.infer(node.value, KEY if ctx.scope.yields_key else None) == Difference():
         advice = "return a time or a comparison, or write the function as one expression: `def age() = now - since`"
         ctx.findings.error("DS0322", "`return` cannot take a difference of times", node.value.span, advice=advice)
@@ -72,9 +68,9 @@ def refuse_effect(ctx: Context, span: Span, does: str) -> None:
     """Report a statement in a function that does more than compute its value."""
     ctx.findings.error(
         "DS0440",
-        f"a function cannot {does}",
+        f"a top-level function cannot {does}",
         span,
-        "it returns a value, so it may change only its own locals",
-        advice="do this in the caller, or in a helper: a `def` in the process whose `return` has no value",
+        "it may change only its own locals",
+        advice="do this in the caller, or move the `def` into the process",
         note="guards and properties can call a function",
     )

@@ -46,6 +46,8 @@ def infer_name(ctx: Context, node: syntax.Name, expected: Type | None) -> Type:
     known = ctx.declarations
     if name in ctx.locals:
         ctx.tables.name[id(node)] = LocalMeaning(name)
+        if ctx.locals[name].is_stored_as_optional:
+            ctx.tables.unwrap.add(id(node))
         return ctx.locals[name].type
     if name in WORDS:
         return _builtin_value(ctx, node, expected)
@@ -244,10 +246,14 @@ def _report_unknown(ctx: Context, node: syntax.Name, expected: Type | None) -> N
     nearby = list(walk(process.declaration)) if process else []
     if any(isinstance(block, syntax.Choose) and block.binder.name.name == name for block in nearby):
         advice = f"a `choose` ends with its block; indent the statements that use `{name}` below it"
-    if any(isinstance(local, syntax.LocalValue) and local.name.name == name for local in nearby):
-        advice = f"a `let` ends with its block; to use it after an `if`, write `let {name} = a if c else b`"
-    if any(isinstance(local, syntax.LocalVariable) and local.name.name == name for local in nearby):
+    if any(type(local) is syntax.LocalValue and local.name.name == name for local in nearby):
+        advice = f"a `let` ends with its block; to use it after an `if`, assign `{name} = …` in every branch"
+    if any(
+        isinstance(local, syntax.LocalVariable) and not local.is_plain and local.name.name == name for local in nearby
+    ):
         advice = f"a `var` ends with its block; declare `{name}` before the `if` or `for` that assigns it"
+    if name in {"any", "arbitrary", "nondet"} and scope.kind == "initial":
+        advice = "for any initial value, write `in` and a set of values: `var x: 0..3 in 0..3`, `var p: Node in Node`"
     if name in {"all", "everyone", "everybody", "everything"}:
         first = next(iter(known.processes), "Node")
         advice = f"write `{first}` for all its processes, or `others` for all except `self`"

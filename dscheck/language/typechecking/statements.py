@@ -20,7 +20,13 @@ from dscheck.language.typechecking.expectations import (
     report_wrong_type,
 )
 from dscheck.language.typechecking.functions import FUNCTION_STATEMENTS, check_return, refuse_effect
-from dscheck.language.typechecking.local_types import local_type
+from dscheck.language.typechecking.local_types import (
+    is_guessed,
+    local_type,
+    report_missing_type,
+    stored_type,
+    with_guesses,
+)
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.language.types import Id, Int, List, Map, Set, Unknown
 
@@ -28,11 +34,32 @@ _GHOST_UPDATES = (syntax.Assignments, syntax.If, syntax.For, syntax.CallHelper, 
 _GHOST_CODE = (*_GHOST_UPDATES, syntax.Assert, syntax.InvokeOperation, syntax.Respond)
 
 
+def check_body(ctx: Context, body: syntax.Block) -> None:
+    """Check the statements of a step, helper or function."""
+    check_block(ctx, body)
+    is_trial = ctx.guesses is not None and ctx.guesses.active == ctx.active
+    if not is_trial and any(map(syntax.is_plain, walk(body))):
+        from dscheck.language.typechecking.aliases import check_aliases
+
+        check_aliases(ctx, body)
+
+
 def check_block(ctx: Context, block: syntax.Block) -> None:
     """Check every statement of `block`."""
+    untyped = []
     for position, statement in enumerate(block):
         if ctx.results is not None and not isinstance(statement, FUNCTION_STATEMENTS):
             refuse_effect(ctx, statement.span, f"contain `{ctx.source.slice(statement.span).split()[0]}`")
+            continue
+        if isinstance(statement, syntax.LocalVariable):
+            if is_guessed(statement):
+                ctx = with_guesses(ctx, block[position:])
+            a_type = local_type(ctx.for_value(statement.value), statement)
+            if a_type is None:
+                untyped.append((ctx, statement))
+            ctx.tables.type_of[id(statement)] = stored_type(statement, a_type or Unknown())
+            ctx.tables.local_scope[id(statement)] = block[position + 1 :]
+            ctx = ctx.bind(statement.name, a_type or Unknown(), "a local variable", declaration=statement)
             continue
         is_compound = ctx.results is None and isinstance(statement, syntax.If | syntax.For | syntax.CallHelper)
         is_ghost_code = is_compound and _is_ghost_code(ctx, statement, _GHOST_CODE)
@@ -42,10 +69,10 @@ def check_block(ctx: Context, block: syntax.Block) -> None:
         if isinstance(statement, syntax.LocalValue):
             if ctx.results is not None and ctx.is_self(statement.value):
                 ctx = ctx.at(replace(ctx.scope, selves=ctx.scope.selves | {statement.name.name}))
-            ctx = ctx.bind(statement.name, ctx.tables.type_of[id(statement.value)], "a value named by `let`")
-        elif isinstance(statement, syntax.LocalVariable):
-            ctx.tables.local_scope[id(statement)] = block[position + 1 :]
-            ctx = ctx.bind(statement.name, ctx.tables.type_of[id(statement)], "a local variable", declaration=statement)
+            what = "a local" if syntax.is_plain(statement) else "a value named by `let`"
+            ctx = ctx.bind(statement.name, ctx.tables.type_of[id(statement.value)], what)
+    for before, local in untyped:
+        report_missing_type(before, local)
 
 
 def _is_ghost_code(ctx: Context, statement: syntax.Statement, allowed: tuple[type, ...]) -> bool:
@@ -78,8 +105,8 @@ def check_statement(ctx: Context, node: syntax.Statement) -> None:
                 ctx.tables.ghost_updates.add(id(node))
                 ctx = ctx.with_ghosts()
             ctx.for_value(value).infer(value)
-        case syntax.LocalVariable(_, _, value):
-            ctx.tables.type_of[id(node)] = local_type(ctx.for_value(value), node)
+        case syntax.LocalVariable():
+            raise AssertionError("its type depends on the rest of its block, so `check_block` checks it")
         case syntax.Send():
             refuse_in_crash(ctx, node.span, "sends")
             _check_send(ctx, node)
@@ -115,7 +142,7 @@ def check_statement(ctx: Context, node: syntax.Statement) -> None:
             _check_guard_place(ctx, node, "defer", ("handler",))
         case syntax.CallHelper():
             _check_helper_call(ctx, node)
-        case syntax.Return(value) if value is not None or ctx.results is not None:
+        case syntax.Return(value) if value is not None:
             check_return(ctx, node)
         case syntax.Return() if ctx.loop is not None:
             ctx.findings.error(

@@ -1,0 +1,244 @@
+"""Rewrites the methods that change a collection, and `del`, to assignments.
+
+    l.append(x)         l += [x]
+    s.discard(x)        s -= {x}
+    v = m.pop(k)        let value = m[k]        which fails with `absent`, as Python does with KeyError
+                        m -= {k}
+                        v = value
+
+`+=` and `-=` are used where possible, because the type checker knows that they commute in a loop.
+
+The rewrite of `remove`, `pop`, `update` or `del` depends on the kind of collection, but types are not known yet. So it
+assumes one kind, and notes that in the assignment. If the type checker finds another, the analysis starts again.
+"""
+
+from dataclasses import replace
+
+from dscheck.base.diagnostics import Fix
+from dscheck.base.source import Span
+from dscheck.base.wording import counted
+from dscheck.language import syntax
+from dscheck.language.mutating_methods import RECEIVERS
+from dscheck.language.shorthands.changes import place_of
+from dscheck.language.shorthands.environment import Environment
+from dscheck.language.syntax.traversal import copied, has_key
+
+_Arguments = tuple[syntax.Expression, ...]
+_KINDS = RECEIVERS | {"del": {"map": (1, 1), "list": (1, 1)}, "|=": RECEIVERS["update"], "&=": RECEIVERS["add"]}
+_COUNTERPARTS = {("append", "set"): "add", ("add", "list"): "append", ("extend", "set"): "update"}
+_ADVICE = {
+    ("pop", "set"): "which element it takes is unspecified; write `choose x in s:` and then `s.remove(x)`",
+    ("del", "set"): "write `s.remove(x)`",
+    ("remove", "map"): "write `del m[k]`",
+    ("discard", "map"): "write `m.pop(k, none)`",
+    ("discard", "list"): "write `if x in l: l.remove(x)`",
+    ("sort", "set"): "`sorted(s)` is the list of its elements",
+}
+
+
+class Mutation:
+    """The statements for one call of a method, which are appended to `into`. Its arguments have no effects."""
+
+    def __init__(
+        self,
+        environment: Environment,
+        into: list[syntax.Statement],
+        target: syntax.Expression,
+        method: syntax.Identifier,
+        span: Span,
+    ) -> None:
+        self._environment = environment
+        self._into = into
+        self._target = target
+        self._method = method
+        self._span = span
+        self._kind = ""
+        self._is_result_used = False
+
+    def rewrite(self, arguments: _Arguments, *, is_result_used: bool = False) -> syntax.Expression | None:
+        """Append the statements, and return the value of the call. Return None if it has none, or after an error."""
+        self._is_result_used = is_result_used
+        kinds = _KINDS[self._method.name]
+        fitting = (kind for kind, (least, most) in kinds.items() if least <= len(arguments) <= most)
+        self._kind = self._environment.receivers.get(self._span) or next(fitting, next(iter(kinds)))
+        if self._kind not in kinds:
+            self._report_receiver()
+            return None
+        if not self._has_valid_arguments(arguments, *kinds[self._kind]):
+            return None
+        # Only a `let` may choose among the ties of `min` and `max`.
+        arguments = tuple(self._taken(one) if _is_extreme(one) else one for one in arguments)
+        return {"list": self._on_list, "set": self._on_set, "map": self._on_map}[self._kind](arguments)
+
+    def _on_list(self, arguments: _Arguments) -> syntax.Expression | None:
+        span = self._span
+        match self._method.name, arguments:
+            case "append", _:
+                self._assign("+=", syntax.ListOf(arguments, span=span))
+            case "extend", (more,):
+                self._assign("+=", more)
+            case "appendleft", _:
+                self._assign("=", self._binary("+", syntax.ListOf(arguments, span=span), self._whole()))
+            case "insert", (index, item):
+                position = syntax.builtin_call("min", self._from_start(index), self._length(), span=span)
+                position = self._taken(syntax.builtin_call("max", self._number(0), position, span=span))
+                before = syntax.Slice(self._whole(), None, position, span=span)
+                after = syntax.Slice(self._whole(), copied(position), None, span=span)
+                self._assign(
+                    "=", self._binary("+", self._binary("+", before, syntax.ListOf((item,), span=span)), after)
+                )
+            case "clear", _:
+                self._assign("=", syntax.ListOf((), span=span))
+            case "sort", _:
+                self._assign("=", syntax.builtin_call("sorted", self._whole(), *arguments, span=span))
+            case "reverse", _:
+                self._assign("=", syntax.builtin_call("reversed", self._whole(), span=span))
+            case "remove", _:
+                member = syntax.Attribute(self._whole(), replace(self._method, name="index"), span=span)
+                self._remove_at(self._taken(syntax.MemberCall(member, arguments, span=span)))
+            case ("popleft", _) | (_, (syntax.Number(0),)):
+                first = self._taken(syntax.Index(self._whole(), self._number(0), span=span))
+                self._assign("=", syntax.builtin_call("tail", self._whole(), span=span))
+                return first
+            case _, ():
+                end = syntax.Unary("-", self._number(1), span=span)
+                last = self._taken(syntax.Index(self._whole(), end, span=span))
+                self._assign("=", syntax.Slice(self._whole(), None, copied(end), span=span))
+                return last
+            case _, (index,):
+                position = self._taken(self._from_start(index))
+                removed = self._taken(syntax.Index(self._whole(), position, span=span))
+                self._remove_at(position)
+                return removed
+        return None
+
+    def _on_set(self, arguments: _Arguments) -> None:
+        span = self._span
+        match self._method.name, arguments:
+            case "add", _:
+                self._assign("+=", syntax.SetOf(arguments, span=span))
+            case "discard", _:
+                self._assign("-=", syntax.SetOf(arguments, span=span))
+            case "remove", (item,):
+                # This lookup fails if the item is missing. It reads only that item, so loops may still commute.
+                entry = syntax.MapOf(((copied(item), self._number(0)),), span=span)
+                is_member = self._binary("in", copied(item), self._whole())
+                found = syntax.IfElse(entry, is_member, syntax.SetOf((), span=span), span=span)
+                self._taken(syntax.MemberLookup(found, copied(item), span=span))
+                self._assign("-=", syntax.SetOf(arguments, span=span))
+            case "clear", _:
+                self._assign("=", syntax.SetOf((), span=span))
+            case "update", (items,):
+                self._assign("+=", self._as_set(items))
+            case "difference_update", (items,):
+                self._assign("-=", self._as_set(items))
+            case "intersection_update", (items,):
+                self._assign("=", self._binary("&", self._whole(), self._as_set(items)))
+            case "|=", (other,):
+                self._assign("+=", other)
+            case "&=", (other,):
+                self._assign("=", self._binary("&", self._whole(), other))
+
+    def _on_map(self, arguments: _Arguments) -> syntax.Expression | None:
+        span = self._span
+        match self._method.name, arguments:
+            case "clear", _:
+                self._assign("=", syntax.SetOf((), span=span))
+            case "update" | "|=", (other,):
+                self._assign("+=", other)
+            case "setdefault", (key, *default):
+                entry = syntax.Index(self._target, key, span=span)
+                value = self._lookup(key, default[0] if default else syntax.Name("none", span=span))
+                self._into.append(syntax.Assignments((syntax.Assign(entry, "=", value, span=span),), span=span))
+                return copied(entry)
+            case _, (key, *default):
+                found = self._lookup(key, *default) if default else syntax.Index(self._whole(), copied(key), span=span)
+                removed = self._taken(found)
+                self._assign("-=", syntax.SetOf((key,), span=span))
+                return removed
+        return None
+
+    # --- Parts of the statements ---
+
+    def _assign(self, operator: str, value: syntax.Expression) -> None:
+        item = syntax.Assign(self._target, operator, value, self._method.name, self._kind, span=self._span)
+        self._into.append(syntax.Assignments((item,), span=self._span))
+
+    def _remove_at(self, position: syntax.Name) -> None:
+        span = self._span
+        index = syntax.Name(self._environment.fresh_name("index"), span=span)
+        last = self._binary("-", self._length(), self._number(1))
+        indices = syntax.Positions(self._number(0), last, self._whole(), span=span)
+        binder = syntax.Binder(syntax.Identifier(index.name, span=span), indices, span=span)
+        stays = syntax.Comparison((copied(index), copied(position)), ("!=",), span=span)
+        item = syntax.Index(self._whole(), index, span=span)
+        self._assign("=", syntax.Comprehension("list", item, binder, stays, span=span))
+
+    def _from_start(self, index: syntax.Expression) -> syntax.Expression:
+        """Return a position that is counted from the start, given one that counts from the end if it is negative."""
+        is_negative = syntax.Comparison((copied(index), self._number(0)), ("<",), span=self._span)
+        return syntax.IfElse(self._binary("+", self._length(), copied(index)), is_negative, index, span=self._span)
+
+    def _lookup(self, key: syntax.Expression, default: syntax.Expression) -> syntax.Expression:
+        member = syntax.Attribute(self._whole(), replace(self._method, name="get"), span=self._span)
+        return syntax.MemberCall(member, (copied(key), default), span=self._span)
+
+    def _as_set(self, items: syntax.Expression) -> syntax.Expression:
+        if isinstance(items, syntax.SetOf):
+            return items
+        item = syntax.Name(self._environment.fresh_name("item"), span=items.span)
+        binder = syntax.Binder(syntax.Identifier(item.name, span=items.span), items, span=items.span)
+        return syntax.Comprehension("set", item, binder, None, span=items.span)
+
+    def _taken(self, value: syntax.Expression) -> syntax.Name:
+        """Evaluate a value before the change. It may read a ghost variable if only that variable depends on it."""
+        place = place_of(self._target)
+        saved_for = "" if self._is_result_used or place is None else place.root
+        return self._environment.saved(value, self._into, saved_for=saved_for)
+
+    def _whole(self) -> syntax.Expression:
+        return copied(self._target)
+
+    def _length(self) -> syntax.Expression:
+        return syntax.builtin_call("len", self._whole(), span=self._span)
+
+    def _number(self, value: int) -> syntax.Number:
+        return syntax.Number(value, span=self._span)
+
+    def _binary(self, operator: str, left: syntax.Expression, right: syntax.Expression) -> syntax.Binary:
+        return syntax.Binary(operator, left, right, span=self._span)
+
+    # --- Errors ---
+
+    def _report_receiver(self) -> None:
+        name = self._method.name
+        text = self._environment.source.words(self._target.span)
+        kinds = " or ".join(f"a {kind}" for kind in _KINDS[name])
+        is_collection = self._kind in ("list", "set", "map")
+        label = f"`{text}` is a {self._kind}" if is_collection else f"`{text}` is not a collection"
+        advice = _ADVICE.get((name, self._kind), "")
+        fix = None
+        if counterpart := _COUNTERPARTS.get((name, self._kind)):
+            advice = f"write `{text}.{counterpart}(…)`"
+            fix = Fix(self._method.span, counterpart, f"write `{counterpart}`")
+        elif name in ("|=", "&=") and not is_collection:
+            advice = f"for Booleans, write `{text} = {text} {'or' if name == '|=' else 'and'} …`"
+        message = f"`{name}` needs {kinds}"
+        self._environment.findings.error("DS0310", message, self._method.span, label, advice=advice, fix=fix)
+
+    def _has_valid_arguments(self, arguments: _Arguments, least: int, most: int) -> bool:
+        name = self._method.name
+        is_sort = name == "sort"
+        if any(isinstance(argument, syntax.NamedArgument) != is_sort for argument in arguments):
+            message = "`sort` takes only `key = …` and `reverse = …`" if is_sort else f"`{name}` has no named arguments"
+        elif not least <= len(arguments) <= most:
+            takes = counted(most, "argument") if least == most else f"{least} to {most} arguments"
+            message = f"`{name}` of a {self._kind} takes {takes}, but got {len(arguments)}"
+        else:
+            return True
+        self._environment.findings.error("DS0309", message, self._method.span, "in this call")
+        return False
+
+
+def _is_extreme(node: syntax.Expression) -> bool:
+    return isinstance(node, syntax.Call) and node.function.name in ("min", "max") and has_key(node)

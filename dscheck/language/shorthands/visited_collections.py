@@ -1,0 +1,104 @@
+"""Refuses a loop that changes what it visits, where Python would notice the change.
+
+A loop visits a snapshot. Python visits the collection itself, so `for x in l: l.append(y)` also reaches `y`. Assignments
+to a `var` keep their meaning, but methods, `del`, views and plain locals come from Python, and must not differ from it.
+"""
+
+from collections.abc import Iterator
+
+from dscheck.base.diagnostics import Fix, Label
+from dscheck.language import syntax
+from dscheck.language.shorthands.changes import Change, Place, place_of
+from dscheck.language.shorthands.environment import Environment
+from dscheck.language.syntax.traversal import walk
+
+
+def check_visited_collections(body: syntax.Block, environment: Environment) -> None:
+    """Report such loops in a body as it was written."""
+    declared = environment.changes.state | {
+        node.name.name for node in walk(body) if isinstance(node, syntax.LocalVariable)
+    }
+    for loop in walk(body):
+        if not isinstance(loop, syntax.For):
+            continue
+        for collection, is_view in _visited(loop.binder.over, environment, is_view=False):
+            visited = place_of(collection)
+            if visited is None:
+                continue
+            for change in environment.changes.within(_before_next_iteration(loop.body)):
+                is_python = is_view or change.is_method or visited.root not in declared
+                if is_python and _disturbs(change, visited, loop.binder, is_view=is_view):
+                    _report(change, collection, environment)
+
+
+def _visited(
+    over: syntax.Expression, environment: Environment, *, is_view: bool
+) -> Iterator[tuple[syntax.Expression, bool]]:
+    """Yield the collections that Python reads during a loop, and for each whether it does so through a view."""
+    match over:
+        case syntax.MemberCall(syntax.Attribute(base, syntax.Identifier("keys" | "values" | "items"))):
+            yield base, True
+        case syntax.Call(syntax.Identifier("enumerate" | "zip" | "reversed" as name), arguments):
+            if name not in environment.functions:
+                for argument in arguments:
+                    yield from _visited(argument, environment, is_view=True)
+        case syntax.IfElse(then, _, otherwise):
+            yield from _visited(then, environment, is_view=is_view)
+            yield from _visited(otherwise, environment, is_view=is_view)
+        case _:
+            yield over, is_view
+
+
+def _before_next_iteration(block: syntax.Block) -> tuple[object, ...]:
+    """Return the parts of a loop's body after which the loop may go on."""
+    if not block or (
+        isinstance(block[-1], syntax.Break | syntax.Return) and syntax.Continue() not in walk(block)  # type: ignore[operator]
+    ):
+        return ()
+    parts: list[object] = []
+    for node in block:
+        if isinstance(node, syntax.If):
+            parts += [condition for condition, _ in node.branches]
+            parts += map(_before_next_iteration, syntax.blocks_of(node))
+        else:
+            parts.append(node)
+    return tuple(parts)
+
+
+def _disturbs(change: Change, visited: Place, binder: syntax.Binder, *, is_view: bool) -> bool:
+    depth = len(visited.steps)
+    steps = change.place.steps
+    if change.place.root != visited.root:
+        return False
+    if any(
+        isinstance(one, syntax.Identifier) and one != other for one, other in zip(steps, visited.steps, strict=False)
+    ):
+        return False  # It is in another field.
+    if change.depth < depth:  # Python goes on with the old object, but a view is read entry by entry.
+        return is_view
+    names = [node for node in walk(getattr(binder, "targets", binder.name)) if isinstance(node, syntax.Identifier)]
+    is_own_entry = len(steps) > depth and steps[depth] == syntax.Name(names[0].name) and _starts_with_key(binder)
+    return not is_own_entry or (isinstance(change.node, syntax.Delete) and change.depth == depth)
+
+
+def _starts_with_key(binder: syntax.Binder) -> bool:
+    """Return whether the first name of a binder can be the key or position of the current entry."""
+    match binder.over:
+        case syntax.MemberCall(syntax.Attribute(_, name)):
+            return name.name != "values"
+        case syntax.Call(name, arguments):
+            return name.name == "enumerate" and len(arguments) == 1
+    return True
+
+
+def _report(change: Change, collection: syntax.Expression, environment: Environment) -> None:
+    text = environment.source.slice(collection.span)
+    environment.findings.error(
+        "DS0444",
+        f"this changes `{text}` while a loop visits it",
+        change.node.span,
+        "Python would see the change in later iterations",
+        related=(Label(collection.span, "the loop visits this"),),
+        advice=f"visit a copy, `{text}.copy()`, or `break` after the change",
+        fix=Fix(collection.span, f"{text}.copy()", "visit a copy"),
+    )
