@@ -3,13 +3,14 @@
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Fix, Label
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo, Tables
 from dscheck.language.message_flow import Sends, sender_type
 from dscheck.language.omitted_features import FIELD_IN_GUARD
 from dscheck.language.restrictions import check_guards_first
 from dscheck.language.scopes import COMPOUND_CONSTANT, PROPERTY, Context, Scope
-from dscheck.language.syntax.traversal import walk
+from dscheck.language.syntax.traversal import is_temporal, walk
 from dscheck.language.typechecking.bounds import check_bound, check_mean
 from dscheck.language.typechecking.builtin_calls import timer_index_type
 from dscheck.language.typechecking.calls import check_count, expand_with
@@ -153,10 +154,32 @@ def check_uncalled(ctx: Context) -> None:
             expand_with(aside.at(scope), declared, tuple(Unknown() for _ in declared.parameters), declared.name.span)
 
 
+def _report_temporal_invariant(ctx: Context, node: syntax.Invariant) -> None:
+    """Advise the property that also applies in every state. A bare `progress` would test only the first one."""
+    operator = next(part for part in walk(node.condition) if isinstance(part, syntax.Temporal))
+    keyword = Span(node.span.start, node.span.start + len("invariant"))
+    ctx.findings.error(
+        "DS0427",
+        f"the temporal operator `{operator.operator}` is not allowed in an invariant",
+        operator.span,
+        "a value of a single state is needed",
+        advice=f"write `progress {node.name.name}: always (…)` around the whole formula",
+        fix=Fix(keyword, "always", "write `always` instead of `invariant`"),
+    )
+
+
 def check_properties(ctx: Context) -> None:
     """Check all properties and the `final` condition."""
     for node in ctx.declarations.properties.values():
         match node:
+            case syntax.Invariant(_, condition) if is_temporal(condition):
+                _report_temporal_invariant(ctx, node)
+            case syntax.Chance(_, syntax.Temporal("eventually", (goal,)) as condition):
+                word = Span(condition.span.start, condition.span.start + len("eventually"))
+                message = "`chance` already asks whether its condition eventually holds"
+                fix = Fix(Span(word.start, word.end + ctx.source.text.startswith(" ", word.end)), "", "remove it")
+                ctx.findings.error("DS0427", message, word, "not needed", advice="remove `eventually`", fix=fix)
+                check_condition(ctx.at(PROPERTY), goal)
             case syntax.Invariant(_, condition) | syntax.Reachable(_, condition) | syntax.Chance(_, condition):
                 check_condition(ctx.at(PROPERTY), condition)
             case syntax.StepProperty(_, condition):

@@ -86,7 +86,10 @@ def _resolve(parsed: ParsedDocument, word: str, span: Span, path: list[object]) 
     outline = parsed.outline
     parent = next((node for node in reversed(path) if not isinstance(node, syntax.Identifier | syntax.Name)), None)
     if isinstance(parent, syntax.Attribute) and parent.name.span == span:
-        return _resolve_attribute(parsed, word, span, parent, outline)
+        process = next((node.name.name for node in path if isinstance(node, syntax.Process)), "")
+        is_own = parent.base == syntax.Name("self")
+        candidates = tuple(symbol for symbol in outline if symbol.name == process or not is_own)
+        return _resolve_attribute(parsed, word, span, parent, candidates)
     if _belongs_to_other_spec(parent, span):
         return None
     if isinstance(parent, syntax.NamedArgument) and parent.name.span == span:
@@ -118,7 +121,24 @@ def _resolve(parsed: ParsedDocument, word: str, span: Span, path: list[object]) 
     for symbol, owner in _lookup_order(outline, inside):
         if symbol.name == word and (symbol.kind in wanted if wanted else symbol.kind not in _NO_VALUES):
             return ResolvedName(word, span, symbol.kind, symbol.named, symbol.span, owner)
-    return _resolve_unlisted(parsed, word, span)
+    return _resolve_plain_local(word, span, path) or _resolve_unlisted(parsed, word, span)
+
+
+def _resolve_plain_local(word: str, span: Span, path: list[object]) -> ResolvedName | None:
+    """Resolve a local that has no `let` or `var` to its first assignment in the enclosing body."""
+    body = next((node for node in path if isinstance(node, syntax.Member)), None)
+    for node in walk(body):
+        match node:
+            case syntax.Assign(target):
+                targets = syntax.single_targets((target,))
+            case syntax.ParallelAssignment(several):
+                targets = syntax.single_targets(several)
+            case _:
+                continue
+        for target in targets:
+            if target == syntax.Name(word):
+                return ResolvedName(word, span, "local", target.span, target.span, scope=body)
+    return None
 
 
 def _owner(node: syntax.Process | syntax.Assume, outline: tuple[Symbol, ...]) -> str:

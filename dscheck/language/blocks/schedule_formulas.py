@@ -220,6 +220,8 @@ def _name(scope: FormulaScope, node: syntax.Name) -> Kind | None:
         advice = f"write `forall {name}: …` or `find {name}: …`"
     else:
         advice = f"the events are {quoted_names(scope.events)}" if scope.events else ""
+        if name == "none":
+            advice = "to expect no solution, write `solve messages expect none` on one line"
         message = f"unknown event `{name}`"
         scope.findings.unknown("DS0701", message, name, node.span, scope.events, advice=advice)
         return None

@@ -6,7 +6,7 @@ and fields that lead to the object that is changed:
     m = {}          -1          m[k] = []       0           m[k].append(x)      1
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from functools import cache
 
 from dscheck.base.record import record
@@ -53,15 +53,6 @@ def place_of(node: syntax.Expression) -> Place | None:
             return None
     outer = place_of(base)
     return outer and Place(outer.root, (*outer.steps, step))
-
-
-def single_targets(targets: Sequence[syntax.Expression]) -> Iterator[syntax.Expression]:
-    """Yield the targets of an assignment, and those within its tuples."""
-    for target in targets:
-        if isinstance(target, syntax.TupleOf):
-            yield from single_targets(target.items)
-        else:
-            yield target
 
 
 class Changes:
@@ -128,7 +119,7 @@ class Changes:
                 case syntax.Assign(target, operator) if place := place_of(target):
                     yield Change(place, len(place.steps) - (operator == "="), node, operator in ("|=", "&="))
                 case syntax.ParallelAssignment(targets) | syntax.Delete(targets):
-                    for part in filter(None, map(place_of, single_targets(targets))):
+                    for part in filter(None, map(place_of, syntax.single_targets(targets))):
                         yield Change(part, len(part.steps) - 1, node, isinstance(node, syntax.Delete))
                 case syntax.MemberCall() if place := self.receiver_of(node):
                     yield Change(place, len(place.steps), node, True)

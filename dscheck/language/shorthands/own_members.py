@@ -12,7 +12,6 @@ from dscheck.base.diagnostics import Fix
 from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.findings import Findings
-from dscheck.language.shorthands.changes import single_targets
 from dscheck.language.syntax.traversal import substituted, walk
 
 _SELF = syntax.Name("self")
@@ -70,7 +69,7 @@ def _targets_in(member: syntax.Member) -> list[syntax.Expression]:
             case syntax.Assign(target):
                 targets.append(target)
             case syntax.ParallelAssignment(several) | syntax.Delete(several):
-                targets += single_targets(several)
+                targets += syntax.single_targets(several)
             case syntax.MemberCall(method):
                 targets.append(method)
     return targets

@@ -23,6 +23,7 @@ from dscheck.language.syntax.expressions import (
     NamedType,
     Node,
     OptionalType,
+    TupleOf,
     Type,
 )
 
@@ -323,6 +324,11 @@ def with_blocks(node: _Statement, change: Callable[[Block], Block]) -> _Statemen
 def blocks_of(branching: If) -> list[Block]:
     """Return the block of each branch, and last the `else`, which may be empty."""
     return [*(block for _, block in branching.branches), branching.otherwise or ()]
+
+
+def single_targets(targets: tuple[Expression, ...]) -> list[Expression]:
+    """Return the targets of an assignment, with each tuple replaced by its own."""
+    return [one for node in targets for one in (single_targets(node.items) if isinstance(node, TupleOf) else (node,))]
 
 
 def single_statements(block: Block) -> list[Statement | Assign]:

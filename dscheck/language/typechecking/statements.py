@@ -112,6 +112,9 @@ def check_statement(ctx: Context, node: syntax.Statement) -> None:
             _check_send(ctx, node)
         case syntax.StartTimer(timer):
             refuse_in_crash(ctx, node.span, "starts a timer")
+            if node.duration is not None and node.duration == syntax.Name("silence"):
+                advice = f"declare `timer {timer.name} after silence`, and write `start {timer.name}` alone"
+                ctx.findings.error("DS0212", "`silence` is not a duration", node.duration.span, advice=advice)
             if process := timer_owner(ctx, timer):
                 check_timer_index(ctx, process, timer, node.index)
                 ctx.usage.started.add((ctx.scope.process, timer.name))

@@ -39,12 +39,31 @@ def _ranked_values(spec):
     return ranked
 
 
+def _has_python_statements(checked):
+    """Whether the spec must be run as it was rewritten. CPython is the oracle for that rewrite."""
+    rewritten, written = list(walk(checked.spec)), list(walk(checked.with_shorthands))
+    return (
+        any(
+            syntax.is_plain(node) or getattr(node, "method", "") or getattr(node, "is_implicit", 0)
+            for node in rewritten
+        )
+        or any(isinstance(node, syntax.CallMethod) for node in written)
+        or any(isinstance(node, syntax.Assign) and node.operator[0] in "*/%" for node in written)
+        or any(isinstance(node, syntax.Attribute) and node.base == syntax.Name("self") for node in written)
+        or any(isinstance(node, syntax.ParallelAssignment) and not _is_pairwise(node) for node in written)
+    )
+
+
+def _is_pairwise(node):
+    return len(node.values) == len(node.targets) == len(syntax.single_targets(node.targets))
+
+
 class Program:
     """A spec with the default values of its constants."""
 
     def __init__(self, text):
         checked = read_spec(SourceFile.of_bytes("spec", text.encode()))
-        self.spec = checked.with_shorthands
+        self.spec = checked.spec if _has_python_statements(checked) else checked.with_shorthands
         self.traffic = sorted({pair for pairs in checked.senders.values() for pair in pairs})
         self.probed = checked.linked_sets()
         self._routes = checked.senders
