@@ -1,10 +1,11 @@
 """Runs the semantic analysis passes that turn a syntax tree into a `CheckedSpec`."""
 
+from collections.abc import Mapping
 from dataclasses import replace
-from functools import lru_cache
+from functools import lru_cache, partial
 
 from dscheck.base.diagnostics import SpecError
-from dscheck.base.source import SourceFile
+from dscheck.base.source import SourceFile, Span
 from dscheck.host.interpreter import deep_recursion, gc_paused
 from dscheck.language import syntax
 from dscheck.language.assumptions import check_assumptions
@@ -32,7 +33,7 @@ from dscheck.language.typechecking.durations import check_declared_durations
 from dscheck.language.typechecking.expressions import infer_expression
 from dscheck.language.typechecking.referenced_specs import load_referenced_specs
 from dscheck.language.typechecking.sorting import with_lambdas_as_keys
-from dscheck.language.typechecking.statements import check_block
+from dscheck.language.typechecking.statements import check_body
 from dscheck.language.typechecking.temporal import check_enabled_in_steps
 from dscheck.language.types import Unknown
 from dscheck.language.units import in_resolution, resolution_of
@@ -71,7 +72,12 @@ def _read_referenced(source: SourceFile) -> CheckedSpec:
 
 @deep_recursion(RECURSION_LIMIT)
 def analyse(
-    source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = False, tie_breaker: str = ""
+    source: SourceFile,
+    spec: syntax.Spec,
+    *,
+    is_referenced: bool = False,
+    tie_breaker: str = "",
+    receivers: Mapping[Span, str] | None = None,
 ) -> CheckedSpec:
     """Resolve every name and infer the type of every expression.
 
@@ -81,11 +87,13 @@ def analyse(
             shorthands converted, and tables keyed by the identity of nodes.
         is_referenced: Whether another spec names this one, so that its own properties will not be checked.
         tie_breaker: See `CheckedSpec`.
+        receivers: The kinds of collection that an earlier attempt has found; see `shorthands.methods`.
 
     Raises:
         SpecError: The spec is invalid. Holds up to twenty independent errors in source order.
     """
     written = spec
+    receivers = receivers or {}
     findings = Findings()
     time_unit = "" if is_rule_file(source.text) else resolution_of(spec)
     if time_unit:
@@ -101,9 +109,9 @@ def analyse(
         raise SpecError(source, tuple(error for error in findings.errors() if error.code == "DS0790")[:1])
     spec = with_plain_spellings(spec, source, decimals, findings)
     spec, measured_lists = with_known_lengths(spec)
-    scratch = _context(source, without_shorthands(spec, source, Findings()), Findings())
+    scratch = _context(source, without_shorthands(spec, source, Findings(), receivers), Findings())
     with_shorthands = with_constants_as_functions(spec, compound_constants(scratch, decimals))
-    spec = without_shorthands(with_shorthands, source, findings)
+    spec = without_shorthands(with_shorthands, source, findings, receivers)
     declared = _context(source, spec, findings)
     declared.types.records.update(scratch.types.records)  # A number may be computed from the fields of a record.
     declared.usage.called.update(("", name) for name in measured_lists)
@@ -150,8 +158,11 @@ def analyse(
     if findings.errors():
         from dscheck.language.implied_order import with_implied_order
 
+        again = partial(analyse, source, is_referenced=is_referenced, tie_breaker=tie_breaker)
+        if ctx.usage.receivers.keys() - receivers.keys():
+            return again(written, receivers={**ctx.usage.receivers, **receivers})
         if ordered := with_implied_order(written, declared, ctx):
-            return analyse(source, ordered, is_referenced=is_referenced, tie_breaker=tie_breaker)
+            return again(ordered, receivers=receivers)
         raise SpecError(source, findings.errors())
     pairs: dict[str, set[tuple[str, str]]] = {name: set() for name in symbols.messages}
     for message, sender, receiver in {**all_sends.places, **ctx.usage.sends}:
@@ -204,7 +215,7 @@ def _context(source: SourceFile, spec: syntax.Spec, findings: Findings) -> Conte
     symbols = collect(spec, findings)
     # A constant or a bound may mention a record before its fields are typed.
     types = DeclaredTypes(records={name: (Unknown(),) * len(one.fields) for name, one in symbols.records.items()})
-    return Context(source, symbols, types, findings, Usage(), infer_expression, check_block, CONSTANT, Tables())
+    return Context(source, symbols, types, findings, Usage(), infer_expression, check_body, CONSTANT, Tables())
 
 
 def _check_units(checked: CheckedSpec) -> None:
@@ -278,7 +289,8 @@ def warn_unused(ctx: Context) -> None:
                 advice="read it in a body or a property; remove it unless a test adapter or a log reports its value",
             )
     for (owner, name), declared in known.called.items():
-        if (owner, name) not in usage.called and name not in known.compound_constants:
+        is_inlined = isinstance(declared, syntax.Helper) and declared.is_inlined
+        if (owner, name) not in usage.called and name not in known.compound_constants and not is_inlined:
             message = f"the {'helper' if isinstance(declared, syntax.Helper) else 'function'} `{name}` is never called"
             ctx.findings.warning("DS0418", message, declared.name.span, "not used", advice="remove it")
 

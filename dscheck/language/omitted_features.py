@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from dscheck.base.diagnostics import Diagnostic
 from dscheck.base.source import Span
+from dscheck.language.mutating_methods import RECEIVERS
 
 AWAIT = Diagnostic(
     "DS0131",
@@ -37,7 +38,7 @@ SPAWN = Diagnostic(
 
 FOLD = (
     "use `sum`, `min`, `max`, `count`, `all` or `any` over a comprehension, as in `sum(2 * x for x in l)`; for another "
-    "fold, write `var total = 0` and then `for x in l: total = f(total, x)`, in a body or in a function `def g(l):` "
+    "fold, write `total = 0` and then `for x in l: total = f(total, x)`, in a body or in a function `def g(l):` "
     "that ends with `return total`"
 )
 """The advice for `fold(f, 0, l)` and Python's `reduce`."""
@@ -84,21 +85,12 @@ def variant_hint(constant: str) -> str:
 
 
 _METHODS = {
-    **dict.fromkeys(("append", "push"), "`l += [x]`"),
+    **dict.fromkeys(("push", "enqueue"), "`l.append(x)`"),
     **dict.fromkeys(("contains", "has", "includes"), "`x in s`"),
     **dict.fromkeys(("size", "length", "len"), "`len(s)`"),
-    "add": "`s += {x}`",
-    "discard": "`s -= {x}`",
-    "insert": "`s += {x}` for a set, or `l = l[..i] + [x] + l[i..]` for a list",
-    "remove": "`s -= {x}` for a set, or `l = [y for y in l if y != x]` to remove every `x` from a list",
-    "pop": "`l[-1]` and then `l = l[..-1]` for the end of a list, `l[0]` and then `l = tail(l)` for its front, "
-    "`m[k]` and then `m -= {k}` for a map, or `choose x in s:` around `s -= {x}` for a set",
-    "popleft": "`l[0]` and then `l = tail(l)`",
-    **dict.fromkeys(("sort", "sorted"), "`l = sorted(l)`"),
-    "update": "`m += {k: v}` for a map, or `s += {x for x in other}` for a set",
-    "extend": "`l += other`",
-    "clear": "`s = {}` for a set or map, or `l = []` for a list",
-    "setdefault": "`m[k] = get(m, k, default)`",
+    **dict.fromkeys(("delete", "erase"), "`s.remove(x)` or `del m[k]`"),
+    "popitem": "`choose k in m:`, and then `m.pop(k)`",
+    "sorted": "`sorted(l)`",
     "put": "`m[k] = v`",
     "first": "`l[0]`",
     "last": "`l[-1]`",
@@ -110,10 +102,12 @@ _METHODS = {
 
 
 def method_call(method: str, span: Span) -> Diagnostic:
-    """Return the error for a call such as `s.add(x)`."""
+    """Return the error for a call such as `s.size()`."""
     advice = f"declare a top-level function, `def {method}(x) = …`, and call it as `{method}(x)`"
     if method.lower() in _METHODS:
         advice = f"write {_METHODS[method.lower()]}"
+    elif method in RECEIVERS:
+        advice = "it changes a variable or local, so call it on one, in a body"
     elif FOLD_NAMES.fullmatch(method):
         advice = FOLD
-    return Diagnostic("DS0127", "values do not have methods", span, "method call", help=advice)
+    return Diagnostic("DS0127", f"there is no method `{method}` here", span, "method call", help=advice)

@@ -56,7 +56,7 @@ def parse(source: SourceFile, *, expects_rules: bool = False) -> syntax.Spec:
             problems.extend(_further_problems(text, chunk, result))
         else:
             declarations.extend(result)
-            problems.extend(text_errors.reserved(name) for node in result for name in reserved_names(node))
+            problems.extend(text_errors.reserved(name, text) for node in result for name in reserved_names(node))
         if len(problems) >= MAX_DIAGNOSTICS:
             break
     if expects_rules and all(word != "protocol" for word, _ in words) and not RULE_DECLARATION.search(text):

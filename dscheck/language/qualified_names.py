@@ -35,6 +35,8 @@ def qualified(code: _Node, process: syntax.Process, owner: str) -> _Node:
                 return syntax.Binary("-", everyone, own, span=node.span)
             case syntax.Name(name) if name in variables:
                 return member(name, node)
+            case syntax.BuiltinCall():
+                pass
             case syntax.Call(syntax.Identifier("running"), (argument,)):
                 timer, index = syntax.timer_and_index(argument)
                 if isinstance(timer, syntax.Name):
@@ -42,7 +44,7 @@ def qualified(code: _Node, process: syntax.Process, owner: str) -> _Node:
                     if index is not None:
                         named = syntax.Index(named, substituted(index, convert), span=argument.span)
                     return replace(node, arguments=(named,))
-            case syntax.Call(name, arguments) if name.name in functions and type(node) is syntax.Call:
+            case syntax.Call(name, arguments) if name.name in functions:
                 return syntax.MemberCall(member(name.name, name), substituted(arguments, convert), span=node.span)
         return None
 

@@ -31,6 +31,7 @@ process Sink:
 """
 ONCE = "process Once:\n    var n: 0..9 = 0\n    timer t\n    on timeout t: n = 9\n    on Yes: n = 7\n    on No: n = 8\n"
 GO = ONCE + "    on Put(k, l): n = 3 + k + (3 if l == high else 0)\n    action go when n == 0:\n        n = 1\n        "
+PUT = ONCE + "    on Put{}: n = 5\n    on start: send Put(2, low) to self"
 
 # Each row has the text around a form, the short form, and the long one.
 PAIRS = [
@@ -48,9 +49,10 @@ PAIRS = [
     ("    action a{}: n = x", " for x in 0..K", "(x in 0..K)"),
     (SENDER + "    on Vote{}: got = 1", "(true)", "(v) when v"),
     (SENDER + "    on Vote{} got == 1: got = 2", "(false) when", "(v) when not v and"),
-    (ONCE + "    on Put{}: n = 5\n    on start: send Put(2, low) to self", "(K, low)", "(k, l) when k == K and l == low"),
-    (ONCE + "    on Put{}: n = 5\n    on start: send Put(2, low) to self", "(2, high)", "(k, l) when l == high"),
-    ("    on start:\n        send Yes to others\n        send No to others\n    on {}: n = 1", "Yes, No", "Yes: n = 1\n    on No"),
+    (PUT, "(K, low)", "(k, l) when k == K and l == low"),
+    (PUT, "(2, high)", "(k, l) when l == high"),
+    ("    on start:\n        send Yes to others\n        send No to others\n    on {}: n = 1",
+     "Yes, No", "Yes: n = 1\n    on No"),
     (GO + "send {} to self\ninvariant i: Once.n != 7", "Put(1)", "Put(1, high)"),
     (GO + "n = {}.tries\ninvariant i: Once.n != 2", "Job(id = 0)", "Job(0, 2)"),
     (GO + "{}\ninvariant i: Once.n != 8", "send (Yes if n == 0 else No) to self", "send No to self"),

@@ -56,12 +56,14 @@ class _Local:
         if all(id(use) in targets for use in uses):
             if self._name.startswith("_"):
                 return self._discarding(body, assignments)
-            self._report_unread(assignments[0].root)
+            culprit = assignments[0].root
+            self._report_unread(culprit, is_changed=len(uses) > len(assignments))
         elif unassigned := self._first_unassigned_use(body):
-            self._report_unassigned(unassigned, assignments[0].root)
+            culprit = unassigned
+            self._report_unassigned(culprit, assignments[0].root)
         else:
             return self._declare(body)
-        return (deferred_variable(self._name, assignments[0].root), *body)  # This prevents follow-on errors.
+        return (deferred_variable(self._name, culprit), *body)  # This prevents follow-on errors.
 
     # --- Uses ---
 
@@ -191,15 +193,18 @@ class _Local:
             name = self._environment.fresh_name("unused")
             renamed = replace(assignment, target=syntax.Name(name, span=assignment.target.span))
             body = substituted(body, lambda node, old=assignment, new=renamed: _swapped(node, old, new))  # type: ignore[misc]
-            body = _Local(name, self._environment)._declare(body)  # noqa: SLF001
+            body = _Local(name, self._environment)._declare(body)
         return body
 
     # --- Errors ---
 
-    def _report_unread(self, target: syntax.Name) -> None:
+    def _report_unread(self, target: syntax.Name, *, is_changed: bool) -> None:
         name = self._name
         label, fix = did_you_mean(name, target.span, self._environment.changes.state)
         advice = f"declare `var {name}: …` in the process to keep its value, or assign to `_` to discard it"
+        if is_changed:
+            advice = f"an assignment copies, so change the original itself, or declare `var {name}: …` in the process"
+            label, fix = "", None
         message = f"`{name}` is not a variable, and as a new local it is never read"
         self._environment.findings.error(
             "DS0201", message, target.span, label or "not declared", advice="" if fix else advice, fix=fix

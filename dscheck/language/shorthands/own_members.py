@@ -53,6 +53,7 @@ def without_self(
 
 
 def parameters_of(member: syntax.Member) -> list[syntax.Identifier]:
+    """Return the names that a member binds for its body."""
     match member:
         case syntax.Handler():
             return [*member.parameters, *member.varying, *filter(None, [member.sender])]

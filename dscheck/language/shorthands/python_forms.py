@@ -50,7 +50,7 @@ def rewritten_declaration(
     members: tuple[syntax.Member, ...] = ()
     if isinstance(node, syntax.Process):
         members = tuple(without_self(member, node, source, findings) for member in node.members)
-    bodies = _Bodies(_environment(members, spec, source, findings, receivers))
+    bodies = _Bodies(members, _environment(members, spec, source, findings, receivers))
     if isinstance(node, syntax.Function):
         return bodies.function(node)
     process = replace(node, members=tuple(map(bodies.member, members)))
@@ -88,7 +88,8 @@ def _environment(
 
 
 class _Bodies:
-    def __init__(self, environment: Environment) -> None:
+    def __init__(self, members: tuple[syntax.Member, ...], environment: Environment) -> None:
+        self._members = members
         self._environment = environment
         self._findings = environment.findings
         self._statements = SimpleStatements(environment, self._callee)
@@ -99,7 +100,7 @@ class _Bodies:
         match node:
             case syntax.Function(name, parameters) if self._environment.changes.has_effects(name.name):
                 body = self._without_jumps(self._inlined_function(node).statements, has_coverage=True)
-                return syntax.Helper(name, parameters, body, was_function=True, span=node.span)
+                return syntax.Helper(name, parameters, body, is_inlined=self._is_called(name.name), span=node.span)
             case syntax.Function():
                 return self.function(node)
             case syntax.Action() | syntax.Handler() | syntax.Hook() | syntax.Timeout() | syntax.Helper():
@@ -129,6 +130,9 @@ class _Bodies:
                 self._give_up("this function is too large after its calls are inlined", node.name.span, "call it less")
             self._inlined[name] = inlined(node, statements, self._environment)
         return self._inlined[name]
+
+    def _is_called(self, name: str) -> bool:
+        return any(isinstance(node, syntax.Call) and node.function.name == name for node in walk(self._members))
 
     def _callee(self, call: syntax.Call) -> Inlined | None:
         name = call.function

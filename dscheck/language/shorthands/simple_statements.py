@@ -18,6 +18,7 @@ from dataclasses import replace
 from typing import TypeVar
 
 from dscheck.language import syntax
+from dscheck.language.builtins import METHODS
 from dscheck.language.mutating_methods import WITH_RESULT
 from dscheck.language.omitted_features import method_call
 from dscheck.language.shorthands.changes import place_of
@@ -63,7 +64,7 @@ class SimpleStatements:
             case syntax.CallMethod(call) if self._changes.receiver_of(call):
                 self._mutation(call, into, is_result_used=False)
             case syntax.CallMethod(call):
-                self._environment.findings.add(method_call(call.member.name.name, call.member.name.span))
+                self._report_call(call)
             case syntax.Delete(targets):
                 for target in targets:
                     self._delete(target, into)
@@ -75,6 +76,14 @@ class SimpleStatements:
             case _:
                 into.append(self._with_pure_operands(node, into))  # type: ignore[arg-type]  # or a jump
 
+    def _report_call(self, call: syntax.MemberCall) -> None:
+        name = call.member.name
+        if name.name in METHODS:
+            message = f"`{name.name}` changes nothing, so its value must be used"
+            self._environment.findings.error("DS0127", message, name.span, advice=f"write `x = ….{name.name}(…)`")
+        else:
+            self._environment.findings.add(method_call(name.name, name.span))
+
     def _with_binder(
         self, node: syntax.For | syntax.Choose, into: _Statements, *, in_loop: bool
     ) -> syntax.For | syntax.Choose:
@@ -83,7 +92,8 @@ class SimpleStatements:
         if not is_joined and self._has_effect(binder.over):
             binder = replace(binder, over=self._value(binder.over, into))
         named: Sequence[tuple[syntax.Identifier, syntax.Expression]] = ()
-        if isinstance(node, syntax.For) or isinstance(binder, syntax.Unpacking):
+        if isinstance(node, syntax.For):
+            binder = replace(binder, over=self._over_snapshot(node, binder.over, into))
             binder, named = unpacked(binder, self._environment.source)
         lets = tuple(syntax.PlainValue(self._distinct(name), value, span=name.span) for name, value in named)
         body = self.block(node.body, in_loop=in_loop)
@@ -93,6 +103,22 @@ class SimpleStatements:
                 self._environment.findings.error("DS0406", message, binder.span, advice="nest two `for` statements")
             body = (replace(body[0], joined=False),)
         return replace(node, binder=binder, body=(*lets, *body))
+
+    def _over_snapshot(self, loop: syntax.For, over: syntax.Expression, into: _Statements) -> syntax.Expression:
+        """Save the map of `m.copy().items()` or `list(m.items())`, since each iteration looks its value up."""
+        view = over
+        if isinstance(over, syntax.Call) and over.function.name == "list" and len(over.arguments) == 1:
+            view = over if "list" in self._environment.functions else over.arguments[0]
+        if not isinstance(view, syntax.MemberCall) or view.member.name.name not in ("items", "values"):
+            return over
+        mapping = view.member.base
+        place = place_of(mapping)
+        is_live = view is over and place is not None and not self._is_affected(place.steps, loop.body)
+        if is_live or not self._is_affected(mapping, loop.body):
+            return view
+        if loop.joined:  # No statement can precede it.
+            return syntax.builtin_call("list", view, span=over.span)
+        return replace(view, member=replace(view.member, base=self._environment.saved(mapping, into)))
 
     def _distinct(self, name: syntax.Identifier) -> syntax.Identifier:
         return replace(name, name=self._environment.fresh_name("unused")) if name.name == "_" else name
@@ -197,21 +223,22 @@ class SimpleStatements:
 
     def _kept(self, value: syntax.Expression, later: object, into: _Statements) -> syntax.Expression:
         """Save a value if the effects of `later` may change it."""
-        if not self._has_effect(later):
-            return value
-        changed = {change.place.root for change in self._changes.within(later)}
-        opaque = self._environment.functions | {"running"}
+        if self._has_effect(later) and self._is_affected(value, later):
+            return self._environment.saved(value, into, syntax.PlainValue)
+        return value
+
+    def _is_affected(self, value: object, code: object) -> bool:
+        """Return whether running `code` may change a value."""
+        changed = {change.place.root for change in self._changes.within(code)}
         for part in walk(value):
             match part:
-                case syntax.Name(name) | syntax.Attribute(syntax.Name("self"), syntax.Identifier(name)):
-                    is_affected = name in changed
-                case syntax.Call(function):
-                    is_affected = function.name in opaque
-                case _:
-                    is_affected = False
-            if is_affected:
-                return self._environment.saved(value, into, syntax.PlainValue)
-        return value
+                case syntax.Name(name) | syntax.Attribute(syntax.Name("self"), syntax.Identifier(name)) if (
+                    name in changed
+                ):
+                    return True
+                case syntax.Call(function) if function.name in self._environment.functions | {"running"}:
+                    return True
+        return False
 
     def _place(self, target: syntax.Expression, later: object, into: _Statements) -> syntax.Expression:
         """Evaluate the indices of a target, so that it names the same entry after the effects of `later`."""

@@ -1,7 +1,7 @@
 """Refuses a loop that changes what it visits, where Python would notice the change.
 
-A loop visits a snapshot. Python visits the collection itself, so `for x in l: l.append(y)` also reaches `y`. Assignments
-to a `var` keep their meaning, but methods, `del`, views and plain locals come from Python, and must not differ from it.
+A loop visits a snapshot. Python visits the collection itself, so `for x in l: l.append(y)` also reaches `y`.
+Assignments to a `var` keep that meaning. Methods, `del`, views and plain locals must not differ from Python.
 """
 
 from collections.abc import Iterator

@@ -455,14 +455,14 @@ class Timeout(Node):
 class Helper(Node):
     """`def campaign(): …` inside a process. As in Python, a `result` type after `->` is only a comment.
 
-    A function with effects is inlined where its value is used, and becomes a helper that `was_function`.
+    A function with effects becomes a helper. It `is_inlined` if some call uses its value.
     """
 
     name: Identifier
     parameters: tuple[Parameter, ...]
     body: Block
     result: Type | None = None
-    was_function: bool = field(default=False, repr=False)
+    is_inlined: bool = field(default=False, repr=False)
 
 
 @record

@@ -27,7 +27,8 @@ class _Form:
         before: Matches the line up to the error position. Its group `it` is the text to underline.
         after: Matches from the error position onwards.
         member: True if it applies only to indented lines, False if only to top-level lines, None if to both.
-        suggestion: The replacement text, or empty if there is no mechanical fix.
+        suggestion: What a fix writes for the group `edit` of either pattern, or without one for the underlined
+            text and what `after` matches. None if there is no fix.
     """
 
     before: re.Pattern[str]
@@ -36,7 +37,7 @@ class _Form:
     message: str
     label: str
     advice: str = ""
-    suggestion: str = ""
+    suggestion: str | None = None
 
 
 def _form(
@@ -47,7 +48,7 @@ def _form(
     advice: str = "",
     *,
     member: bool | None = True,
-    suggestion: str = "",
+    suggestion: str | None = None,
 ) -> _Form:
     return _Form(re.compile(before), re.compile(after), member, message, label, advice, suggestion)
 
@@ -110,8 +111,9 @@ _FORMS = (
         "the message declares its type", "write `on Vote(yes):`",
     ),
     _form(
-        r"\s+(?:.*: *)?send .* to (?P<it>every|each) $", r"\w", "a set of recipients needs no quantifier",
-        "remove this", "write `send M to Node` for all of a process set, or `send M to others`",
+        r"\s+(?:.*: *)?send .* to (?P<edit>(?P<it>every|each) )$", r"\w",
+        "a set of recipients needs no quantifier", "remove this",
+        "write `send M to Node` for all of a process set, or `send M to others`", suggestion="",
     ),
     _form(
         rf".*\b{FOLD_NAMES.pattern}\((?:.*, *)?(?P<it>lambda) *$", r"\w", "there is no fold",
@@ -156,12 +158,12 @@ _FORMS = (
         "write `if mode == idle:`, `elif`, `else`",
     ),
     _form(
-        r"\s*(?P<it>broadcast|multicast) $", r"\w", "use `send` to broadcast", "not a statement of the language",
-        "write `send M to others`, or `send M to Node` for all of a process set",
+        r"\s*(?P<edit>(?P<it>broadcast|multicast)) $", r"\w", "use `send` to broadcast", "not a statement of the language",
+        "write `send M to others`, or `send M to Node` for all of a process set", suggestion="send",
     ),
     _form(
-        r"\s*(?P<it>const|val|int|bool) $", r"\w", "use `let` for a local value", "declared in a body",
-        "write `let y = …`, or `var y = …` for one that changes",
+        r"\s*(?P<edit>(?P<it>const|val|int|bool) )$", r"\w", "a local needs no declaration", "remove this word",
+        "write `y = …`", suggestion="",
     ),
     _form(
         r"\s+(?P<it>)$", r"(durable|ghost) +var\b", "a local is not part of the state", "declared in a body",
@@ -173,8 +175,16 @@ _FORMS = (
         member=None,
     ),
     _form(
-        r"\s*let (?P<it>\w+) ?$", r"[:,]", "`let` takes one name and no type", "its type is inferred",
-        "write `let y = …`, one line for each value",
+        r"\s*(?P<edit>let +)(?P<it>\w+) ?$", r"[:,]", "`let` takes one name and no type", "more follows this name",
+        "remove `let`, and write `a, b = …` or `a: T = …`", suggestion="",
+    ),
+    _form(
+        r"\s*(?P<edit>var +)(?P<it>\w+) ?$", r",", "a local `var` takes one name", "more follows this name",
+        "remove `var`, and write `a, b = x, y`", suggestion="",
+    ),
+    _form(
+        r"\s+\w+:(?:.*,)? *(?P<it>sends) +$", r"\w", "each event needs a name", "its name is missing",
+        "write `b sends m to Q`, where `b` names the event",
     ),
     _form(
         r"\s+(?P<it>)$", r"return +[^\s#]", "a function with `=` has no `return`", "remove this",
@@ -259,8 +269,8 @@ _FORMS = (
         f"write a duration such as `30s`; the units are {', '.join(UNITS)}", member=None,
     ),
     _form(
-        r"\s+start \w+(?:\[.*\])? *(?P<it>)$", r"(in|with)\b|[(\d]", "the duration of a `start` follows `for`",
-        "write `for`", "write `start retry for 100`",
+        r"\s+start \w+(?:\[.*\])? *(?P<it>)$", r"(?P<edit>in|with)\b|[(\d]", "the duration of a `start` follows `for`",
+        "write `for`", "write `start retry for 100`", suggestion="for",
     ),
     _form(
         r"(invariant|step|reachable|eventually|always) .* (?P<it>)$", r"within\b", "only `~>` can have a deadline",
@@ -270,6 +280,9 @@ _FORMS = (
 _NUMBERS = re.compile(r"\{\s*\d+(?:\s*,\s*\d+)*\s*,?\s*\}")
 
 
+_LISTED_VALUES = re.compile(
+    r"\s+(?:let +)?[\w.\[\]]+ *= *(?P<values>[^=#,(\[{]+(?:[(\[{][^=#,]*[)\]}][^=#,(\[{]*)?,[^=#]*[^=#\s,])\s*(?:#.*)?"
+)
 _CALLED = re.compile(r".*\.(?P<it>[A-Za-z_]\w*)")
 _FILTERED = re.compile(r".*\b(?P<word>forall|exists)\b[^:]*\bin\b[^:]*\s(?P<it>if)\b[^:]*")
 _STATEMENT_WORD = re.compile(r"\s+(?:.*[=:(] ?)?(?P<it>\w+) *")
@@ -297,6 +310,11 @@ def diagnose_foreign_form(text: str, at: int) -> Diagnostic | None:
     line = text[start:at]
     called = _CALLED.fullmatch(line)
     filtered = _FILTERED.fullmatch(line)
+    if listed := _LISTED_VALUES.fullmatch(text, start, text.find("\n", at)):
+        values = Span(*listed.span("values"))
+        fix = Fix(values, f"({listed['values']})", "put it in parentheses")
+        advice = "write `x = (a, b)`; commas separate assignments, as in `x = a, y = b`"
+        return Diagnostic("DS0127", "an assigned tuple needs parentheses", values, "a tuple", help=advice, fix=fix)
     if called is not None and text[at] == "(":
         return method_call(called["it"], Span(start + called.start("it"), start + called.end("it")))
     if filtered is not None and text[at] == ":":
@@ -310,18 +328,25 @@ def diagnose_foreign_form(text: str, at: int) -> Diagnostic | None:
         )
     for form in _FORMS:
         match = form.before.fullmatch(line)
-        if match is None or form.after.match(text, at) is None or form.member not in (None, line[:1].isspace()):
+        after = form.after.match(text, at)
+        if match is None or after is None or form.member not in (None, line[:1].isspace()):
             continue
         place = Span(start + match.start("it"), start + match.end("it"))
         if not match["it"].strip():
             place = Span(at, at + max(1, len(re.split(r"\W", text[at:], maxsplit=1)[0])))
-        return Diagnostic("DS0127", form.message, place, form.label, help=form.advice, fix=_fix(text, form, place, at))
+        fix = _range_for_set(text, place)
+        if form.suggestion and "edit" not in (*form.before.groupindex, *form.after.groupindex):
+            fix = replacement(text, Span(place.start, after.end()), form.suggestion)
+        for part, offset in ((match, start), (after, 0)):
+            if form.suggestion is not None and part.groupdict().get("edit"):
+                edited = Span(offset + part.start("edit"), offset + part.end("edit"))
+                title = f"write `{form.suggestion}`" if form.suggestion else f"remove `{part['edit'].strip()}`"
+                fix = Fix(edited, form.suggestion, title)
+        return Diagnostic("DS0127", form.message, place, form.label, help=form.advice, fix=fix)
     return None
 
 
-def _fix(text: str, form: _Form, place: Span, at: int) -> Fix | None:
-    if form.suggestion:
-        return replacement(text, Span(place.start, at + 2), form.suggestion)
+def _range_for_set(text: str, place: Span) -> Fix | None:
     written = text[place.start : place.end]
     if _NUMBERS.fullmatch(written):
         numbers = [int(digits) for digits in re.findall(r"\d+", written)]

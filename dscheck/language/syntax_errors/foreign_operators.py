@@ -9,12 +9,10 @@ from dscheck.language.syntax_errors.edits import replacement
 OPERATORS = {
     "&&": "and", "||": "or", "<=>": "iff", "<->": "iff", "=>": "implies", "->": "implies", "==>": "implies",
     ":=": "=", "/\\": "and", "\\/": "or", "<>": "!=", "/=": "!=", "=<": "<=", "===": "==", "!==": "!=", "~": "not",
-    "!": "not", "|": "", "|=": "", "&=": "",
+    "!": "not", "|": "",
 }  # fmt: skip
 _ADVICE = {
     "|": "`|` separates the values of an enum, and joins two sets",
-    "|=": "write `a += b` for sets, or `a = a or b` for Booleans",
-    "&=": "write `a = a & b` for sets, or `a = a and b` for Booleans",
     "xor": "write `(a) != (b)`; without the parentheses, comparisons would form a chain",
 }
 """What to write for the operators that have no single replacement."""
@@ -34,7 +32,7 @@ UNICODE = {
 }  # fmt: skip
 INVISIBLE = {"\u00a0": "a no-break space", "\u2009": "a thin space", "\u202f": "a narrow space",
              "\u3000": "a wide space", "\u200b": "a zero-width space", "\ufeff": "a byte-order mark"}  # fmt: skip
-COMPOUND_ASSIGNMENT = re.compile(r"(?P<target>[A-Za-z_][\w.\[\]]*)[ \t]*(?P<sign>\+\+|--|[*/%]=)")
+COMPOUND_ASSIGNMENT = re.compile(r"(?P<target>[A-Za-z_][\w.\[\]]*)[ \t]*(?P<sign>\+\+|--|/=)")
 _ONE_OPERAND = re.compile(r"[ \t]*[\w.\[\]]+[ \t]*[,#\r\n]")
 _ASSIGNED = re.compile(r"[ \t]*[-+]?=(?!=)")
 QUOTED = re.compile('[“”„«»‘’](?P<inside>[^"\n“”„«»‘’]*)[“”„«»‘’]')
@@ -101,7 +99,7 @@ def _compound_assignment(text: str, at: int) -> Diagnostic | None:
         # Without parentheses, `x *= a + b` would become `x = x * a + b`.
         suggestion = f"{gap}= {target} {operator[0]}" if _ONE_OPERAND.match(text, span.end) else ""
         message = f"write `{target} = {target} {operator[0]} (…)`"
-        return _foreign(text, "DS0109", span, suggestion, message, "only `+=` and `-=` exist")
+        return _foreign(text, "DS0109", span, suggestion, message, "there is no such operator")
     return None
 
 

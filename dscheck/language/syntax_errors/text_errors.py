@@ -15,6 +15,7 @@ from dscheck.language.keywords import DECLARATIONS, MEMBERS, RESERVED_MESSAGES, 
 from dscheck.language.omitted_features import AS_DECLARATIONS, located
 from dscheck.language.syntax_errors.edits import insertion, replacement
 
+_SELF_PARAMETER = re.compile(r"\s+(?:\w+ +)*(?:def|action) +\w+ *\( *(?P<it>self *(?:, *|(?=\))))")
 MAX_WORD_LENGTH = 40
 """Longer words get no spelling suggestion, since the comparison would be slow."""
 
@@ -70,8 +71,12 @@ def mixed_indentation(text: str, indent: Span) -> Diagnostic:
     )
 
 
-def reserved(name: syntax.Identifier) -> Diagnostic:
-    """Return the error for declaring a reserved name."""
+def reserved(name: syntax.Identifier, text: str) -> Diagnostic:
+    """Return the error for declaring a reserved name in the file `text`."""
+    parameter = _SELF_PARAMETER.match(text, text.rfind("\n", 0, name.span.start) + 1)
+    if parameter and parameter.start("it") == name.span.start:
+        fix = Fix(Span(*parameter.span("it")), "", "remove `self`")
+        return Diagnostic("DS0115", "`self` is not a parameter", name.span, "it is always in scope here", fix=fix)
     why = "the name of a hook" if name.name in RESERVED_MESSAGES else "a reserved word"
     message = f"`{name.name}` cannot be a name"
     return Diagnostic("DS0115", message, name.span, f"this is {why}", help="choose another name")

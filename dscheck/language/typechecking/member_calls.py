@@ -10,8 +10,8 @@ from dscheck.language import syntax
 from dscheck.language.builtins import METHODS
 from dscheck.language.checked import ProcessInfo
 from dscheck.language.omitted_features import method_call
+from dscheck.language.qualified_names import qualified
 from dscheck.language.scopes import Context
-from dscheck.language.syntax.traversal import substituted
 from dscheck.language.typechecking.calls import check_count, expand
 from dscheck.language.typechecking.expectations import infer_unwrapped
 from dscheck.language.types import Empty, Id, List, Map, Set, Type, Unknown
@@ -59,37 +59,9 @@ def _qualified(ctx: Context, process: ProcessInfo, function: syntax.Function) ->
     """Rewrite a function of a process so that its first parameter stands for `self`."""
     parameter = ctx.fresh_name("owner", function)
 
-    def member(name: str, node: syntax.Node) -> syntax.Attribute:
-        owner = syntax.Name(parameter, span=node.span)
-        return syntax.Attribute(owner, syntax.Identifier(name, span=node.span), span=node.span)
-
-    def convert(node: object) -> object | None:
-        match node:
-            case syntax.Name("self"):
-                return replace(node, name=parameter)
-            case syntax.Name("others"):
-                own = syntax.SetOf((replace(node, name=parameter),), span=node.span)
-                everyone = replace(own, items=(replace(node, name=parameter),))
-                return syntax.Binary(
-                    "-", everyone if process.singleton else replace(node, name=process.name), own, span=node.span
-                )
-            case syntax.Name(name) if name in process.variables or (name == "now" and process.physical_clock):
-                return member(name, node)
-            case syntax.BuiltinCall():
-                pass
-            case syntax.Call(syntax.Identifier("running"), (argument,)):
-                timer, index = syntax.timer_and_index(argument)
-                if isinstance(timer, syntax.Name):
-                    named: syntax.Expression = member(timer.name, timer)
-                    if index is not None:
-                        named = syntax.Index(named, substituted(index, convert), span=argument.span)
-                    return replace(node, arguments=(named,))
-            case syntax.Call(name, arguments) if (process.name, name.name) in ctx.declarations.process_functions:
-                return syntax.MemberCall(member(name.name, name), substituted(arguments, convert), span=node.span)
-        return None
-
     first = syntax.Parameter(syntax.Identifier(parameter), syntax.NamedType(process.name))
-    return replace(function, parameters=(first, *function.parameters), body=substituted(function.body, convert))
+    body = qualified(function.body, process.declaration, parameter)
+    return replace(function, parameters=(first, *function.parameters), body=body)
 
 
 def _report_unknown(ctx: Context, name: syntax.Identifier, process: ProcessInfo) -> None:
@@ -101,8 +73,8 @@ def _report_unknown(ctx: Context, name: syntax.Identifier, process: ProcessInfo)
         message = "only the built-in `enabled` takes an action"
         ctx.findings.error("DS0428", message, name.span, "not a value", advice=advice)
     elif name.name in known.helpers[process.name]:
-        advice = "make it a function: end each of its paths with `return e`"
-        ctx.findings.error("DS0205", f"the helper `{name.name}` does not return a value", name.span, advice=advice)
+        advice = "a property can call only a `def` that returns a value and has no effect"
+        ctx.findings.error("DS0205", f"`{name.name}` is not a pure function", name.span, advice=advice)
     else:
         ctx.findings.unknown(
             "DS0205",

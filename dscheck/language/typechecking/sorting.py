@@ -51,6 +51,8 @@ def with_lambdas_as_keys(spec: syntax.Spec) -> syntax.Spec:
     def convert(node: object) -> object | None:
         if isinstance(node, syntax.Call) and node.function.name in _WITH_KEY - records - functions:
             return replace(node, arguments=tuple(map(converted, node.arguments)))
+        if isinstance(node, syntax.MemberCall) and node.member.name.name == "sort":
+            return replace(node, arguments=tuple(map(converted, node.arguments)))
         return None
 
     return substituted(spec, convert)

@@ -44,7 +44,7 @@ def _has_python_statements(checked):
     rewritten, written = list(walk(checked.spec)), list(walk(checked.with_shorthands))
     return (
         any(
-            syntax.is_plain(node) or getattr(node, "method", "") or getattr(node, "is_implicit", 0)
+            syntax.is_plain(node) or getattr(node, "method", "") or getattr(node, "is_implicit", False)
             for node in rewritten
         )
         or any(isinstance(node, syntax.CallMethod) for node in written)
