@@ -143,7 +143,8 @@ def _format_bare(expression: syntax.Expression) -> tuple[str, int]:
             )
         case syntax.Temporal(word, (operand, *rest)) if not rest:
             text, precedence = _format_bare(operand)
-            is_open = precedence == QUANTIFIER or precedence >= NOT
+            has_connective = isinstance(operand, syntax.Binary | syntax.IfElse)
+            is_open = precedence >= NOT or (precedence == QUANTIFIER and not has_connective)
             # Optional parentheses are kept as written. Like a quantifier, the whole needs them before an operator.
             is_bare = is_open and operand.span.end == expression.span.end
             return f"{word} {text if is_bare or precedence == ATOM else f'({text})'}", QUANTIFIER

@@ -30,8 +30,8 @@ _BINARY_TEMPORAL = re.compile(r"~>|\buntil\b")
 _HOW_TO_CONTINUE = "to continue a line, end it with an operator such as `and` and indent the next one, or use brackets"
 _CHAINED = re.compile(r"(?:.*[:,])?\s*(?:def \w+\(.*\)|(?:let +)?[\w.\[\]]+) *= *[\w.\[\]]+ *")
 _HOW_TO_ASSIGN = (
-    "write the assignment as a statement of its own. A function cannot assign, so declare a helper, as in "
-    "`def advance(): last += 1`, and read the variable after calling it"
+    "write the assignment as a statement of its own; a function with statements begins with a colon, as in "
+    "`def advance(): last += 1`"
 )
 _ADVICE = {";": "put each statement on its own line", "\\": _HOW_TO_CONTINUE}
 MEMBER_STARTS = frozenset({"VAR", "TIMER", "ACTION", "ON"})
@@ -57,7 +57,7 @@ GROUPS = (
     ("a variable, timer, action or handler", MEMBER_STARTS, MEMBER_STARTS | {"CLOCK", "DURABLE", "GHOST", "DEF"}
      | {"FAIR", "STRONG"}),
     ("a step", frozenset({"LINE_TEXT"}), frozenset({"LINE_TEXT"})),
-    ("a statement", STATEMENT_STARTS, STATEMENT_STARTS | {"VAR"}),
+    ("a statement", STATEMENT_STARTS, STATEMENT_STARTS | {"VAR", "DEL", "LPAR"}),
     ("a type", TYPE_STARTS | {"NAME"}, TYPE_STARTS | OPERAND_STARTS | {"DICT", "TUPLE"}),
     ("an expression", frozenset({"NUMBER", "LBRACE"}), OPERAND_STARTS),
     ("an operator", frozenset({"AND", "OR"}), OPERATORS),
@@ -89,7 +89,7 @@ def diagnose(text: str, chunk: Chunk) -> Diagnostic:
     error = _parse_error(lark, text, chunk)
     assert error is not None, "the grammar allows what the parser refused"
     before = LAST_WORD.search(text, text.rfind("\n", 0, _start(error, chunk)) + 1, _start(error, chunk))
-    if before is not None and before["word"] in KEYWORDS - {"lambda"}:
+    if before is not None and before["word"] in KEYWORDS - {"lambda", "const"}:
         # In `m = send R to q`, the parser reads `send` as a name and fails after it. Blame the keyword instead.
         # The advice for a misplaced `lambda` depends on the parameters that follow it.
         strict = _parse_error(lark, text, chunk, before.start("word"))

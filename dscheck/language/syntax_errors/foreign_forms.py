@@ -158,7 +158,8 @@ _FORMS = (
         "write `if mode == idle:`, `elif`, `else`",
     ),
     _form(
-        r"\s*(?P<edit>(?P<it>broadcast|multicast)) $", r"\w", "use `send` to broadcast", "not a statement of the language",
+        r"\s*(?P<edit>(?P<it>broadcast|multicast)) $", r"\w", "use `send` to broadcast",
+        "not a statement of the language",
         "write `send M to others`, or `send M to Node` for all of a process set", suggestion="send",
     ),
     _form(
