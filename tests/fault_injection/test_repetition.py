@@ -252,3 +252,16 @@ def test_failure_stands_unless_its_control_run_passes(run_file, verifier, script
     control_run = ControlRun(config_of(tmp_path, faults={"kinds": ["pause"]}), RunVerdict(RunOutcome.INVALID))
     scripts |= {"restart": [Finished(EXITED.verdict, control_run=control_run)], "pause": [control]}
     assert report_of(run_file, verifier, runs=1).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("has_file", "settings", "rows"), [(True, {}, 3), (False, {}, 0), (False, {"faults.kinds": "restart_all"}, 1)]
+)
+def test_sweep_tries_durability_only_if_a_node_writes_a_file(
+    run_file, verifier, scripts, monkeypatch, has_file, settings, rows
+):
+    monkeypatch.setattr(series, "_if_exists", str)
+    monkeypatch.setattr("dscheck.fault_injection.sweep.running.has_written_file", lambda *_: has_file)
+    report = Sweep(SweepOptions(run_file, settings, runs=1), verifier, Mock(), Mock()).perform()
+    assert sum(row.name in ("restart_all", "power_loss", "power_loss_all") for row in report.rows) == rows
+    assert bool(report.rows[0].notes) == (rows == 0)

@@ -46,8 +46,8 @@ def runs_of(folder, name, *options, unsafe=False):
 @pytest.mark.parametrize("name", SERVERS)
 def test_unsafe_setting_is_found_within_three_runs(folder, name):
     last = runs_of(folder, name, "--runs", "3", unsafe=True)[-1]
-    print(f"run {last['number']}: {last['verdict']['problem'] or 'rejected'}")
-    assert last["verdict"]["outcome"] == "failed", last["verdict"]
+    print(f"run {last['number']}: {last['problem'] or 'rejected'}")
+    assert last["outcome"] == "failed", last
     assert any(fault["effect"] for fault in last["faults"])
 
 
@@ -55,7 +55,7 @@ def test_unsafe_setting_is_found_within_three_runs(folder, name):
 @pytest.mark.parametrize("name", SERVERS)
 def test_safe_setting_is_accepted(folder, name, seed, jobs):
     runs = runs_of(folder, name, "--runs", "5", "--seed", str(seed), "--jobs", str(jobs))
-    assert [run["verdict"]["outcome"] for run in runs] == ["accepted"] * 5, runs[-1]["verdict"]
+    assert [run["outcome"] for run in runs] == ["accepted"] * 5, runs[-1]
     updates = [acknowledged_updates(folder / run["trace"]) for run in runs]
     effects = [bool(fault["effect"]) for run in runs for fault in run["faults"]]
     print(f"{updates} updates; {sum(effects)} of {len(effects)} faults have lost data")
