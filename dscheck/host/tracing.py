@@ -6,7 +6,7 @@ and cannot remove. Only at a call that the filter selects does the kernel stop t
     process                             tracer
     allow_tracer(TRACER)                attach(PROCESS)
     install_filter(PROGRAM)
-    fsync(3)                 ──>        next_stop(), call_of(THREAD), resume(THREAD)
+    fsync(3)                 ──>        await_stop(), take_stop(THREAD), call_of(THREAD), resume(THREAD)
 
 See seccomp(2) and ptrace(2). This needs Linux 5.3. Seccomp's user notification would be simpler, but there a signal
 makes `fsync` fail with EINTR, which SQLite takes for an I/O error.
@@ -49,9 +49,11 @@ _PR_SET_SECCOMP, _PR_SET_NO_NEW_PRIVS, _PR_SET_PTRACER, _SECCOMP_MODE_FILTER = 2
 _CONT, _SYSCALL, _SEIZE, _LISTEN, _GET_SYSCALL_INFO = 7, 24, 0x4206, 0x4208, 0x420E
 _OPTIONS = 0x1 | 0x2 | 0x4 | 0x8 | 0x80 | 0x100000  # TRACESYSGOOD, -FORK, -VFORK, -CLONE, -SECCOMP, and EXITKILL
 _EVENT_SECCOMP, _EVENT_STOP = 7, 128
-_ALL_THREADS = 0x40000000  # __WALL
+_ALL_THREADS, _OWN_TRACEES = 0x40000000, 0x20000000  # __WALL and __WNOTHREAD
+_ANY_EVENT = os.WEXITED | os.WSTOPPED | os.WNOWAIT | _ALL_THREADS
 _RETURN_SIGNAL = signal.SIGTRAP | 0x80
 _CALL_INFO, _RESULT_INFO = struct.Struct("4xI16x7Q"), struct.Struct("24xq")  # views of `struct ptrace_syscall_info`
+_InfoBuffer = ctypes.c_char * _CALL_INFO.size
 
 _ptrace = ctypes.CDLL(None, use_errno=True).ptrace
 _ptrace.argtypes = (ctypes.c_long, ctypes.c_long, ctypes.c_void_p, ctypes.c_void_p)
@@ -142,31 +144,48 @@ def allow_tracer(pid: int) -> None:
 
 
 def attach(pid: int) -> None:
-    """Trace a process and its future descendants. They are killed if this process ends."""
+    """Trace a process and its future descendants from this thread. They are killed if it ends."""
     _request(_SEIZE, pid, 0, _OPTIONS)
 
 
-def next_stop() -> tuple[int, Stop] | None:
-    """Return a thread to which something has happened, or None. This does not wait."""
+def await_stop() -> int | None:
+    """Wait until something happens to a thread that this one traces, and return it; or None if all have ended."""
     try:
-        thread, status = os.waitpid(-1, os.WNOHANG | _ALL_THREADS)
+        found = os.waitid(os.P_ALL, 0, _ANY_EVENT | _OWN_TRACEES)
     except ChildProcessError:
         return None
-    if not thread:
-        return None
+    return found.si_pid if found else None
+
+
+def has_pending_stop() -> bool:
+    """Return whether `take_stop` is due for a thread that any thread of this process traces."""
+    try:
+        return os.waitid(os.P_ALL, 0, _ANY_EVENT | os.WNOHANG) is not None
+    except ChildProcessError:
+        return False
+
+
+def take_stop(thread: int) -> Stop:
+    """Return what has happened to the result of `await_stop`."""
+    try:
+        found, status = os.waitpid(thread, os.WNOHANG | _ALL_THREADS)
+    except ChildProcessError:  # It has called `execve`, and so taken the id of its process.
+        return Stop.EXIT
+    if not found:  # SIGKILL has ended the stop, and the exit will follow.
+        return Stop.SIGNAL
     if not os.WIFSTOPPED(status):
-        return thread, Stop.EXIT
+        return Stop.EXIT
     event, number = status >> 16, os.WSTOPSIG(status)
     if event == _EVENT_SECCOMP:
-        return thread, Stop.CALL
+        return Stop.CALL
     if number == _RETURN_SIGNAL:
-        return thread, Stop.RETURN
+        return Stop.RETURN
     with suppress(ProcessLookupError):
         if event == _EVENT_STOP and number != signal.SIGTRAP:  # It stays stopped until SIGCONT.
             _request(_LISTEN, thread, 0, 0)
         else:
             _request(_CONT, thread, 0, 0 if event else number)
-    return thread, Stop.SIGNAL
+    return Stop.SIGNAL
 
 
 def call_of(thread: int) -> Call:
@@ -198,9 +217,9 @@ def read_memory(thread: int, address: int, size: int) -> bytes:
 
 
 def _information(thread: int, view: struct.Struct) -> tuple[int, ...]:
-    buffer = ctypes.create_string_buffer(view.size)
+    buffer = _InfoBuffer()
     _request(_GET_SYSCALL_INFO, thread, view.size, ctypes.addressof(buffer))
-    return view.unpack(buffer)
+    return view.unpack_from(buffer)
 
 
 def _request(request: int, thread: int, address: int, data: int) -> None:

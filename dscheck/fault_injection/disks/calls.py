@@ -1,6 +1,6 @@
 """Says which system calls matter to a loss of power, and applies each to a node's `DurableFolder`.
 
-A sync is applied before it begins. Most other calls have a *sequel*, which is applied when they return:
+Many calls have a *sequel*, which is applied when they return:
 
     openat(…, "f", O_WRONLY | O_TRUNC)     before: does f exist?     after: it is cached, and has been replaced
 
@@ -64,30 +64,34 @@ class Calls:
         self.outside: dict[tuple[int, int], str] = {}
 
     def begin(self, call: Call) -> bool:
-        """Apply a call that is about to begin, and return whether `end` must be given its result."""
+        """Apply the start of a call, and return whether `end` must be told of its return."""
         sequel = self._apply(call)
         if sequel:
             self._sequels[call.thread] = sequel
         return sequel is not None
 
-    def end(self, thread: int, result: int | None) -> None:
-        """Apply the return of a thread's call. The result is None if the thread has ended."""
+    def end(self, thread: int) -> None:
+        """Apply the return of a thread's call."""
+        sequel = self._sequels.get(thread)
+        self.forget(thread)
+        if sequel:
+            sequel(tracing.result_of(thread))
+
+    def forget(self, thread: int) -> None:
+        """Drop the call of a thread, which has returned or died."""
         self._renaming.discard(thread)
-        sequel = self._sequels.pop(thread, None)
-        if sequel and result is not None:
-            sequel(result)
+        self._sequels.pop(thread, None)
 
     def _apply(self, call: Call) -> _Sequel | None:
         thread = call.thread
         first, second, third, fourth, *_ = call.arguments
         match call.name:
             case "fsync" | "fdatasync":
-                self._sync(_descriptor_path(thread, first))
+                return self._sync(_descriptor_path(thread, first))
             case "msync":
                 self._sync_mapped(thread, first, second)
             case "sync" | "syncfs":
-                if self._folder.has_copies:
-                    self._folder.save_all()
+                self._sync_all(0)
             case "open":
                 return self._open(thread, _AT_FDCWD, first, second)
             case "creat":
@@ -115,10 +119,19 @@ class Calls:
 
     # --- Syncs ---
 
-    def _sync(self, path: str) -> None:
+    def _sync(self, path: str) -> _Sequel | None:
         self._folder.commit()
         if file := self._file(path, is_synced=True):
             self._folder.save(file)
+            return None
+        status = _status(path)
+        if status and (stat.S_ISREG(status.st_mode) or stat.S_ISDIR(status.st_mode)):
+            return None
+        return self._sync_all  # The call is in progress, so another thread may have closed its descriptor.
+
+    def _sync_all(self, result: int) -> None:
+        if result == 0 and self._folder.has_copies:
+            self._folder.save_all()
 
     def _sync_mapped(self, thread: int, address: int, size: int) -> None:
         """Sync the whole of each file that is mapped in a range of addresses."""

@@ -9,22 +9,26 @@ The worker sends the name of a method of `Tracer` with its arguments, and gets t
 
 import os
 import resource
-import select
-import signal
+import threading
 import time
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from math import inf
+from queue import SimpleQueue
 from random import Random
 from typing import Any, NamedTuple, NoReturn
 
+from dscheck.fault_injection.disks import folders
 from dscheck.fault_injection.disks.calls import SYNCS, Calls, ForeignCall
 from dscheck.fault_injection.disks.folders import DurableFolder, Loss
+from dscheck.fault_injection.idle_time import run_clock
 from dscheck.host import linux, tracing
 from dscheck.host.channel import Channel
-from dscheck.host.tracing import Stop
+from dscheck.host.tracing import Call, Stop
 
-_MAX_STOPS_IN_A_ROW = 1000  # A busy node must not keep the worker waiting.
+_POLL_SECONDS = 0.0002
+_MAX_POLLS = 50  # A busy node must not keep the worker waiting.
 
 
 class Refusal(NamedTuple):
@@ -43,55 +47,72 @@ class Activity(NamedTuple):
 
 def serve(folder: DurableFolder, requests: int, replies: int) -> NoReturn:
     """Be the tracer in this forked process, until the worker closes the pipes with these descriptors."""
-    try:
+    with _ending_process_on_error(), suppress(EOFError):
         linux.close_descriptors_except(0, 1, 2, requests, replies)
         _, limit = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))  # It holds each file open, and its copy.
         Tracer(folder).serve(Channel(requests, replies))
-    except EOFError:
-        pass
-    except Exception:  # noqa: BLE001 - the worker reports the end of this process
+    os._exit(0)  # Skip the worker's cleanup.
+
+
+@contextmanager
+def _ending_process_on_error() -> Iterator[None]:
+    try:
+        yield
+    except BaseException:  # noqa: BLE001 - the worker reports the end of this process
         traceback.print_exc()
-    finally:
-        os._exit(1)  # Skip the worker's cleanup.
+        os._exit(1)
 
 
 class Tracer:
-    """Applies the calls of a node to its folder."""
+    """Applies the calls of a node to its folder.
+
+    The main thread answers the worker, and lets time pass. Each start of the node gets a further thread, which follows
+    its processes until all have ended. That one waits for nothing else, which halves the delay of a stopped call.
+    """
 
     def __init__(self, folder: DurableFolder) -> None:
         self._folder = folder
         self._calls = Calls(folder)
+        self._lock = threading.Lock()  # for all attributes
         self._syncs_until_stall = inf
+        self._stall_hold = run_clock.Hold()
         self._refusal: Refusal | None = None
 
     def serve(self, channel: Channel) -> NoReturn:
-        """Handle stopped threads and requests. A request is answered after the stops that have preceded it."""
-        signals, writer = os.pipe2(os.O_NONBLOCK)
-        signal.signal(signal.SIGCHLD, lambda *_: None)
-        signal.set_wakeup_fd(writer, warn_on_full_buffer=False)
-        is_behind = False
+        """Answer requests, each after the stops that have preceded it."""
         while True:
-            ready, _, _ = select.select([signals, channel.reader], [], [], 0 if is_behind else self._idle_seconds())
-            if signals in ready:
-                os.read(signals, 4096)
-            if not self._refusal:
-                self._attempt(self._folder.pass_time)
-            is_behind = not self._handle_stops()
-            if channel.reader in ready:
-                name, *arguments = channel.receive()
-                result = self._attempt(getattr(self, name), *arguments)
-                channel.send((result, self._refusal))
+            # A replacement that happens during this wait is not due before its end.
+            seconds = min(self._folder.deadline - time.monotonic(), folders.COMMIT_SECONDS)
+            request = channel.receive(None if self._refusal else seconds)
+            if request:
+                self._await_earlier_stops()
+            with self._lock:
+                self._pass_time()
+                if request:
+                    name, *arguments = request
+                    result = self._attempt(getattr(self, name), *arguments)
+                    channel.send((result, self._refusal))
 
-    def _idle_seconds(self) -> float | None:
-        deadline = self._folder.deadline
-        return None if deadline == inf or self._refusal else max(0, deadline - time.monotonic())
+    def _await_earlier_stops(self) -> None:
+        for _ in range(_MAX_POLLS):
+            with self._lock:
+                if not tracing.has_pending_stop():
+                    return
+            time.sleep(_POLL_SECONDS)
+
+    def _pass_time(self) -> None:
+        if not self._refusal:
+            self._attempt(self._folder.pass_time)
 
     # --- Requests ---
 
     def attach(self, pid: int) -> None:
         """Follow a process that is about to start the node's command."""
-        tracing.attach(pid)
+        attached: SimpleQueue[OSError | None] = SimpleQueue()
+        threading.Thread(target=self._follow, args=(pid, attached), daemon=True).start()
+        if error := attached.get():
+            raise error
 
     def save_all(self) -> None:
         """Make the whole folder durable."""
@@ -108,6 +129,7 @@ class Tracer:
     def lose(self, seed: int) -> list[Loss]:
         """Take from the folder what is not durable, once the node is dead."""
         self._syncs_until_stall = inf
+        self._stall_hold.set(False)
         return [] if self._refusal else self._folder.lose(Random(seed))  # noqa: S311 - it must be repeatable
 
     def activity(self) -> Activity:
@@ -116,37 +138,41 @@ class Tracer:
 
     # --- Stopped threads ---
 
-    def _handle_stops(self) -> bool:
-        """Return whether no stop is left."""
-        for _ in range(_MAX_STOPS_IN_A_ROW):
-            stop = tracing.next_stop()
-            if stop is None:
-                return True
-            thread, reason = stop
-            if reason is Stop.CALL:
-                if not self._attempt(self._begin_call, thread):
-                    tracing.resume(thread)
-            elif reason is Stop.RETURN:
-                self._attempt(self._end_call, thread)
-                tracing.resume(thread)
-            elif reason is Stop.EXIT:
-                self._calls.end(thread, None)
-        return False
+    def _follow(self, pid: int, attached: "SimpleQueue[OSError | None]") -> None:
+        try:
+            tracing.attach(pid)
+        except OSError as error:
+            attached.put(error)
+            return
+        attached.put(None)
+        with _ending_process_on_error():
+            while thread := tracing.await_stop():
+                with self._lock:
+                    self._handle(thread, tracing.take_stop(thread))
 
-    def _begin_call(self, thread: int) -> bool:
-        """Apply a call, and return whether its thread has been dealt with: it is held, or will stop at the return."""
-        call = tracing.call_of(thread)
-        if call.name in SYNCS:
-            self._syncs_until_stall -= 1
-            if self.has_stalled():
-                return True
-        if self._refusal or not self._calls.begin(call):
-            return False
-        tracing.resume(thread, until_return=True)
-        return True
+    def _handle(self, thread: int, stop: Stop) -> None:
+        if stop is Stop.CALL:
+            if call := self._attempt(tracing.call_of, thread):
+                self._begin(call)
+        elif stop is Stop.RETURN:
+            self._attempt(self._calls.end, thread)
+            tracing.resume(thread)
+            self._pass_time()
+        elif stop is Stop.EXIT:
+            self._calls.forget(thread)
 
-    def _end_call(self, thread: int) -> None:
-        self._calls.end(thread, tracing.result_of(thread))
+    def _begin(self, call: Call) -> None:
+        if call.name not in SYNCS:
+            has_sequel = self._attempt(self._calls.begin, call)
+            tracing.resume(call.thread, until_return=bool(has_sequel))
+            return
+        self._syncs_until_stall -= 1
+        if self.has_stalled():
+            self._stall_hold.set(True)  # The thread only seems to be idle.
+            return
+        # The copy is made while the kernel syncs, but the thread cannot write again before both are done.
+        tracing.resume(call.thread, until_return=True)
+        self._attempt(self._calls.begin, call)
 
     def _attempt(self, function: Callable[..., Any], *arguments: object) -> Any:
         """Return the result of a function. After an error, return None, and refuse to lose power from now on."""
