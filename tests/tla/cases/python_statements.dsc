@@ -41,6 +41,7 @@ process Worker[2]:
         for _, n in counts.items():
             done += n
 
+invariant at_most_all: sum(w.done for w in Worker) <= 3
 final: true
 
 check all_jobs: expect holds
