@@ -1,0 +1,91 @@
+"""Measures what `skip_idle_time` gains: whole commands with the key and without, in turn, on the same seeds.
+
+    python bench/idle_time.py [--baseline OTHER/bin/dscheck] [--runs 3] [--only TEXT] [RUN_FILE ...]
+
+The rows are the shipped examples, the table of `lock_run`, a program that cannot skip, and the given run files. With
+`--baseline`, that program performs the runs in true time. It needs user namespaces, `ip`, and an idle machine.
+"""
+
+import argparse
+import re
+import statistics
+import sys
+import tempfile
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from processes import Cost, Program, ProgramFailed, completed, machine, measured
+
+DSCHECK = (sys.executable, "-m", "dscheck")
+EXAMPLES = ("lock", "election", "replication", "ledger", "clock", "multicast", "store")
+KEY = re.compile(r"^skip_idle_time *=.*\n", re.MULTILINE)
+
+
+@dataclass(frozen=True)
+class Row:
+    """A command of dscheck on a run file, which must exit with 0."""
+
+    title: str
+    file: Path
+    command: str = "run"
+    environment: dict[str, str] = field(default_factory=dict)
+
+
+def rows(folder: Path, files: Sequence[Path]) -> Iterator[Row]:
+    for name in EXAMPLES:
+        yield Row(f"{name}_run", copied(folder, name))
+    lock = folder / "lock_run/lock.run.toml"
+    yield Row("the table of lock_run", lock, "sweep", {"BUG": "1"})
+    without_library = lock.with_name("true_time.run.toml")
+    text = lock.read_text("utf-8").replace("run = 'python3", "run = 'env -u LD_PRELOAD python3")
+    without_library.write_text(text, "utf-8")
+    yield Row("lock_run with a server that cannot skip", without_library)
+    for file in files:
+        yield Row(file.name, file.absolute())
+
+
+def copied(folder: Path, name: str) -> Path:
+    """Copy an example, and remove the key, which an older version would refuse."""
+    completed([*DSCHECK, "examples", f"{name}_run"], folder)
+    file = folder / f"{name}_run/{name}.run.toml"
+    file.write_text(KEY.sub("", file.read_text("utf-8")), "utf-8")
+    return file
+
+
+def cost_of(row: Row, program: Sequence[str], setting: str, seed: int) -> Cost:
+    options = ["--runs", "1", "--seed", str(seed)] if row.command == "run" else []
+    command = [*program, row.command, row.file, *options, "--set", setting]
+    cost = measured(Program(command, row.file.parent, row.environment))
+    if cost.status != 0:
+        raise ProgramFailed(f"{row.title}: {cost.end()}")
+    return cost
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("files", nargs="*", type=Path, metavar="RUN_FILE", help="of further programs, without the key")
+    parser.add_argument("--baseline", help="another installation's dscheck, for the runs in true time")
+    parser.add_argument("--runs", type=int, default=3, help="each figure is the mean of so many seeds")
+    parser.add_argument("--only", default="", help="only the rows whose title has this text")
+    options = parser.parse_args()
+    baseline = [options.baseline] if options.baseline else DSCHECK
+    print(machine(), end="\n\n")
+    print("| | true time (s) | skipping (s) | speed-up | CPU in true time (s) | CPU when skipping (s) |")
+    print("|---|--:|--:|--:|--:|--:|")
+    with tempfile.TemporaryDirectory() as name:
+        for row in rows(Path(name), options.files):
+            if options.only not in row.title:
+                continue
+            slow, fast = [], []
+            for seed in range(1, options.runs + 1):
+                slow.append(cost_of(row, baseline, "private_network=true", seed))
+                fast.append(cost_of(row, DSCHECK, "skip_idle_time=true", seed))
+            walls = [statistics.mean(cost.wall for cost in costs) for costs in (slow, fast)]
+            cpus = [statistics.mean(cost.cpu for cost in costs) for costs in (slow, fast)]
+            figures = (f"{number:.2f}" for number in (*walls, walls[0] / walls[1], *cpus))
+            print(f"| {row.title} | {' | '.join(figures)} |", flush=True)
+
+
+if __name__ == "__main__":
+    main()
