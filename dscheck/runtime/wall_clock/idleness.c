@@ -21,7 +21,7 @@
 #define CALL_PIDFD_GETFD 438
 #define CALL_EPOLL_PWAIT2 441
 
-#define NOT_EXAMINED (-2)       /* no CPU time, and not the -1 of a process that is gone */
+#define NOT_YET (-2)            /* no CPU time, and not the -1 of a process that is gone */
 #define CAUGHT_SIGNALS_FIELD 31 /* `sigcatch` in proc_pid_stat(5), if the state has index 0 */
 #define PATH_BYTES 96
 
@@ -112,21 +112,18 @@ static bool add_process(struct watch *watch, int id)
 {
     if (process_with(watch, id)) return true;
     if (watch->process_count == MAX_THREADS) return obstruct(watch, id, "is one of too many processes");
-    watch->processes[watch->process_count++] = (struct process){.id = id, .cpu_time = NOT_EXAMINED};
+    watch->processes[watch->process_count++] =
+        (struct process){id, .cpu_time = -1, .listed_at = NOT_YET, .connected_at = NOT_YET};
     return true;
 }
 
 static bool add_thread(struct watch *watch, int process, int id)
 {
-    struct thread *thread = thread_with(watch, id);
-    if (!thread) {
-        int stat_file = -1;
-        if (watch->thread_count < MAX_THREADS) stat_file = open(PATH_OF(process, id, "stat"), O_RDONLY | O_CLOEXEC);
-        if (stat_file < 0) return is_alive(id) && obstruct(watch, process, "has too many threads");
-        thread = &watch->threads[watch->thread_count++];
-        *thread = (struct thread){id, process, stat_file, .call_file = -1, .examined_at = NOT_EXAMINED};
-    }
-    thread->is_listed = true;
+    if (thread_with(watch, id)) return true;
+    int file = -1;
+    if (watch->thread_count < MAX_THREADS) file = open(PATH_OF(process, id, "stat"), O_RDONLY | O_CLOEXEC);
+    if (file < 0) return is_alive(id) && obstruct(watch, process, "has too many threads");
+    watch->threads[watch->thread_count++] = (struct thread){id, process, file, .call_file = -1, .examined_at = NOT_YET};
     return true;
 }
 
@@ -167,15 +164,29 @@ static bool add_threads_and_children(struct watch *watch, int process)
     return is_complete;
 }
 
+static void remove_ended_threads(struct watch *watch, int process)
+{
+    for (int i = watch->thread_count - 1; i >= 0; i--) {
+        struct thread *thread = &watch->threads[i];
+        char text[8];
+        if (thread->process != process) continue;
+        if (!read_text(thread->stat_file, text, sizeof text)) remove_thread(watch, thread);
+    }
+}
+
 /* Returns whether the lists are complete, provided that no process has run since its CPU time was noted. */
 static bool renew_lists(struct watch *watch)
 {
-    for (int i = 0; i < watch->thread_count; i++) watch->threads[i].is_listed = false;
     add_process(watch, (int)watch->run->worker);
-    for (int i = 0; i < watch->process_count; i++) /* The list grows meanwhile. */
-        if (!add_threads_and_children(watch, watch->processes[i].id)) return false;
-    for (int i = watch->thread_count - 1; i >= 0; i--)
-        if (!watch->threads[i].is_listed) remove_thread(watch, &watch->threads[i]);
+    for (int i = 0; i < watch->process_count; i++) { /* The list grows meanwhile. */
+        struct process *process = &watch->processes[i];
+        if (process->listed_at == process->cpu_time) { /* It has started nothing, but may have adopted an orphan. */
+            if (!add_children(watch, process->id, process->id)) return false;
+            continue;
+        }
+        remove_ended_threads(watch, process->id);
+        if (!add_threads_and_children(watch, process->id)) return false;
+    }
     return true;
 }
 
@@ -184,14 +195,18 @@ static void note_cpu_times(struct watch *watch)
     for (int i = watch->process_count - 1; i >= 0; i--) {
         struct process *process = &watch->processes[i];
         process->cpu_time = cpu_time_of(process->id);
-        if (process->cpu_time < 0) *process = watch->processes[--watch->process_count];
+        if (process->cpu_time >= 0) continue;
+        remove_ended_threads(watch, process->id);
+        *process = watch->processes[--watch->process_count];
     }
 }
 
 static bool has_any_run(struct watch *watch)
 {
-    for (int i = 0; i < watch->process_count; i++)
-        if (watch->processes[i].cpu_time != cpu_time_of(watch->processes[i].id)) return true;
+    for (int i = 0; i < watch->process_count; i++) {
+        struct process *process = &watch->processes[i];
+        if (process->cpu_time < 0 || process->cpu_time != cpu_time_of(process->id)) return true;
+    }
     return false;
 }
 
@@ -254,15 +269,17 @@ static bool maps_run_file(struct watch *watch, struct thread *thread)
  * program. If the same program is started again without the library, the missing handler shows that. */
 static bool is_connected(struct watch *watch, struct thread *thread, struct process *process, const char *fields)
 {
+    if (process->connected_at == process->cpu_time) return true;
     struct stat program;
     if (stat(PATH_OF(thread->process, thread->id, "exe"), &program))
         return obstruct(watch, thread->process, "may not be examined");
     bool has_handler = strtoul(word_at(fields, CAUGHT_SIGNALS_FIELD), NULL, 10) >> (WAKE_SIGNAL - 1) & 1;
-    if (has_handler && program.st_ino == process->connected_program) return true;
-    if (!has_handler || !maps_run_file(watch, thread))
+    bool is_new = program.st_ino != process->connected_program;
+    if (!has_handler || (is_new && !maps_run_file(watch, thread)))
         return obstruct(watch, thread->process, "is linked statically, or was started without LD_PRELOAD");
     process->connected_program = program.st_ino;
-    add_network_of(watch, thread);
+    process->connected_at = process->cpu_time;
+    if (is_new) add_network_of(watch, thread);
     return true;
 }
 
@@ -384,6 +401,7 @@ static bool is_asleep(struct watch *watch, struct thread *thread)
     char state = *fields;
     struct process *process = process_with(watch, thread->process);
     if (state == 'X' || !process) { /* Another may have its id by now, so the lists are renewed first. */
+        if (process) process->listed_at = NOT_YET;
         remove_thread(watch, thread);
         watch->listed_after = -1;
         return false;
@@ -394,34 +412,28 @@ static bool is_asleep(struct watch *watch, struct thread *thread)
     watch->has_stopped_thread |= is_stopped;
     if (!is_stopped && state_as_sleeper(watch->run, thread->id) == SIGNALLED)
         return obstruct(watch, thread->process, "does not react to SIGURG");
+    if (process->cpu_time < 0) return false;
     if (thread->examined_at == process->cpu_time) return true;
     if (!is_connected(watch, thread, process, fields) || !sleeps_harmlessly(watch, thread, is_stopped)) return false;
     thread->examined_at = process->cpu_time;
     return true;
 }
 
-/* Returns whether one of `count` threads runs, from the likeliest on. That spares most rounds their costly part. */
-static bool finds_busy_thread(struct watch *watch, int count)
+/* Looks at the thread that was busy last. That spares most rounds their costly part. */
+static bool is_still_busy(struct watch *watch)
 {
-    for (int i = 0; i < count && i < watch->thread_count; i++) {
-        int index = (watch->busy_thread + i) % watch->thread_count;
-        char text[128];
-        read_text(watch->threads[index].stat_file, text, sizeof text);
-        if (is_resting(*fields_of(text))) continue;
-        watch->busy_thread = index;
-        return true;
-    }
-    return false;
+    if (watch->busy_thread >= watch->thread_count) return false;
+    char text[128];
+    read_text(watch->threads[watch->busy_thread].stat_file, text, sizeof text);
+    return !is_resting(*fields_of(text));
 }
 
 bool is_idle(struct watch *watch)
 {
-    if (finds_busy_thread(watch, 1)) return false;
+    if (is_still_busy(watch)) return false;
     note_cpu_times(watch);
     long id = last_id(watch);
-    if (id < 0 || id != watch->listed_after) {
-        if (finds_busy_thread(watch, watch->thread_count) || !renew_lists(watch)) return false;
-    }
+    if ((id < 0 || id != watch->listed_after) && !renew_lists(watch)) return false;
     watch->has_stopped_thread = false;
     for (int i = 0; i < watch->thread_count; i++) {
         int index = (watch->busy_thread + i) % watch->thread_count;
@@ -430,6 +442,8 @@ bool is_idle(struct watch *watch)
         return false;
     }
     if (has_any_run(watch)) return false;
-    watch->listed_after = id; /* An id is taken before its thread can be seen, so only a quiet round proves this. */
+    /* An id is taken before its thread can be seen, so only a quiet round proves that the lists are complete. */
+    watch->listed_after = id;
+    for (int i = 0; i < watch->process_count; i++) watch->processes[i].listed_at = watch->processes[i].cpu_time;
     return true;
 }

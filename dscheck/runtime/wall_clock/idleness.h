@@ -12,13 +12,14 @@
 struct thread {
     int id, process;
     int stat_file, call_file; /* in /proc; reading an open file again is several times as fast */
-    bool is_listed;
     int64_t examined_at; /* the CPU time of its process when its sleep was last found to be harmless */
 };
 
 struct process {
     int id;
     int64_t cpu_time;        /* at the start of this round */
+    int64_t listed_at;       /* that time when its threads were last listed */
+    int64_t connected_at;    /* that time when it was last found to have the library */
     ino_t connected_program; /* its executable when it was found to have mapped the run's file */
 };
 

@@ -1,6 +1,6 @@
 /* The timekeeper: advances the clock of a run to the next deadline whenever all its threads sleep.
  *
- * It reads only the kernel's clocks, and must be an ancestor of the run, which may read `syscall` in /proc under Yama. */
+ * Its process does not join the run, so its own waits are in true time. */
 #include "idleness.h"
 
 #include <poll.h>
@@ -11,8 +11,7 @@
 
 /* Between two looks at a busy run, the timekeeper naps for longer and longer. */
 #define SHORTEST_NAP (MILLISECOND / 25)
-#define LONGEST_NAP (2 * MILLISECOND)
-#define LONGEST_OBSTRUCTED_NAP (20 * MILLISECOND)
+#define LONGEST_NAP (20 * MILLISECOND)
 #define CONNECT_RETRY (1100 * MILLISECOND) /* TCP repeats a dropped connection request after a second. */
 
 struct timekeeper {
@@ -188,8 +187,8 @@ EXPORTED void dscheck_keep_time(const char *path, int connection)
         if (try_jump(keeper)) pause = SHORTEST_NAP;
         int64_t until_next = wake_due(watch, SHORTENED);
         is_open = nap(connection, until_next < pause ? until_next : pause);
-        int64_t longest = watch->obstacle[0] ? LONGEST_OBSTRUCTED_NAP : LONGEST_NAP;
-        pause = pause + pause / 2 < longest ? pause + pause / 2 : longest;
+        pause += pause / (pause < MILLISECOND / 2 ? 2 : 8);
+        if (pause > LONGEST_NAP) pause = LONGEST_NAP;
         if (watch->obstacle[0]) report_obstacle(keeper, true_time(CLOCK_MONOTONIC) - start);
     }
 }

@@ -173,7 +173,7 @@ WRAP(int, accept4, (int socket, void *address, void *size, int flags))
     return (int)TIMED(receive_timeout(socket), ORIGINAL(accept4)(socket, address, size, flags), with_errno(-EAGAIN));
 }
 
-/* --- With _FORTIFY_SOURCE, programs call these. The originals report an overflow, but bypass the functions above. --- */
+/* --- For _FORTIFY_SOURCE. The originals report an overflow, but bypass the functions above. --- */
 
 #define POLLED_FILE_BYTES 8 /* the size of `struct pollfd` */
 
