@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <sys/syscall.h>
+#include <sys/types.h>
 
 /* <sys/socket.h> declares its functions with types that no definition can match. */
 #define SOCKET_LEVEL 1     /* SOL_SOCKET */
