@@ -44,6 +44,7 @@ _RUNS_WIDTH = 6
 _RESULT_WIDTH = 11
 _KEY_WIDTH = 9
 _MIN_REASON_WIDTH = 40
+_MAX_TIME_NOTES = 2  # Further ones mostly name other processes with the same obstacle.
 
 
 class _Remark(NamedTuple):
@@ -145,6 +146,9 @@ def _remarks(report: SurvivalReport) -> Iterator[tuple[str, list[_Remark]]]:
             remarks += [_Remark("log", log, is_literal=True), _Remark("repeat", _command(row), is_literal=True)]
         if remarks:
             yield row.name, remarks
+    runs = [run for row in report.rows if row.report for run in row.report.runs]
+    if notes := list(dict.fromkeys(run.time_note for run in runs if run.time_note)):
+        yield "time", [_Remark("note", note) for note in notes[:_MAX_TIME_NOTES]]
     if assumptions := list(_assumptions(report)):
         yield "accepted rows", [_Remark("assumed", text) for text in assumptions]
 

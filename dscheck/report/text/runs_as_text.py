@@ -59,7 +59,12 @@ def run_as_text(run: RunResult, style: Style = plain) -> str:
     faults = _faults_by_kind(run.faults)
     if triggered := sum(fault.trigger is not None for fault in run.faults):
         faults += f"; {triggered} triggered by a line"
-    lines = [f"{style(role, pad(label, _LEFT))}run {run.number}, seed {run.seed}, {run.seconds:.0f} s: {faults}"]
+    duration = f"{run.seconds:.0f} s"
+    if run.skipped_seconds >= 1:
+        duration += f" and {run.skipped_seconds:.0f} s skipped"
+    lines = [f"{style(role, pad(label, _LEFT))}run {run.number}, seed {run.seed}, {duration}: {faults}"]
+    if run.time_note:
+        lines += _remarks("note", [run.time_note], style)
     if run.verdict.outcome is not RunOutcome.FAILED:  # Its tallies would bury the finding.
         lines += _answers(run, style)
     if run.verdict.outcome is RunOutcome.ACCEPTED:
@@ -198,6 +203,15 @@ def details_of(run: RunResult, report: RunReport, style: Style = plain) -> Itera
     if arguments := verdict.verify:
         yield _field("verify", dscheck_command("verify", arguments[:1], *arguments[1:]), style)
     yield _field("repeat", dscheck_command("run", [report.file], *report.repeat), style)
+    if run.skipped_seconds >= 1:
+        yield _field("true time", dscheck_command("run", [report.file], *_in_true_time(report.repeat)), style)
+
+
+def _in_true_time(arguments: Sequence[str]) -> list[str]:
+    """Return the arguments of `dscheck run` with `skip_idle_time` turned off."""
+    setting = "skip_idle_time=false"
+    changed = [setting if word.partition("=")[0].strip() == "skip_idle_time" else word for word in arguments]
+    return changed if setting in changed else ["--set", setting, *changed]
 
 
 def _quotes(run: RunResult, lines: Sequence[OutputLine]) -> Iterator[str]:
