@@ -112,7 +112,7 @@ NUMBER = r"(?:0x[0-9A-Fa-f]+|[0-9]+(?:\.[0-9]+)?(?:[num]?s|min|h|d)?)\b"
 STRING = r'"[^"\n]*"'
 COMMENT = r"#.*"
 PUNCTUATION = r"[][(){}:,.]"
-OPERATOR = r"->|~>|\|\||\.\.|==|!=|<=|>=|\+=|-=|[-+*/%=<>|?&]"
+OPERATOR = r"->|~>|\|\||\.\.|==|!=|<=|>=|\+=|-=|[-+*/%=<>|?&^]"
 
 
 def one_of(words: frozenset[str]) -> str:

@@ -1,10 +1,11 @@
 """Turns a pattern such as the `a, b` of `for a, b in pairs` into one bound name, and a value for each of its own.
 
     written                  bound              values
-    a, b in pairs            item in pairs      a = item[0], b = item[1]
+    a, b in pairs            a_and_b in pairs   a = a_and_b[0], b = a_and_b[1]
     k, v in m.items()        k in m.keys()      v = m[k]
+    v in m.values()          k in m.keys()      v = m[k], with a new name k
 
-The second row keeps the key as the bound name, by which later stages see that iterations touch different entries.
+The rows for maps keep the key as the bound name, by which later stages see that iterations touch different entries.
 """
 
 import re
@@ -13,7 +14,7 @@ from dataclasses import replace
 
 from dscheck.base.source import SourceFile
 from dscheck.language import syntax
-from dscheck.language.syntax.traversal import copied
+from dscheck.language.syntax.traversal import copied, walk
 
 Part = tuple[syntax.Identifier, syntax.Expression]
 """A name of a pattern, and its value."""
@@ -23,7 +24,10 @@ def unpacked(binder: syntax.Binder, source: SourceFile) -> tuple[syntax.Binder, 
     """Return a plain binder, and the names that are computed from its own. Of these, `_` may occur several times."""
     targets = binder.targets if isinstance(binder, syntax.Unpacking) else None
     span = binder.name.span
-    fresh = syntax.Identifier(source.unused_name(f"item{span.start}"), span=span)
+    # A counterexample may show this name. Nested patterns can repeat only `_`.
+    names = [name.name for name in walk(targets or binder.name) if isinstance(name, syntax.Identifier)]
+    stem = f"item{span.start}" if set(names) == {"_"} else "_and_".join(names) if targets else f"key_of_{names[0]}"
+    fresh = syntax.Identifier(source.unused_name(stem), span=span)
     match binder.over, targets:
         case syntax.MemberCall(member, ()) as view, (syntax.Identifier() as key, value) if _is_method(
             member, "items", source

@@ -154,7 +154,7 @@ NODE_STATEMENTS = {
     "assert seen < 3": [],
     'number = "three"': ["DS0321"],
     "flag = (1, 2) == number": ["DS0303"],
-    "log = [(1, 2)]": ["DS0313"],
+    "log = [(1, 2)]": ["DS0301"],
     "for number in peers:\n    pass": ["DS0203"],
     "for q in number:\n    pass": ["DS0310"],
     "choose v in {1, 2}:\n    number = v": [],

@@ -27,7 +27,9 @@ from tests.support.generators.protocols.computation import random_computation_sp
 from tests.support.generators.protocols.properties import random_clients, random_refinement, random_trap_spec
 from tests.support.generators.protocols.temporal import random_cyclic_spec
 from tests.support.generators.protocols.timed import goals_for_all_values
+from tests.support.generators.python_bodies import PLAIN, one_body_for_each, random_inputs
 from tests.support.oracles.agreement import agrees_with_oracle
+from tests.support.oracles.cpython import spec_of as spec_of_bodies
 
 pytestmark = pytest.mark.second_tier
 
@@ -131,8 +133,9 @@ def test_every_expression_and_statement_is_generated():
         for name in ("everything", "byzantine", "conveniences")
     )
     computing = map(random_computation_spec, range(30))
+    python = [spec_of_bodies(one_body_for_each(PLAIN), random_inputs(0, 2), failing=False)]
     register = [random_clients(0, "register")[0]]
-    assert never_generated(wanted, chain(register, temporal, timed, computing, texts)) == set()
+    assert never_generated(wanted, chain(register, python, temporal, timed, computing, texts)) == set()
 
 
 def test_every_declaration_is_generated():

@@ -29,7 +29,7 @@ _Directed = Callable[[Callable[[str], syntax.Expression]], syntax.Expression]  #
 
 
 def with_lambdas_as_keys(spec: syntax.Spec) -> syntax.Spec:
-    """Replace each `key = f` by `key = lambda x: f(x)`, so that later stages find the call."""
+    """Replace each `key = f` or `key = m.get` by a `lambda` that calls it, so that later stages find the call."""
     if not any(isinstance(node, syntax.NamedArgument) and node.name.name == "key" for node in walk(spec)):
         return spec
     functions = {node.name.name for node in walk(spec) if isinstance(node, syntax.Function)}
@@ -46,6 +46,9 @@ def with_lambdas_as_keys(spec: syntax.Spec) -> syntax.Spec:
             ):
                 call = syntax.Call(syntax.Identifier(name, span=span), (syntax.Name(parameter),), span=span)
                 return replace(argument, value=syntax.Lambda(syntax.Identifier(parameter), call, span=span))
+            case syntax.NamedArgument(syntax.Identifier("key"), syntax.Attribute(_, syntax.Identifier("get")) as get):
+                lookup = syntax.MemberCall(get, (syntax.Name(parameter),), span=get.span)
+                return replace(argument, value=syntax.Lambda(syntax.Identifier(parameter), lookup, span=get.span))
         return substituted(argument, convert)
 
     def convert(node: object) -> object | None:

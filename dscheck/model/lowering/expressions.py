@@ -54,7 +54,7 @@ def lower_expression(lowering: Lowering, expression: syntax.Expression, scope: L
     """Lower an expression in a scope."""
     if core := scope.tables.core.get(id(expression)):
         lowered = lower_expression(lowering, core, scope)
-        if isinstance(core, syntax.LetBlock):  # `sorted`, or a key
+        if _is_algorithm(expression, core):
             lowered = as_computed(lowered, expression.span)
     else:
         audit_expression(lowering, expression, scope.tables)
@@ -67,6 +67,17 @@ def lower_expression(lowering: Lowering, expression: syntax.Expression, scope: L
         if isinstance(of, types.Id):  # `Node[n]`, where n is known to be in range.
             return as_member(lowered, lowering.id_domain(of.process))
     return lowered
+
+
+def _is_algorithm(expression: syntax.Expression, core: syntax.Expression) -> bool:
+    """Return whether an expansion, as of `sorted` or `m.values()`, binds names to hide in explanations."""
+    if isinstance(core, syntax.LetBlock | syntax.View):
+        return True
+    # The sets `keys(m)` and `values(m)` stay plain, since analyses of the system recognise their shape.
+    is_plain = isinstance(expression, syntax.Call) and expression.function.name in {"keys", "values"}
+    return not is_plain and isinstance(
+        core, syntax.Comprehension | syntax.MapComprehension | syntax.Count | syntax.Aggregate
+    )
 
 
 def _lower(lowering: Lowering, expression: syntax.Expression, scope: LoweringScope) -> Expression:

@@ -32,12 +32,16 @@ def larger(inner: st.SearchStrategy) -> st.SearchStrategy:
         )
     )
     operator = st.sampled_from(["and", "or", "implies", "iff", "+", "-", "*", "/", "%", "&", "in", "not in"])
-    generator = st.builds(syntax.Generator, binder, maybe, st.just(False))
+    operator |= st.sampled_from(["//", "**", "|", "^", "is", "is not"])
+    pattern = st.tuples(identifiers, identifiers | tuples(identifiers, 2))
+    unpacking = st.builds(syntax.Unpacking, st.just(syntax.Identifier("")), inner, pattern, st.booleans())
+    generator = st.builds(syntax.Generator, binder | unpacking, maybe, st.just(False))
     joined = st.builds(syntax.Generator, binder, maybe, st.just(True))
     return st.one_of(
         st.builds(syntax.Attribute, inner, identifiers),
         st.builds(syntax.Index, inner, inner.filter(lambda index: not isinstance(index, syntax.Interval))),
         st.builds(syntax.Slice, inner, inner, maybe) | st.builds(syntax.Slice, inner, st.none(), inner),
+        st.builds(syntax.ClampedSlice, inner, maybe, maybe, maybe),
         st.builds(syntax.Call, functions, tuples(inner)),
         st.builds(syntax.TupleOf, tuples(inner, 2)),
         st.builds(syntax.SetOf, tuples(inner)),
@@ -87,6 +91,8 @@ types = st.recursive(
         st.builds(syntax.SetType, inner),
         st.builds(syntax.MapType, inner, inner),
         st.builds(syntax.ListType, inner, maybe_small),
+        st.builds(syntax.DictType, inner, inner),
+        st.builds(syntax.TupleType, tuples(inner, 2), st.booleans()),
         st.builds(syntax.VectorType, identifiers),
         st.builds(syntax.OptionalType, plain_types | st.builds(syntax.SetType, inner)),
     ),

@@ -12,12 +12,14 @@ from math import inf
 from typing import Any, NamedTuple
 
 from dscheck.language import syntax
+from tests.support.oracles.interpreter import python_forms
 from tests.support.oracles.interpreter.values import (
     Failure,
     ProcessId,
     Ranked,
     Record,
     Timestamp,
+    Unordered,
     arithmetic,
     elements,
     item,
@@ -69,7 +71,9 @@ class Evaluator:
 
     def holds(self, condition):
         """Evaluate a condition that may be omitted."""
-        return condition is None or self.required(condition)
+        if condition is not None and condition.span in self.program.converted:
+            return python_forms.is_true(self.value(condition))
+        return condition is None or bool(self.required(condition))
 
     def duration(self, node):
         """Evaluate a duration that may be omitted, as its least and its greatest value."""
@@ -100,10 +104,14 @@ class Evaluator:
                 return all(map(self._compare, operators, operands, operands[1:]))
             case syntax.Attribute(base, name):
                 return self._attribute(base, name.name)
+            case syntax.Call(syntax.Identifier("values"), (entries,)) if self._repeats_values(node):
+                return python_forms.method(self.required(entries), "values", ())
+            case syntax.BuiltinCall(function, arguments):
+                return self._call_built_in(function.name, arguments)
             case syntax.Call(function, arguments):
                 return self._call(function.name, arguments)
             case syntax.Unary("not", operand):
-                return not self.required(operand)
+                return not self.holds(operand)
             case syntax.Unary("-", operand):
                 return -self.required(operand)
             case syntax.IfElse(then, condition, otherwise):
@@ -115,6 +123,9 @@ class Evaluator:
                 return item(collection, self.index_into(collection, index))
             case syntax.Slice(base, low, high):
                 return self._slice(self.required(base), low, high)
+            case syntax.ClampedSlice(base, low, high, step):
+                items = self.required(base)
+                return items[slice(*(bound and self.value(bound) for bound in (low, high, step)))]
             case syntax.TupleOf(items) | syntax.ListOf(items):
                 return tuple(map(self.value, items))
             case syntax.SetOf(items):
@@ -136,8 +147,18 @@ class Evaluator:
                 return function_result(self, statements)
             case syntax.MemberCall(syntax.Attribute(base, name), arguments):
                 owner = self.required(base)
+                if not isinstance(owner, ProcessId):
+                    result = python_forms.method(owner, name.name, list(map(self.value, arguments)))
+                    is_set = name.name in {"keys", "items"} and node.span in self.program.converted
+                    return frozenset(result) if is_set else result
                 return self._function(self.program.member(owner.process, syntax.Function, name.name), arguments, owner)
         return self._iteration(node)
+
+    def _repeats_values(self, call):
+        """Whether a call of `values` is the built-in, in a place where it gives one value per key."""
+        is_own = self.pid is not None and self.program.member(self.pid.process, syntax.Function, "values")
+        is_defined = is_own or "values" in self.program.functions or "values" in self.program.records
+        return call.span in self.program.counted and not is_defined
 
     def index_into(self, collection, node):
         """Evaluate an index. In a list, a negative literal counts from the end."""
@@ -253,13 +274,17 @@ class Evaluator:
         match node:
             case syntax.Comprehension(kind, element):
                 values = [scope.value(element) for scope in self._scopes(syntax.generators_of(node))]
-                return frozenset(values) if kind == "set" else tuple(values)
+                if kind == "set":
+                    return frozenset(values)
+                return Unordered(values) if isinstance(self.value(node.binder.over), Unordered) else tuple(values)
             case syntax.MapComprehension(key, value):
                 scopes = self._scopes(syntax.generators_of(node))
                 return written_map((scope.value(key), scope.value(value)) for scope in scopes)
             case syntax.Quantifier(kind, binders, body):
-                truths = (scope.holds(body) for scope in self.matches(binders))
-                return all(truths) if kind == "forall" else any(truths)
+                generators = [syntax.Generator(binder, None) for binder in binders]
+                return self._quantified(all if kind == "forall" else any, generators, body)
+            case syntax.Aggregate("all" | "any" as kind, element, generators):
+                return self._quantified(all if kind == "all" else any, generators, element)
             case syntax.Count(binders, condition):
                 return len(list(self.matches(binders, condition)))
             case syntax.Aggregate(kind, element, generators, syntax.NamedArgument(_, default)):
@@ -268,6 +293,14 @@ class Evaluator:
             case syntax.Aggregate(kind, element, generators):
                 return _aggregate(kind, (scope.required(element) for scope in self._scopes(generators)))
         raise AssertionError(f"the oracle cannot evaluate {node}")
+
+    def _quantified(self, combine, generators, body):
+        if not generators:
+            return self.holds(body)
+        first, *rest = generators
+        truths = (scope._quantified(combine, rest, body) for scope in self._scopes([first]))
+        # Without an order, an element that fails may come before the one that decides.
+        return combine(list(truths) if isinstance(self.value(first.binder.over), Unordered) else truths)
 
     # --- calls -----------------------------------------------------------------------------------
 
@@ -281,6 +314,14 @@ class Evaluator:
             named = {given.name: given.value for given in arguments if isinstance(given, syntax.NamedArgument)}
             ordered = [named.get(declared.name, given) for declared, given in zip(fields, arguments, strict=True)]
             return Record(name, self.stored(ordered, fields))
+        return self._call_built_in(name, arguments)
+
+    def _call_built_in(self, name, arguments):
+        if name in python_forms.FUNCTIONS:
+            given = (one.value if isinstance(one, syntax.NamedArgument) else one for one in arguments)
+            return python_forms.function(name, list(map(self.required, given)))
+        if name == "bool":
+            return self.holds(*arguments)
         if name == "sorted" or (name in {"min", "max"} and "key" in _options(arguments)):
             return self._sorted(arguments) if name == "sorted" else self._best(name, arguments)[0]
         match name, arguments:
@@ -349,6 +390,8 @@ class Evaluator:
                 if not all(scope._has_order(generator.binder.over) for scope in self._scopes(generators[:depth])):
                     return False
         collection = self.required(node)
+        if isinstance(collection, Unordered):
+            return False
         return isinstance(collection, tuple) or all(map(self._is_ordered, elements(collection)))
 
     def _is_ordered(self, value):
@@ -357,6 +400,8 @@ class Evaluator:
                 return "ordered" in self.program.processes[value.process].modifiers
             case Record(name):
                 return self.program.records[name].ordered
+            case tuple():
+                return all(map(self._is_ordered, value))
         return isinstance(value, Ranked | Timestamp) or type(value) is int
 
     def _function(self, function, arguments, pid=None):

@@ -64,6 +64,12 @@ class Program:
     def __init__(self, text):
         checked = read_spec(SourceFile.of_bytes("spec", text.encode()))
         self.spec = checked.spec if _has_python_statements(checked) else checked.with_shorthands
+        # Only the static types tell a `none` that is false from one that fails, and a `values(m)` that is a list.
+        tables = [checked.tables]
+        for table in tables:
+            tables += [call.tables for call in table.call.values() if hasattr(call, "tables")]
+        self.converted = {table.core[node].span for table in tables for node in table.converted}
+        self.counted = {node.span for table in tables for node in table.counted.values()}
         self.traffic = sorted({pair for pairs in checked.senders.values() for pair in pairs})
         self.probed = checked.linked_sets()
         self._routes = checked.senders
@@ -343,6 +349,8 @@ class Program:
                 return frozenset(self.store(member, element) for member in value)
             case syntax.MapType(key_type, value_type):
                 return make_map((self.store(key, key_type), self.store(part, value_type)) for key, part in value)
+            case syntax.TupleType(parts):
+                return tuple(map(self.store, value, parts))
             case syntax.ListType(element, capacity):
                 items = tuple(self.store(member, element) for member in value)
                 if capacity is not None and len(items) > self.constant(capacity):
@@ -370,6 +378,8 @@ class Program:
             case syntax.NamedType(name) if name in self.records:
                 fields = [self.values_of(field.type) for field in self.records[name].fields]
                 return [Record(name, values) for values in product(*fields)]
+            case syntax.TupleType(parts):
+                return list(product(*map(self.values_of, parts)))
             case syntax.ListType(element, capacity):
                 sizes = range(self.constant(capacity) + 1)
                 return [items for size in sizes for items in product(self.values_of(element), repeat=size)]

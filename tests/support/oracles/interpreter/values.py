@@ -58,6 +58,12 @@ class Ranked(str):  # noqa: SLOT000  (a subclass of str can have no slots)
         return self.rank >= other.rank
 
 
+class Unordered(tuple):
+    """A list that has no order, such as `m.values()`."""
+
+    __slots__ = ()
+
+
 class Entry(NamedTuple):
     key: Any
     value: Any
@@ -166,7 +172,7 @@ def item(collection, index):
 
 
 def arithmetic(operator, left, right):
-    """Apply `+ - * / % &` to integers or collections."""
+    """Apply `+ - * / % ** & ^` to integers or collections."""
     match operator, present(left), present(right):
         case "+", frozenset(), _:
             replaced = set(map(key_of, right))
@@ -175,6 +181,14 @@ def arithmetic(operator, left, right):
             return frozenset(member for member in left if key_of(member) not in right)
         case "&", _, _:
             return left & right
+        case "^", _, _:
+            return left ^ right
+        case "**", _, _:
+            if right < 0:
+                raise Failure("range")
+            return left**right
+        case "+", _, _ if Unordered in (type(left), type(right)):
+            return Unordered(left + right)
         case "+", _, _:
             return left + right
         case "-", _, _:
@@ -183,7 +197,7 @@ def arithmetic(operator, left, right):
             return left * right
         case _, _, 0:
             raise Failure("division")
-    return left // right if operator == "/" else left % right
+    return left % right if operator == "%" else left // right
 
 
 def map_timestamps(value, function):

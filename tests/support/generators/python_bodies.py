@@ -1,0 +1,186 @@
+"""Generates small bodies that are both Python and the body of an action, and inputs for them.
+
+A form is a text with holes, such as `<list>[<int>:]`. Each hole takes a variable or another form of that type, and `x#`
+is a bound name that is renamed in each use. `PLAIN` forms must be accepted. `RISKY` ones may be refused, since their
+result can depend on the order of insertion, or is not what it seems.
+
+No form is one of the documented differences: `/`, a computed negative index, or the order of `for k in m`.
+"""
+
+import re
+from itertools import count, permutations, product
+from random import Random
+
+VARIABLES = {
+    "n": "-3..3",
+    "r": "-500..500",
+    "b": "bool",
+    "o": "0..2?",
+    "l": "list[-20..20, 8]",
+    "k": "list[-20..20, 8]",
+    "s": "set[-20..20]",
+    "m": "dict[-20..20, -20..20]",
+    "t": "(-20..20, -20..20)",
+    "ts": "list[tuple[-20..20, -20..20], 8]",
+    "w": "dict[Node, 0..2]",
+}
+"""The type of each variable. The keys of `w` are two symmetric processes."""
+
+LEAVES = {
+    "int": ["n", "n", "0", "1", "2", "-1", "r"],
+    "bool": ["b", "True", "False", "n > 0"],
+    "test": ["b", "n", "l", "s", "m", "w"],
+    "list": ["l", "k"],
+    "set": ["s", "{1, 2}"],
+    "map": ["m"],
+    "bag": ["m.values()", "m.keys()", "w.values()", "list(s)"],
+    "pair": ["t", "(n, 1)"],
+    "pairs": ["ts"],
+}
+PLAIN = {
+    "int": [
+        *("<int> + <int>", "<int> - <int>", "<int> // <int>", "<int> % <int>", "n ** 2", "2 ** abs(n)", "-n ** 2"),
+        *("n ** abs(n)", "7 - n // 2 * 3", "len(<list>)", "len(<bag>)", "len(<set>)", "sum(<list>)", "sum(<bag>)"),
+        *("max(<bag>)", "min(<bag>, default=<int>)", "min(<list>)", "<list>[0]", "<list>[-1]", "<list>[abs(n)]"),
+        *("<list>.index(<int>)", "<list>.count(<int>)", "list(<bag>).count(<int>)", "<map>.get(<int>, <int>)"),
+        *("<map>.get(<int>, l[0])", "<map>[<int>]", "<pair>[0]", "<pair>[-1]", "int(<bool>)", "<int> + <bool>"),
+        *("sum(x# > <int> for x# in <bag>)", "sum([x# > 0 for x# in <list>])", "<int> if <test> else <int>"),
+        *("sum(x# * y# for x#, y# in <pairs>)", "sum(x# * y# for x#, y# in <map>.items())", "0 if o is None else o"),
+        *("sum(y# for _, y# in w.items() if y# > <int>)", "max(<list>, key=lambda x#: x# > 0)"),
+        "sum(i# * x# - y# for i#, (x#, y#) in enumerate(<pairs>))",
+    ],
+    "bool": [
+        *("not <test>", "bool(<test>)", "<bool> and <bool>", "<bool> or <bool>", "o is None", "o is not None"),
+        *("<int> in <bag>", "<int> not in (<int>, <int>)", "<int> in range(<int>, <int>)", "<pair> in <pairs>"),
+        *("<pair> < <pair>", "<pair> == <pair>", "<pair> in <map>.items()", "<list> == <list>", "<set> <= <set>"),
+        *("<set>.issubset(<list>)", "<set>.issuperset(<bag>)", "<set>.isdisjoint(<set>)", "<map>.keys() == <set>"),
+        *("<map>.get(<int>) is None", "<map>.get(<int>) == o", "all(<list>)", "any(<bag>)", "b is True"),
+        *("any(6 // x# > 3 for x# in <bag>)", "all(l[abs(x#)] for x# in <bag>)", "any(x# for x# in <list>)"),
+        "all(x# <= y# for x#, y# in zip(l, l[1:]))",
+    ],
+    "test": ["<test> and <test>", "<test> or <test>", "<bool>", "<int>", "<list>", "<set>", "<bag>", "range(<int>)"],
+    "list": [
+        *("<list>[<int>:]", "<list>[:<int>]", "<list>[<int>:<int>]", "<list>[:]", "<list>[::-1]", "<list>[:o]"),
+        *("<list>[<int>:<int>:-1]", "<list>[<int>::2]", "<list>[o:<int>:-2]", "<list>.copy()", "<list> + <list>"),
+        *("list(range(<int>))", "list(range(<int>, <int>))", "list(range(<int>, <int>, 2))", "sorted(<bag>)"),
+        *("list(range(<int>, <int>, -1))", "list(range(<int>, -4, -3))", "list(reversed(<list>))", "[<int>, <int>]"),
+        *("[x# - y# for x#, y# in <pairs>]", "[x# for x# in <list> if x#]", "[x# for x# in (<int>, <int>)]"),
+        *("sorted(<list>, key=lambda x#: (x# % 2 == 0, -x#))", "sorted(<set>, reverse=True)"),
+        *("list(x# + 1 for x# in reversed(range(<int>)))", "sorted(list(<bag>) + <list>)"),
+    ],
+    "set": [
+        *("<set> | <set>", "<set> & <set>", "<set> - <set>", "<set> ^ <set>", "s | {0} & {1} ^ {2} - s", "set(<bag>)"),
+        *("set(<list>)", "<set>.union(<list>, <set>)", "<set>.intersection(<bag>)", "<set>.difference(<set>)"),
+        *("<set>.symmetric_difference(<list>)", "<set>.copy()", "<map>.keys() - <set>", "<set> | <map>.keys()"),
+        *("{x# + 1 for x# in <bag>}", "set(x# for x#, _ in <pairs>)", "<set> | set()", "frozenset(<list>)"),
+    ],
+    "map": [
+        *("<map> | {<int>: <int>}", "<map>.copy()", "dict(<pairs>)", "dict(<map>)", "{x#: 1 for x# in <bag>}"),
+        *("{x#: y# + 1 for x#, y# in <map>.items() if y#}", "{x#: y# for x#, y# in <pairs>}"),
+    ],
+    "bag": ["<map>.values()", "<map>.keys()", "[x# * 2 for x# in <bag>]", "list(<set>)", "list(<bag>)", "<list>"],
+    "pair": ["(<int>, <int>)", "max(<pairs>)", "min(<pair>, <pair>)", "<pairs>[0]", "max(<map>.items())"],
+    "pairs": [
+        *("list(zip(<list>, <list>))", "list(enumerate(<list>))", "list(enumerate(<list>, start=<int>))"),
+        *("sorted(<map>.items())", "sorted(<pairs>)", "<pairs>[<int>:]", "[(y#, x#) for x#, y# in <pairs>]"),
+        *("sorted(set(<pairs>))", "sorted(<pairs>, key=lambda x#: x#[1])", "<pairs> + [<pair>]"),
+    ],
+    "statement": [
+        *("r = <int>", "b = <bool>", "l = list(<list>)", "s = set(<set>)", "m = dict(<map>)", "t = <pair>"),
+        *("ts = list(<pairs>)", "o = m.get(<int>)", "if <test>:\n    r = <int>\nelse:\n    b = <bool>"),
+        *("for x# in range(<int>):\n    r += x#", "for x# in m.keys():\n    r += m[x#]"),
+    ],
+}
+RISKY = {
+    "int": [
+        *("list(<bag>)[0]", "list(<bag>)[-1]", "list(<bag>).index(<int>)", "<int> or <int>", "<int> and <int>"),
+        *("0 + max(<bag>, key=lambda x#: x# % 2)", "sum(i# * x# for i#, x# in enumerate(<bag>))", "o or <int>"),
+        *("sum(x# * y# for x#, y# in zip(<bag>, <list>))", "1 if o else 2", "int(n / 2)"),
+    ],
+    "bool": [
+        *("list(<bag>) == <list>", "<map>.values() == <map>.values()", "range(<int>) == <list>", "not o", "l is k"),
+        *("reversed(<list>) == <list>", "not zip(<list>, <list>)", "<list> in [list(<bag>)]", "(n and b) == b"),
+        *("(list(<bag>), 1) == (<list>, 1)", "len({tuple(<bag>)}) == 1"),
+    ],
+    "list": ["list(<bag>)", "list(<bag>)[1:]", "sorted(<bag>, key=lambda x#: x# % 2)", "[x# for x# in <bag>]"],
+    "map": ["{y#: x# for x#, y# in <map>.items()}", "{x# % 2: x# for x# in <bag>}"],
+    "pairs": ["list(<map>.items())"],
+    "statement": ["for x# in <bag>:\n    r = x#", "for x# in m.keys():\n    r = 2 * r + x#"],
+}
+_STATEMENT_FOR = {
+    "int": "r = {}",
+    "bool": "b = {}",
+    "test": "if {}:\n    r = 7",
+    "list": "l = {}",
+    "set": "s = {}",
+    "map": "m = {}",
+    "bag": "l = sorted({})",
+    "pair": "t = {}",
+    "pairs": "ts = {}",
+    "statement": "{}",
+}
+_HOLE = re.compile(rf"<({'|'.join(PLAIN)})>")
+_RISK = 0.04  # The share of risky forms, at which about one body in five has one.
+
+
+class _Generator:
+    def __init__(self, seed):
+        self._random = Random(seed)
+        self._suffixes = count()
+
+    def filled(self, form, depth):
+        text = form.replace("#", str(next(self._suffixes)))
+        return _HOLE.sub(lambda hole: self._operand(hole[1], depth), text)
+
+    def _operand(self, kind, depth):
+        is_leaf = depth == 0 or self._random.random() < 0.35
+        text = self._random.choice(LEAVES[kind]) if is_leaf else self.any_form(kind, depth - 1)
+        return text if text.isalnum() else f"({text})"
+
+    def any_form(self, kind, depth):
+        forms = RISKY if kind in RISKY and self._random.random() < _RISK else PLAIN
+        return self.filled(self._random.choice(forms[kind]), depth)
+
+
+def one_body_for_each(forms, seed=0):
+    """Return a body for each form of a table, with variables and literals in its holes."""
+    generator = _Generator(seed)
+    return [_STATEMENT_FOR[kind].format(generator.filled(form, 0)) for kind in forms for form in forms[kind]]
+
+
+def random_body(seed):
+    """Return one or two statements with nested forms."""
+    generator = _Generator(seed)
+    return "\n".join(generator.any_form("statement", 2) for _ in range(1 + seed % 2))
+
+
+def random_inputs(seed, number):
+    """Return values for the variables. The first are all empty; the keys of `w` are `p` and `q`."""
+    random = Random(seed)
+
+    def numbers(least=0):
+        return [random.randint(0, 2) for _ in range(random.randint(least, 3))]
+
+    def one(position):
+        return {
+            "n": position % 7 - 3,
+            "r": random.randint(0, 2),
+            "b": position % 2 == 0,
+            "o": (None, 0, 1, 2)[position % 4],
+            "l": numbers(1),
+            "k": numbers(),
+            "s": set(numbers()),
+            "m": {key: random.randint(0, 2) for key in random.sample(range(3), random.randint(1, 3))},
+            "t": (random.randint(0, 2), random.randint(0, 2)),
+            "ts": list(zip(numbers(1), numbers(1), strict=False)),
+            "w": {"p": random.randint(0, 2), "q": random.randint(0, 2)},
+        }
+
+    empty = one(3) | {"l": [], "k": [], "s": set(), "m": {}, "ts": [], "o": None}
+    return [empty, *map(one, range(number - 1))]
+
+
+def in_every_insertion_order(values):
+    """Yield the values of the variables with each order of the entries of their maps."""
+    for first, second in product(permutations(values["m"].items()), permutations(values["w"].items())):
+        yield values | {"m": dict(first), "w": dict(second)}

@@ -1,0 +1,52 @@
+"""Python's functions and methods, on the oracle's values."""
+
+from tests.support.oracles.interpreter.values import Failure, ProcessId, Unordered, elements, make_map, present
+
+FUNCTIONS = {"range", "reversed", "enumerate", "zip", "list", "set", "frozenset", "dict", "int", "all", "any"}
+
+
+def is_true(value):
+    """Python's truth, in which a process is an object and not a number."""
+    return isinstance(value, ProcessId) or bool(value)
+
+
+def function(name, values):
+    match name, values:
+        case "range", _:
+            return tuple(range(*values))
+        case "reversed", [items]:
+            return items[::-1]
+        case "enumerate", _:
+            return tuple(enumerate(*values))
+        case "zip", _:
+            return tuple(zip(*values, strict=False))
+        case "list", [collection]:
+            return collection if isinstance(collection, tuple) else Unordered(elements(collection))
+        case "set" | "frozenset", [collection]:
+            return frozenset(elements(collection))
+        case "dict", [pairs]:
+            return make_map(pairs)
+        case "int", [number]:
+            return int(number)
+        case "all" | "any", [collection]:
+            return (all if name == "all" else any)(map(is_true, elements(collection)))
+    return () if name == "list" else frozenset()
+
+
+def method(owner, name, arguments):
+    match name:
+        case "keys":
+            return Unordered(elements(owner))
+        case "values":
+            return Unordered(dict(owner)[key] for key in elements(owner))
+        case "items":
+            return Unordered((key, dict(owner)[key]) for key in elements(owner))
+        case "get":
+            return dict(owner).get(*arguments)
+        case "copy":
+            return owner
+        case "index" if arguments[0] not in owner:
+            raise Failure("absent")
+        case "index" | "count":
+            return getattr(owner, name)(*arguments)
+    return getattr(owner, name)(*(elements(present(other)) for other in arguments))
