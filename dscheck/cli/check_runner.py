@@ -254,10 +254,11 @@ def cross_checker(options: CheckOptions) -> Callable[[Report], Report]:
     if options.cross_check is None:
         return lambda report: report
     from dscheck.pipeline.tla import cross_check
+    from dscheck.report.serialization.reports import report_as_json
     from dscheck.tla.tlc import Tlc
 
     tlc = Tlc.find()
-    return lambda report: cross_check(report, options, tlc)
+    return lambda report: cross_check(report, options, tlc, report_as_json)
 
 
 def require_names(

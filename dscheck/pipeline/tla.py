@@ -6,7 +6,7 @@ reject invalid checks and to warn of infinite state spaces.
 
 import shutil
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -22,7 +22,6 @@ from dscheck.language.checked import CheckedSpec
 from dscheck.language.inputs import overrides_of
 from dscheck.model.lower import lower
 from dscheck.model.plans import Plan, plans_of, unused_override_warnings
-from dscheck.report.formats import render_report
 from dscheck.results.verdict import CheckResult, FileResult, Report
 from dscheck.tla.comparison import ALL_PROPERTIES, Agreement, Comparison
 from dscheck.tla.export import Export, block_omissions, export_check, module_name
@@ -90,12 +89,13 @@ def compare_check(
     return Comparison(tlc, export, result, directory, options.reduce == "none", within, options.limits.timeout).run()
 
 
-def cross_check(report: Report, options: CheckOptions, tlc: Tlc) -> Report:
+def cross_check(report: Report, options: CheckOptions, tlc: Tlc, as_json: Callable[[Report], str]) -> Report:
     """Add TLC's opinion to the notes of each check in a report.
 
     A disagreement becomes an internal error. A check on which TLC disagrees or does not finish is never met.
+    `as_json` renders the report that is kept beside the files of a disagreement.
     """
-    session = _Session(options, tlc, is_interrupted=any(check.interrupted for check in report.checks))
+    session = _Session(options, tlc, as_json, is_interrupted=any(check.interrupted for check in report.checks))
     return replace(report, files=tuple(map(session.check_file, _with_saved_sources(report.files, options))))
 
 
@@ -111,7 +111,10 @@ def _with_saved_sources(files: Sequence[FileResult], options: CheckOptions) -> S
 class _Session:
     """Cross-checks files in turn. After Ctrl-C it marks the remaining checks as interrupted."""
 
-    def __init__(self, options: CheckOptions, tlc: Tlc, *, is_interrupted: bool) -> None:
+    def __init__(
+        self, options: CheckOptions, tlc: Tlc, as_json: Callable[[Report], str], *, is_interrupted: bool
+    ) -> None:
+        self._as_json = as_json
         self._options = options
         self._tlc = tlc
         self._is_interrupted = is_interrupted
@@ -135,7 +138,7 @@ class _Session:
             checks.append(replace(_annotated(result, agreements), interrupted=self._is_interrupted))
             problems = [entry for entry in agreements if entry.status in ("disagrees", "failed")]
             if problems:
-                _keep(directory, file, spec.source, result)
+                _keep(directory, file, spec.source, result, self._as_json)
                 errors.append(_internal_error(spec.source, result, problems, directory))
             else:
                 shutil.rmtree(directory, ignore_errors=True)
@@ -165,9 +168,11 @@ def _annotated(result: CheckResult, agreements: Sequence[Agreement]) -> CheckRes
     return result
 
 
-def _keep(directory: Path, file: FileResult, source: SourceFile, result: CheckResult) -> None:
+def _keep(
+    directory: Path, file: FileResult, source: SourceFile, result: CheckResult, as_json: Callable[[Report], str]
+) -> None:
     report = Report(version(), (replace(file, checks=(result,), blocks=()),))
-    (directory / "dscheck.json").write_text(render_report(report, "json"), encoding="utf-8")
+    (directory / "dscheck.json").write_text(as_json(report), encoding="utf-8")
     (directory / "spec.dsc").write_text(source.text, encoding="utf-8")
 
 

@@ -33,7 +33,8 @@ from dscheck.traces.conformance.recorded_variables import RecordedVariables
 from dscheck.traces.conformance.spec_text import SpecText, logged_names, recorded_text
 from dscheck.traces.conformance.steps import channels_of, messages_between
 from dscheck.traces.events.event import EVERYWHERE, Event
-from dscheck.traces.events.typed_values import TypedValues, first_unpaired
+from dscheck.traces.events.pairing import first_unpaired
+from dscheck.traces.events.typed_values import TypedValues
 
 SENT_KINDS = {"sent", "dropped"}
 RECEIVED_KINDS = {"received", "discarded", "heard"}

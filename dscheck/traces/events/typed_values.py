@@ -32,6 +32,7 @@ from dscheck.base.record import record
 from dscheck.model import domains
 from dscheck.model.domains import Domain, Value, contains, members, order_key
 from dscheck.model.values import show
+from dscheck.traces.events.pairing import first_unpaired
 from dscheck.traces.events.recorded_values import plain
 
 MAX_VALUES = 1_000  # the largest number of matches that are enumerated for one recorded value
@@ -266,32 +267,6 @@ class TypedValues:
                 return None
             candidates.append(values)
         return product(*candidates) if prod(map(len, candidates)) <= MAX_VALUES else None
-
-
-def first_unpaired(parts: Sequence[Any], items: Sequence[Any], fit: Callable[[Any, Any], bool]) -> int | None:
-    """Return the index of the first part at which no one-to-one matching with the items exists, or None.
-
-    Uses bipartite matching by augmenting paths, because a part may fit several items.
-    H. W. Kuhn: The Hungarian method for the assignment problem. Naval Research Logistics 2, 1955.
-    """
-    taken_by: dict[int, Any] = {}
-    for number, part in enumerate(parts):
-        if not _place(part, items, fit, taken_by, set()):
-            return number
-    return None
-
-
-def _place(
-    part: Any, items: Sequence[Any], fit: Callable[[Any, Any], bool], taken_by: dict[int, Any], tried: set[int]
-) -> bool:
-    """Give a part an item, moving other parts if necessary. As a closure, this would leave a reference cycle."""
-    for at, item in enumerate(items):
-        if at not in tried and fit(part, item):
-            tried.add(at)
-            if at not in taken_by or _place(taken_by[at], items, fit, taken_by, tried):
-                taken_by[at] = part
-                return True
-    return False
 
 
 def _paired(parts: Sequence[Any] | None, value: Iterable[Value], fit: Callable[[Any, Value], bool]) -> bool:

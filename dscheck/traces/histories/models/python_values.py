@@ -7,8 +7,8 @@ from decimal import Decimal
 from typing import Any, NoReturn
 
 from dscheck.traces.events.lossy_values import NOT_FINITE, equal_copy
+from dscheck.traces.events.pairing import first_unpaired
 from dscheck.traces.events.recorded_values import Map, Truth, Unserializable, frozen, plain, text_of
-from dscheck.traces.events.typed_values import first_unpaired
 from dscheck.traces.histories.models.object_type import ModelError
 
 _NUMERIC_TEXT = re.compile(r"Decimal\('(-?\d+(?:\.\d+)?(?:E[-+]\d+)?)'\)|datetime\.\w+\((\d+(?:, \d+)+)")
