@@ -114,6 +114,7 @@ CASES = [
     ("multicast", f"{CROSSED}; 3 gets a", "known_nodes", {}),
     ("multicast", f"{CROSSED}; 3 casts c", "known_nodes", {}),
     ("clock", "C wrote a; C reads a; C wrote b; C reads b", "", {}),
+    ("clock", "C wrote a; C reads a; C wrote a; C reads a", "new_values", {}),
     ("clock", "C wrote a; C reads a; C wrote b; C reads a", "none_lost", {}),
 ]
 LAYOUTS = ("timed files", "untimed files", "one untimed file")
@@ -169,6 +170,27 @@ def test_restarted_nodes_owe_the_later_multicasts(tmp_path, end, expected):
     run = f"{TWO}; T kill 1; 1 up; T kill 2; 1 casts a; 1 gets a; 2 up; 1 casts c; 1 casts d; {end}"
     report = verified(tmp_path, "multicast", run, "one untimed file", finished=True, constants={"TOTAL": True})
     assert rejecting(report) == expected, str(report)
+
+
+ANSWERED = f"{TWO}; 3 up; 1 casts q; 1 gets q; 2 gets q; 2 casts a; 1 gets a; 2 gets a"
+CAUSAL = {"delivery": ["causal"]}
+
+
+@pytest.mark.usefixtures("quick_rules")
+@pytest.mark.parametrize(
+    ("run", "options", "expected"),
+    one_healthy(
+        [
+            (f"{ANSWERED}; 3 gets a; T kill 3", CAUSAL, "has_causes"),
+            (f"{ANSWERED}; 3 gets q; T kill 3", CAUSAL, ""),
+            (f"{ANSWERED}; 3 gets a; T kill 3", {"delivery": ["fifo"]}, ""),
+            (f"{TWO}; 1 casts a; 1 casts b; 1 gets a; 1 gets b; 2 gets b; T kill 2", {"delivery": ["fifo"]}, "no_gap"),
+        ],
+        "",
+    ),
+)
+def test_required_order_forbids_skipping_a_message_before_a_crash(tmp_path, run, options, expected):
+    assert rejecting(verified(tmp_path, "multicast", run, "one untimed file", finished=True, **options)) == expected
 
 
 @pytest.mark.parametrize(("words", "code"), [("fifo,lossless", 0), ("lossless, causal", 1), ("causal,", 2)])
