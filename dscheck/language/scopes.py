@@ -160,7 +160,6 @@ class Context:
         expansions: A cache of checked function bodies, by declaration, argument types and scope.
         active: The stack of functions and helpers being checked, outermost first.
         call: The outermost call site, or None outside function and helper bodies.
-        loop: The enclosing `for` loop in the same body, if any.
         results: In a function with statements, collects the values that it returns.
         choosing: The whole right side of the statement that is being checked, if that may make a choice.
         guesses: The types of the locals that have no declared type, from the first such local to the end of its block.
@@ -179,7 +178,6 @@ class Context:
     expansions: dict[tuple[int, tuple[Type, ...], Scope], Expansion] = field(default_factory=dict)
     active: tuple[int, ...] = ()
     call: Span | None = None
-    loop: Span | None = None
     results: list[syntax.Expression] | None = None
     choosing: syntax.Expression | None = None
     guesses: Guesses | None = None

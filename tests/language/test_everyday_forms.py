@@ -98,7 +98,6 @@ def test_the_oracle_and_the_formatter_agree(name):
         ("for i in 0..1, q in s:\n    put(m[q])", "DS0411"),
         ("for q in s, i in 0..1:\n    put(i)", "DS0411"),
         ("for i in 0..1, i in 0..1:\n    pass", "DS0203"),
-        ("for i in 0..1, j in 0..1:\n    return", "DS0406"),
         ("assert [i for i in 0..1, p in s] != []", "DS0412"),
         ("for i, j in 0..1:\n    pass", "for a in S, b in S"),
         ("choose i in 0..1, j in 0..1:\n    pass", "nest two `choose`"),

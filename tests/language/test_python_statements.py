@@ -84,6 +84,12 @@ ACCEPTED = cases(
         "l.clear()\ns.clear()\nm.clear()\nassert l == [] and s == {} and m == {}",
         "for p in Node:\n    ids.remove(p)\n    del ages[p]\nassert ids == {} and ages == {}",
         "m[1] = 6\nfor k, v in list(m.items()):\n    del m[k]\n    n += v - 4\nassert m == {} and n == 3",
+        "x = [p for p, age in ages.items() if age == 0]\nfor p in x: del ages[p]\nassert ages == {}",
+        "s.discard(o)\nm.pop(o, 0)\nassert s == {1, 2} and m == {0: 5}",
+        "x: list[int] = []\nfor _ in range(2):\n    for _ in range(2): x.append(1)\nassert len(x) == 4",
+        "x = 0\nassert all(x > 0 for x in l) and x == 0",
+        ("h()\nassert n == 2", "def h():\n    for x in l:\n        n = x\n        if x == 2: return\n    n = 9"),
+        "for p in Node:\n    if p in ids: return\nassert false",
         "g.append(2)\ng.remove(1)\ng.pop()\nassert g == []",
         "for x in l:\n    if x == 2:\n        l.remove(x)\n        break\nassert l == [1, 1]",
         "old = l\nl = []\nl.append(3)\nassert old == [1, 2, 1]",
@@ -111,7 +117,7 @@ REFUSED = {
     "DS0309": ["l.append()", "l.pop(1, 2)"],
     "DS0310": ["s.pop()", "m.discard(0)", "m.remove(0)", "n |= 1", "l |= [1]", "del s[1]"],
     "DS0315": [("h(l)", "def h(x): x.append(1)"), "for x in l: x = 1", "del n"],
-    "DS0411": ["for p in Node:\n    n = l.pop()"],
+    "DS0411": ["for p in Node:\n    n = l.pop()", "for p in Node:\n    s.remove(ages[p])\n    s.discard(1)"],
     "DS0440": [
         ("if n == 1 and take() == 1: pass", TAKE),
         ("n = take() if done else 0", TAKE),
@@ -163,6 +169,11 @@ def test_statements_have_their_meaning_in_python(text):
 def test_the_interpreter_and_the_formatter_agree(text):
     assert agrees_with_oracle(text, 100)
     assert parse(SourceFile("", format_spec(SourceFile("", text)))) == parse(SourceFile("", text))
+
+
+def test_a_branch_of_an_inlined_function_is_covered_if_any_call_takes_it():
+    members = "def f(x):\n    if x == n:\n        n += 1\n    return n"
+    assert len(system_of(spec("o = f(0) + f(0)", members)).branches) == 1
 
 
 @pytest.mark.parametrize("text", FAILING)

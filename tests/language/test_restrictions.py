@@ -57,8 +57,7 @@ GUARDS = {
     "return": [],
     "if a == 0:\n    return\na = 1": [],
     "choose q in others:\n    return": [],
-    "for q in others:\n    return": ["DS0406"],
-    "for q in others:\n    if a == 0:\n        choose v in {0, 1}:\n            return": ["DS0406"],
+    "for q in others:\n    return": [],
 }
 
 

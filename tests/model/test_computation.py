@@ -174,7 +174,6 @@ REFUSED = [
     ("n = f()", function("var x = 0", "for i in 1..9000:", "    x += 1", "return x"), "DS0505"),
     ("return 1", "", "DS0440"),
     ("n = pick.f()", "def f() = n", "DS0210"),
-    ("h()", "def h():\n    for x in [1]:\n        return", "DS0406"),
     ("var x = 0\nif g > 0:\n    x = 1\nn = x", "ghost var g: 0..1 = 0", "DS0218"),
 ]  # fmt: skip
 

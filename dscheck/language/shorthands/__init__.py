@@ -24,7 +24,7 @@ from dscheck.language.syntax.traversal import walk
 
 _BUILT_IN_CHECKS = {"assert": "assertion", "final": "deadlock", "deadlock": "deadlock"}
 _CORE_SIGNS = ("=", "+=", "-=")
-_MAY_BE_REWRITTEN = syntax.Shorthand | syntax.MemberCall | syntax.FunctionBody | syntax.Unpacking
+_MAY_BE_REWRITTEN = syntax.Shorthand | syntax.MemberCall | syntax.FunctionBody | syntax.Unpacking | syntax.LocalVariable
 
 
 def without_declaration_shorthands(spec: syntax.Spec, source: SourceFile, findings: Findings) -> syntax.Spec:
@@ -103,5 +103,7 @@ def _has_shorthand(node: syntax.Process | syntax.Function, shared: set[str]) -> 
         if isinstance(part, syntax.Attribute) and part.base == syntax.Name("self"):
             return True
         if isinstance(part, syntax.For) and isinstance(part.binder.over, syntax.Call | syntax.IfElse):
+            return True
+        if isinstance(part, syntax.For) and syntax.Return() in walk(part):
             return True
     return False

@@ -19,6 +19,7 @@ class Environment:
         taken: The names that an assignment cannot declare: variables, constants, enum values and processes.
         functions: The names of all functions of the spec.
         receivers: By the location of a change such as `x.pop(0)`, the kind of collection that `x` turned out to be.
+            The location of an argument is a key if it turned out to be optional.
     """
 
     source: SourceFile

@@ -58,16 +58,17 @@ def inlined(function: syntax.Function, statements: syntax.Block, environment: En
     if isinstance(last, syntax.Return) and last.value is not None and not _returns(tuple(before)):
         value = syntax.PlainValue(syntax.Identifier(result, span=last.value.span), last.value, span=last.span)
         return Inlined(function.parameters, (*before, value), result)
-    declarations: list[syntax.Statement] = [deferred_variable(result, function.name)]
-    returns = _Returns(result, environment.fresh_name("returned"))
-    body = returns.removed_from(statements, in_loop=False)
-    if returns.is_flag_tested:
-        span = function.name.span
-        flag = syntax.Identifier(returns.flag, span=span)
-        declarations.append(syntax.LocalVariable(flag, None, syntax.Name("false", span=span), span=span))
-    else:
-        body = _Returns(result, "").removed_from(statements, in_loop=False)
-    return Inlined(function.parameters, (*declarations, *body), result)
+    body = _Returns(result, environment.fresh_name("returned")).with_flag(statements, function.name)
+    return Inlined(function.parameters, (deferred_variable(result, function.name), *body), result)
+
+
+def without_returns_in_loops(body: syntax.Block, environment: Environment) -> syntax.Block:
+    """Replace `return` by `break` and a Boolean local, in the body of a step or helper that returns from a loop."""
+    returns = _returns(tuple(node for node in walk(body) if isinstance(node, syntax.For)))
+    if not returns or any(node.value is not None for node in _returns(body)):
+        return body
+    rewriter = _Returns("", environment.fresh_name("returned"))
+    return rewriter.with_flag(body, returns[0])
 
 
 def _returns(code: object) -> list[syntax.Return]:
@@ -75,12 +76,20 @@ def _returns(code: object) -> list[syntax.Return]:
 
 
 class _Returns:
-    """Replaces each `return` by assignments to the local `result` and, unless its name is empty, to a `flag`."""
+    """Replaces each `return` by assignments to the locals `result` and `flag`, unless their names are empty."""
 
     def __init__(self, result: str, flag: str) -> None:
         self._result = result
-        self.flag = flag
-        self.is_flag_tested = False
+        self._flag = flag
+        self._is_flag_tested = False
+
+    def with_flag(self, body: syntax.Block, at: syntax.Node) -> syntax.Block:
+        """Return the rewritten body, which declares the flag if it needs one."""
+        statements = self.removed_from(body, in_loop=False)
+        if not self._is_flag_tested:
+            return _Returns(self._result, "").removed_from(body, in_loop=False)
+        flag, false = syntax.Identifier(self._flag, span=at.span), syntax.Name("false", span=at.span)
+        return (syntax.LocalVariable(flag, None, false, span=at.span), *statements)
 
     def removed_from(self, block: syntax.Block, *, in_loop: bool) -> syntax.Block:
         """Return the rewritten block. In a loop, `break` skips what follows a `return`."""
@@ -106,18 +115,18 @@ class _Returns:
         return (*before, rewritten, self._if_returned(first_return, (syntax.Pass(span=first_return.span),), rest))
 
     def _assignments(self, node: syntax.Return) -> syntax.Block:
-        assert node.value is not None, "a bare `return` has been given the value `none`"
         span = node.span
-        items = [syntax.Assign(syntax.Name(self._result, span=span), "=", node.value, span=span)]
-        if self.flag:
-            items.append(
-                syntax.Assign(syntax.Name(self.flag, span=span), "=", syntax.Name("true", span=span), span=span)
-            )
-        return (syntax.Assignments(tuple(items), span=span),)
+        values = {self._result: node.value, self._flag: syntax.Name("true", span=span)}
+        items = tuple(
+            syntax.Assign(syntax.Name(name, span=span), "=", value, span=span)
+            for name, value in values.items()
+            if name and value is not None
+        )
+        return (syntax.Assignments(items, span=span) if items else syntax.Pass(span=span),)
 
     def _leave(self, node: syntax.Node, *, in_loop: bool) -> syntax.Block:
         return (syntax.Break(span=node.span),) if in_loop else ()  # type: ignore[return-value]  # `jumps` removes it.
 
     def _if_returned(self, at: syntax.Return, then: syntax.Block, otherwise: syntax.Block | None) -> syntax.If:
-        self.is_flag_tested = True
-        return syntax.If(((syntax.Name(self.flag, span=at.span), then),), otherwise, tests_flag=True, span=at.span)
+        self._is_flag_tested = True
+        return syntax.If(((syntax.Name(self._flag, span=at.span), then),), otherwise, tests_flag=True, span=at.span)

@@ -117,15 +117,15 @@ class Mutation:
         match self._method.name, arguments:
             case "add", _:
                 self._assign("+=", syntax.SetOf(arguments, span=span))
-            case "discard", _:
-                self._assign("-=", syntax.SetOf(arguments, span=span))
+            case "discard", (item,):
+                self._assign("-=", self._unless_none(item))
             case "remove", (item,):
                 # This lookup fails if the item is missing. It reads only that item, so loops may still commute.
                 entry = syntax.MapOf(((copied(item), self._number(0)),), span=span)
                 is_member = self._binary("in", copied(item), self._whole())
                 found = syntax.IfElse(entry, is_member, syntax.SetOf((), span=span), span=span)
                 self._taken(syntax.MemberLookup(found, copied(item), span=span))
-                self._assign("-=", syntax.SetOf(arguments, span=span))
+                self._assign("-=", syntax.SetOf(arguments, span=span), must_be_present=True)
             case "clear", _:
                 self._assign("=", syntax.SetOf((), span=span))
             case "update", (items,):
@@ -151,17 +151,23 @@ class Mutation:
                 value = self._lookup(key, default[0] if default else syntax.Name("none", span=span))
                 self._into.append(syntax.Assignments((syntax.Assign(entry, "=", value, span=span),), span=span))
                 return copied(entry)
+            case "pop", (key, syntax.Name() | syntax.Number()) if not self._is_result_used:
+                self._assign("-=", self._unless_none(key))
+            case "del" | "pop", (key,) if not self._is_result_used:
+                self._taken(syntax.MemberLookup(self._whole(), copied(key), span=span))
+                self._assign("-=", syntax.SetOf((key,), span=span), must_be_present=True)
             case _, (key, *default):
                 found = self._lookup(key, *default) if default else syntax.Index(self._whole(), copied(key), span=span)
                 removed = self._taken(found)
-                self._assign("-=", syntax.SetOf((key,), span=span))
+                self._assign("-=", self._unless_none(key))
                 return removed
         return None
 
     # --- Parts of the statements ---
 
-    def _assign(self, operator: str, value: syntax.Expression) -> None:
-        item = syntax.Assign(self._target, operator, value, self._method.name, self._kind, span=self._span)
+    def _assign(self, operator: str, value: syntax.Expression, *, must_be_present: bool = False) -> None:
+        method = self._method.name, self._kind, must_be_present
+        item = syntax.Assign(self._target, operator, value, *method, span=self._span)
         self._into.append(syntax.Assignments((item,), span=self._span))
 
     def _remove_at(self, position: syntax.Name) -> None:
@@ -178,6 +184,15 @@ class Mutation:
         """Return a position that is counted from the start, given one that counts from the end if it is negative."""
         is_negative = syntax.Comparison((copied(index), self._number(0)), ("<",), span=self._span)
         return syntax.IfElse(self._binary("+", self._length(), copied(index)), is_negative, index, span=self._span)
+
+    def _unless_none(self, item: syntax.Expression) -> syntax.Expression:
+        """Return the set of an item to remove. It is empty if the item is `none`, which the collection cannot hold."""
+        span = self._span
+        alone = syntax.SetOf((item,), span=span)
+        if item.span not in self._environment.receivers:
+            return alone
+        has_value = syntax.Comparison((copied(item), syntax.Name("none", span=span)), ("!=",), span=span)
+        return syntax.IfElse(alone, has_value, syntax.SetOf((), span=span), span=span)
 
     def _lookup(self, key: syntax.Expression, default: syntax.Expression) -> syntax.Expression:
         member = syntax.Attribute(self._whole(), replace(self._method, name="get"), span=self._span)

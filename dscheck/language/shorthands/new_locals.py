@@ -62,7 +62,7 @@ class _Local:
             culprit = unassigned
             self._report_unassigned(culprit, assignments[0].root)
         else:
-            return self._declare(body)
+            return self._declare(self._with_other_binders(body))
         return (deferred_variable(self._name, culprit), *body)  # This prevents follow-on errors.
 
     # --- Uses ---
@@ -144,6 +144,25 @@ class _Local:
         return any(isinstance(node, syntax.Assign) and node.root.name == self._name for node in walk(tuple(block)))
 
     # --- Declarations ---
+
+    def _with_other_binders(self, body: syntax.Block) -> syntax.Block:
+        """Rename the name where a comprehension or quantifier binds it. As in Python, that is a scope of its own."""
+
+        def renamed(node: object) -> object | None:
+            if not isinstance(node, syntax.Expression) or not self._binds(node):
+                return None
+            fresh = self._environment.fresh_name(self._name)
+            bound = {id(part.name) for part in walk(node) if isinstance(part, syntax.Binder | syntax.Lambda)}
+
+            def convert(part: object) -> object | None:
+                if isinstance(part, syntax.Name) or (isinstance(part, syntax.Identifier) and id(part) in bound):
+                    return replace(part, name=fresh) if part.name == self._name else part
+                return None
+
+            return substituted(node, convert)
+
+        is_bound = any(isinstance(node, syntax.Expression) and self._binds(node) for node in walk(body))
+        return substituted(body, renamed) if is_bound else body
 
     def _with_assignable_lets(self, block: syntax.Block) -> syntax.Block:
         statements: list[syntax.Statement] = []

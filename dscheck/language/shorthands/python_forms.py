@@ -22,7 +22,7 @@ from dscheck.language.keywords import VALUES
 from dscheck.language.mutating_methods import WITH_RESULT
 from dscheck.language.shorthands.changes import Changes, Definition
 from dscheck.language.shorthands.environment import Environment
-from dscheck.language.shorthands.inlining import Inlined, inlined
+from dscheck.language.shorthands.inlining import Inlined, inlined, without_returns_in_loops
 from dscheck.language.shorthands.jumps import without_jumps
 from dscheck.language.shorthands.new_locals import with_declared_locals
 from dscheck.language.shorthands.own_members import parameters_of, without_self
@@ -104,7 +104,8 @@ class _Bodies:
             case syntax.Function():
                 return self.function(node)
             case syntax.Action() | syntax.Handler() | syntax.Hook() | syntax.Timeout() | syntax.Helper():
-                return replace(node, body=self._without_jumps(self._simplified(node.body, node), has_coverage=True))
+                body = without_returns_in_loops(self._simplified(node.body, node), self._environment)
+                return replace(node, body=self._without_jumps(body, has_coverage=True))
         return node
 
     def function(self, node: syntax.Function) -> syntax.Function:

@@ -68,6 +68,8 @@ class SimpleStatements:
             case syntax.Delete(targets):
                 for target in targets:
                     self._delete(target, into)
+            case syntax.LocalVariable(_, declared) if _is_unbounded(declared):
+                self._statement(replace(node, type=None, is_plain=True), into, in_loop=in_loop)
             case syntax.If(((condition, then), *more)):
                 tested = replace(node, branches=((self._value(condition, into), then), *more))
                 into.append(syntax.with_blocks(tested, lambda inner: self.block(inner, in_loop=in_loop)))
@@ -95,6 +97,8 @@ class SimpleStatements:
         if isinstance(node, syntax.For):
             binder = replace(binder, over=self._over_snapshot(node, binder.over, into))
             binder, named = unpacked(binder, self._environment.source)
+        if syntax.Name("_") not in walk(node.body) and binder.name.name == "_":
+            binder = replace(binder, name=self._distinct(binder.name))
         lets = tuple(syntax.PlainValue(self._distinct(name), value, span=name.span) for name, value in named)
         body = self.block(node.body, in_loop=in_loop)
         if lets and isinstance(body[0], syntax.For) and body[0].joined:
@@ -275,6 +279,16 @@ class SimpleStatements:
             return None  # An inner `setdefault` has an error.
         mutation = Mutation(self._environment, into, receiver, call.member.name, call.span)
         return mutation.rewrite(arguments, is_result_used=is_result_used)
+
+
+def _is_unbounded(declared: syntax.Type | None) -> bool:
+    """Return whether a local has a type such as `list[int]`. Its values then decide the bounds, as without a type."""
+    if not isinstance(declared, syntax.ListType | syntax.SetType | syntax.MapType | syntax.TupleType):
+        return False
+    return any(
+        part == syntax.NamedType("int") or (isinstance(part, syntax.ListType) and part.capacity is None)
+        for part in walk(declared)
+    )
 
 
 def _bases(target: syntax.Expression) -> list[syntax.Expression]:

@@ -36,6 +36,7 @@ class Assign(Node):
         operator: `=`, `+=` or `-=`. The others, such as `|=`, are shorthands.
         method: If it stands for a change in place, such as `log.append(e)`, the name of the method, or the operator.
         receiver: The kind of collection for which that change was rewritten: `list`, `set` or `map`.
+        must_be_present: It removes an element that the `MemberLookup` before it has found.
     """
 
     target: Expression
@@ -43,6 +44,7 @@ class Assign(Node):
     value: Expression
     method: str = field(default="", repr=False)
     receiver: str = field(default="", repr=False)
+    must_be_present: bool = field(default=False, repr=False)
 
     @property
     def root(self) -> Name:
@@ -211,7 +213,7 @@ class PlainValue(LocalValue):
 
 @record
 class MemberLookup(Index):
-    """What the analysis makes of `s.remove(x)`: a lookup that fails if the set lacks that element"""
+    """What the analysis makes of `s.remove(x)` or `del m[k]`: a lookup that fails if there is nothing to remove"""
 
 
 @record

@@ -51,6 +51,10 @@ def _check_value(ctx: Context, node: syntax.Assign, because: Label) -> None:
         check(ctx, node.value, wanted, because)
         return
     result = combine(ctx, node.operator[0], node.target, wanted, node.value, node, wanted)
+    match node:
+        case syntax.Assign(_, _, syntax.SetOf((item,)), "discard" | "pop") if id(item) in ctx.tables.unwrap:
+            ctx.usage.receivers[item.span] = "optional"  # The next attempt ignores `none`, as Python does.
+            ctx.findings.error("DS0310", f"`{ctx.text(item)}` may be `none`", item.span)
     if not fits(result, wanted, ctx.declarations.ordered):
         report_mismatch(ctx, node.value, ctx.tables.type_of[id(node.value)], wanted, because)
 

@@ -223,7 +223,6 @@ def _callee_context(ctx: Context, expansion: Expansion, arguments: tuple[Type, .
         locals={},
         active=(*ctx.active, id(declaration)),
         call=call if ctx.call is None else ctx.call,
-        loop=None,
         results=None,
     )
     for parameter, a_type in zip(declaration.parameters, arguments, strict=True):

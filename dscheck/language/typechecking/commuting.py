@@ -97,6 +97,13 @@ class _WritesValue(WriteKind):
 
 
 @record
+class _RemovesPresent(WriteKind):
+    """`del m[k]` or `s.remove(x)`. An element that is missing, or is removed twice, fails in every order."""
+
+    index_count: int
+
+
+@record
 class _StoresInOwnColumn(WriteKind):
     """`table[row][q] = …`, where a later index than the first is the loop variable. The field says which ones are."""
 
@@ -364,6 +371,8 @@ def _collect_statement(node: syntax.Statement, frame: Frame, effects: Effects) -
         case syntax.EmitEvent(label):
             why = f"the `{label.name}` events would be ordered relative to each other and to sends"
             effects.fault = effects.fault or (node.span, why)
+        case syntax.LocalValue(_, syntax.MemberLookup()):
+            pass  # The removal that follows has the same operands, and its kind accounts for this read.
         case (
             syntax.Assert(value)
             | syntax.Require(value)
@@ -487,6 +496,10 @@ def _graded_assignment(node: syntax.Assign, frame: Frame) -> Write:
     value = frame.invariant_value(node.value)
     kinds: dict[WriteKind, Grade] = {}
     match node.operator:
+        case "-=" if node.must_be_present:
+            kinds[_RemovesPresent(len(is_loop_variable))] = Grade.COMMUTES
+            if own_key is not None:
+                kinds[Overwrite.OWN_ENTRY] = Grade.COMMUTES
         case "+=" | "-=" if isinstance(own_key, syntax.SetOf):
             kinds[Overwrite.OWN_ENTRY] = Grade.COMMUTES
             kinds[Operation.ADD if node.operator == "+=" else Operation.REMOVE] = Grade.UNLESS_IT_FAILS

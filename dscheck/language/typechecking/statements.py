@@ -147,16 +147,6 @@ def check_statement(ctx: Context, node: syntax.Statement) -> None:
             _check_helper_call(ctx, node)
         case syntax.Return(value) if value is not None:
             check_return(ctx, node)
-        case syntax.Return() if ctx.loop is not None:
-            ctx.findings.error(
-                "DS0406",
-                "`return` cannot leave a `for`",
-                node.span,
-                "only a function can return from a loop",
-                related=(Label(ctx.loop, "the loop"),),
-                advice="use `continue` or `break`; to skip the whole loop and what follows it, write "
-                "`if any(… for q in …): return` before it",
-            )
         case syntax.Pass() | syntax.Return():
             pass
         case syntax.If(branches, otherwise):
@@ -168,7 +158,7 @@ def check_statement(ctx: Context, node: syntax.Statement) -> None:
         case syntax.For(binder, body):
             ctx.tables.count_repetitions(binder.over)
             element = check_iterable(ctx, binder.over)
-            check_block(replace(ctx, loop=binder.span).bind(binder.name, element, "bound by `for`"), body)
+            check_block(ctx.bind(binder.name, element, "bound by `for`"), body)
             from dscheck.language.typechecking.commuting import check_commutes
 
             check_commutes(ctx, node, element)

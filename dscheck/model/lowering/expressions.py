@@ -659,7 +659,7 @@ def _index(base: Expression, index: Expression, text: str, expression: syntax.In
         case domains.Map(_, value):
             lack = "the list does not contain" if isinstance(expression, syntax.PositionOf) else "the map has no key"
             if isinstance(expression, syntax.MemberLookup):
-                lack = "the set does not contain"
+                lack = "the collection does not contain"
             failure = Failure("absent", f"`{text}`: {lack} {{value}}", expression.span, text)
             base = with_typed_elements(base, index.domain)
             key = with_typed_empties(index, element_of(base.domain))

@@ -200,8 +200,9 @@ class _Body:
         numbers = self.lowering.branch_numbers
         branches = self.lowering.branches
         if id(condition) not in numbers:
-            numbers[id(condition)] = len(branches)
-            branches.append((if_true, if_false))
+            if (if_true, if_false) not in branches:  # Otherwise a rewrite has copied the test.
+                branches.append((if_true, if_false))
+            numbers[id(condition)] = branches.index((if_true, if_false))
         return numbers[id(condition)]
 
     def statement(self, statement: syntax.Statement, scope: LoweringScope) -> Effects:
