@@ -159,6 +159,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("text", ACCEPTED)
 def test_statements_have_their_meaning_in_python(text):
     assert outcome(text) == set()

@@ -93,7 +93,7 @@ def diagnose(text: str, chunk: Chunk) -> Diagnostic:
         # In `m = send R to q`, the parser reads `send` as a name and fails after it. Blame the keyword instead.
         # The advice for a misplaced `lambda` depends on the parameters that follow it.
         strict = _parse_error(lark, text, chunk, before.start("word"))
-        only_a_name = isinstance(strict, UnexpectedToken) and strict.accepts == {"NAME"}
+        only_a_name = isinstance(strict, UnexpectedToken) and strict.accepts - {"LPAR"} == {"NAME"}
         if strict is not None and not (only_a_name and _start(strict, chunk) == before.start("word")):
             error = strict
     return explain(lark, error, text, chunk)
