@@ -1,27 +1,42 @@
-"""Measures the clients of a `[workload]` with a class, and how verification grows with the length of a run.
+"""Measures how many operations the clients of a `[workload]` reach with a class, and how the final reads grow.
 
-    python bench/store_clients.py [--faults 6] [--clients 6]
+    python bench/store_clients.py [--rate 25] [--clients 6]
 
-It performs two runs of the store in traces/run, of which the second has ten times the faults.
+It performs two runs of ten seconds on a store in memory. The second has ten times the `rate`, and so about ten times
+the keys. The final reads are timed from the end of the last other operation, so they include reading the history back.
 """
 
 import argparse
+import json
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 
-import dscheck
-
-STORE = Path(__file__).resolve().parents[1] / "traces" / "run" / "store.py"
+REST_SECONDS = 0.01
 RUN_FILE = """
 private_network = true
-rest = "0.1s"
-nodes = {{ 1 = '{node}', 2 = '{node}', 3 = '{node}' }}
-ports = {{ 1 = [7401], 2 = [7402], 3 = [7403] }}
-workload = {{ client = "client.py:Store", clients = {clients} }}
-faults = {{ count = {faults} }}
+rest = "{rest}s"
+nodes = {{ 1 = '"{python}" "$HERE/store.py"' }}
+ports = {{ 1 = [7401] }}
+workload = {{ client = "client.py:Store", clients = {clients}, rate = {rate} }}
+faults = {{ count = 0 }}
+"""
+STORE = """
+import socketserver
+
+data = {}
+
+class Handler(socketserver.StreamRequestHandler):
+    def handle(self):
+        for line in self.rfile:
+            key, *value = line.split()
+            if value:
+                data[key] = value[0]
+            self.wfile.write(data.get(key, b"none") + b"\\n")
+
+socketserver.ThreadingTCPServer.request_queue_size = 128
+socketserver.ThreadingTCPServer(("127.0.0.1", 7401), Handler).serve_forever()
 """
 # The class runs in the process of the clients, so it can report their CPU time, with its own sockets included.
 CLIENT = """
@@ -31,66 +46,64 @@ calls = itertools.count(1)
 
 class Store:
     def __init__(self, port):
-        self.port = port
+        self.node = socket.create_connection(("127.0.0.1", port))
 
     def ask(self, request):
-        if (number := next(calls)) % 50 == 0:
-            with open("cpu", "a") as samples:
-                samples.write(f"{number} {time.process_time()}\\n")
-        with socket.create_connection(("127.0.0.1", self.port)) as node:
-            node.sendall(f"{request}\\n".encode())
-            return node.makefile().readline().strip()
+        self.node.sendall(f"{request}\\n".encode())
+        return self.node.recv(100).strip()
 
     def write(self, key, value):
-        return self.ask(f"put {key} {value}") == "stored"
+        if next(calls) % 20 == 0:
+            with open("cpu", "a") as samples:
+                samples.write(f"{time.time_ns()} {time.process_time()}\\n")
+        return bool(self.ask(f"{key} {value}"))
 
     def read(self, key):
-        reply = self.ask(f"get {key}")
-        return None if reply == "not found" else reply
+        reply = self.ask(key)
+        return None if reply == b"none" else reply
+
+    def close(self):
+        self.node.close()
 """
 
 
-def perform(folder: Path, faults: int, clients: int) -> Path:
+def perform(folder: Path, rate: int, clients: int) -> Path:
     """Perform one run, and return its folder."""
+    (folder / "store.py").write_text(STORE, "utf-8")
     (folder / "client.py").write_text(CLIENT, "utf-8")
-    text = RUN_FILE.format(node=f'"{sys.executable}" "{STORE}"', faults=faults, clients=clients)
+    text = RUN_FILE.format(python=sys.executable, rest=REST_SECONDS, rate=rate, clients=clients)
     (folder / "store.run.toml").write_text(text, "utf-8")
-    command = [sys.executable, "-m", "dscheck", "run", "store.run.toml", "--runs", "1", "--keep", f"runs-{faults}"]
+    command = [sys.executable, "-m", "dscheck", "run", "store.run.toml", "--runs", "1", "--keep", f"runs-{rate}"]
     done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
     if done.returncode:
         sys.exit(done.stdout + done.stderr)
-    return folder / f"runs-{faults}" / "run-1"
+    return folder / f"runs-{rate}" / "run-1"
 
 
-def operations_per_cpu_second(run: Path) -> float:
-    """Compare the first and the last sample, which excludes the start of the process."""
+def measured(run: Path) -> str:
+    """Return the cells of a run's row."""
+    _, *events = map(json.loads, (run / "history.jsonl").read_text("utf-8").splitlines())
+    final = [event for event in events if event["node"].startswith("final")]
+    times = [event["ts"] for event in events if event["kind"] == "ok" and not event["node"].startswith("final")]
+    per_second = len(times) / (times[-1] - times[0]) * 1e9
     samples = sorted(tuple(map(float, row.split())) for row in (run / "workload/cpu").read_text("utf-8").splitlines())
-    return (samples[-1][0] - samples[0][0]) / (samples[-1][1] - samples[0][1])
-
-
-def verification_seconds(history: Path) -> float:
-    """Return the least CPU time of five, which excludes loading dscheck."""
-    times = []
-    for _ in range(5):
-        start = time.process_time()
-        assert dscheck.verify(history, model="cas-register").ok
-        times.append(time.process_time() - start)
-    return min(times)
+    (start, start_cpu), (end, end_cpu) = samples[0], samples[-1]
+    per_cpu_second = sum(start <= time <= end for time in times) / (end_cpu - start_cpu)
+    keys = len({event["key"] for event in final})
+    final_seconds = (final[-1]["ts"] - times[-1]) / 1e9 - REST_SECONDS
+    return f"{per_second:,.0f} | {per_cpu_second:,.0f} | {keys:,} | {final_seconds:.2f}"
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--faults", type=int, default=6, help="the faults of the shorter run")
+    parser.add_argument("--rate", type=int, default=25, help="the `rate` of the first run")
     parser.add_argument("--clients", type=int, default=6)
     options = parser.parse_args()
-    print("| faults | operations | operations per CPU second | CPU seconds to verify |\n|--:|--:|--:|--:|")
+    print("| `rate` | operations per second | per CPU second of the clients | keys | seconds of final reads |")
+    print("|--:|--:|--:|--:|--:|")
     with tempfile.TemporaryDirectory() as folder:
-        for faults in (options.faults, 10 * options.faults):
-            run = perform(Path(folder), faults, options.clients)
-            history = run / "history.jsonl"
-            operations = history.read_text("utf-8").count('"invoke"')
-            rate = operations_per_cpu_second(run)
-            print(f"| {faults} | {operations:,} | {rate:,.0f} | {verification_seconds(history):.3f} |", flush=True)
+        for rate in (options.rate, 10 * options.rate):
+            print(f"| {rate} | {measured(perform(Path(folder), rate, options.clients))} |", flush=True)
 
 
 if __name__ == "__main__":

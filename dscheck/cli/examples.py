@@ -41,7 +41,7 @@ _PROGRAMS = {  # The names of their files in traces/run begin with the part befo
     "store_run": "A key-value store, whose client is dscheck",
     "etcd_run": "Stale reads in etcd",
     "redis_run": "Lost writes in Redis with Sentinel",
-    "postgresql_run": "Lost commits and lost updates in PostgreSQL",
+    "postgresql_run": "Lost commits, lost updates and write skew in PostgreSQL",
     "clock_run": "A register whose last writer wins, by the wall clock or by a logical clock",
     "multicast_run": "Causal multicast with vector clocks, over TCP",
 }

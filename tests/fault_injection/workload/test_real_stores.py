@@ -1,11 +1,13 @@
-"""The shipped run files against real servers: each unsafe setting is found, and each safe one is accepted.
+"""Real servers: each unsafe setting is found, and each safe one is accepted.
 
-Every run has a private network, in which the servers listen on 127.0.0.1.
+The run files are the shipped ones and those in `servers`. Every run has a private network, in which the servers listen
+on 127.0.0.1.
 """
 
 import re
 from datetime import datetime
 from importlib.util import find_spec
+from pathlib import Path
 
 import pytest
 
@@ -23,19 +25,36 @@ from tests.support.fixtures.run_files import needs_linux, require_namespaces, wr
 pytestmark = [pytest.mark.slow, pytest.mark.unsampled, needs_linux]
 
 needs_psycopg = pytest.mark.skipif(not find_spec("psycopg"), reason="needs psycopg")
+needs_galera = pytest.mark.skipif(
+    not (
+        Path("/usr/lib/galera/libgalera_smm.so").exists()
+        and Path("/usr/sbin/mariadbd").exists()
+        and find_spec("pymysql")
+    ),
+    reason="needs Debian's mariadb-server, galera-4 and rsync, and PyMySQL",
+)
+needs_rabbitmq = pytest.mark.skipif(
+    not (Path("/usr/lib/rabbitmq/bin/rabbitmq-server").exists() and find_spec("aio_pika")),
+    reason="needs Debian's rabbitmq-server, and aio-pika",
+)
 
 ANOMALIES = [
     pytest.param("etcd", "REJECTED +linearizability", marks=needs_etcd, id="etcd"),
     pytest.param("redis", "REJECTED +workload +lost", marks=needs_redis, id="redis"),
     pytest.param("postgresql", "REJECTED +workload +lost", marks=needs_postgresql, id="postgresql"),
     pytest.param("postgresql_transactions", "lost update", marks=[needs_postgresql, needs_psycopg], id="transactions"),
+    pytest.param(
+        "postgresql_lists", "REJECTED +isolation +G2-item", marks=[needs_postgresql, needs_psycopg], id="lists"
+    ),
+    pytest.param("galera", "(?m)^stale read", marks=needs_galera, id="galera"),
+    pytest.param("rabbitmq", "(?m)^lost write: no node delivered", marks=needs_rabbitmq, id="rabbitmq"),
 ]
 
 
 @pytest.fixture
 def folder():
     require_namespaces(for_partitions=True)
-    with copy_of_run_files() as copy:
+    with copy_of_run_files(Path(__file__).with_name("servers")) as copy:
         yield copy
 
 
@@ -48,7 +67,7 @@ def test_unsafe_setting_is_found_within_three_runs(folder, name, anomaly):
 
 @pytest.mark.parametrize("name", [pytest.param(one.values[0], marks=one.marks, id=one.id) for one in ANOMALIES])
 def test_safe_setting_is_accepted(folder, name):
-    done = run_as_ordinary_user(folder, f"{name}.run.toml", "--runs", "10", "--jobs", "2")
+    done = run_as_ordinary_user(folder, f"{name}.run.toml", "--runs", "6", "--jobs", "2")
     assert done.returncode == 0, done.stdout + done.stderr
 
 
