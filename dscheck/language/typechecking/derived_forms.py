@@ -83,7 +83,7 @@ def infer_map_function(ctx: Context, node: syntax.Call, expected: Type | None) -
 def infer_on_keys(ctx: Context, node: syntax.Call) -> Type:
     """The type of `min(m)` or `max(m)`. The expansion shows that no value is compared, which may be a process ID."""
     [mapping] = node.arguments
-    keys = syntax.builtin_call("keys", copied(mapping), span=mapping.span)
+    keys = syntax.builtin_call("keys", copied(mapping), span=node.span)  # `why` must not show them as the map.
     return infer_as(ctx, node, replace(node, arguments=(keys,)))
 
 
