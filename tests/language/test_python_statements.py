@@ -7,6 +7,9 @@ import pytest
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import Limits
 from dscheck.base.source import SourceFile
+from dscheck.editors.lsp.document import analyse_document
+from dscheck.editors.lsp.names import name_at
+from dscheck.editors.lsp.references import rename_spans
 from dscheck.engines.strategy import explore_system
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.language.parser import parse
@@ -144,6 +147,7 @@ REFUSED = {
         "x, y = l, 1\nx.append(y)\nassert x == x",
         "x = m.keys()\nm[1] = 1\nn = len(x)",
         "l = l + [l.pop()]",
+        ("h(l)", "def h(x):\n    l.clear()\n    n = len(x)"),
         ("x = l\nh()\nn = len(x)", "def h(): l.clear()"),
         ("x = f()\nx.append(1)\nassert x == x", "def f() = l"),
         ("n = f(l)", "def f(y):\n    x = y\n    x.append(1)\n    return len(x)"),
@@ -175,6 +179,15 @@ def test_the_interpreter_and_the_formatter_agree(text):
 def test_a_branch_of_an_inlined_function_is_covered_if_any_call_takes_it():
     members = "def f(x):\n    if x == n:\n        n += 1\n    return n"
     assert len(system_of(spec("o = f(0) + f(0)", members)).branches) == 1
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("word", "count"), [("extra", 4), ("rows", 3), ("take", 2)])
+def test_a_rename_finds_plain_locals_and_members_after_self(word, count):
+    body = "if done: extra = []\nelse: extra, n = [1], take()\nextra.append(1)\nself.rows[0] = extra\ndel rows[0]"
+    document = analyse_document(SourceFile("p.dsc", spec(body, TAKE)))
+    named = name_at(document.parsed, document.source.text.rindex(word))
+    assert len(rename_spans(document, named, "other")) == count
 
 
 @pytest.mark.parametrize("text", FAILING)

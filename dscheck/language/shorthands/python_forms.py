@@ -1,7 +1,7 @@
 """Runs the rewrites of statements on each body, in the order in which they depend on each other.
 
 1. `own_members` removes `self.`.
-2. `visited_collections` checks the loops as they were written.
+2. `visited_collections` checks the loops and calls as they were written.
 3. `simple_statements` leaves only plain assignments, with the help of `methods` and `inlining`.
 4. `new_locals` declares the names that these assign.
 5. `jumps` removes `break` and `continue`.
@@ -27,7 +27,7 @@ from dscheck.language.shorthands.jumps import without_jumps
 from dscheck.language.shorthands.new_locals import with_declared_locals
 from dscheck.language.shorthands.own_members import parameters_of, without_self
 from dscheck.language.shorthands.simple_statements import SimpleStatements
-from dscheck.language.shorthands.visited_collections import check_visited_collections
+from dscheck.language.shorthands.visited_collections import check_arguments, check_visited_collections
 from dscheck.language.syntax.traversal import walk
 
 MAX_JUMPS = 40  # in one body. Each nests the statements after it, and later passes recurse through them.
@@ -116,6 +116,7 @@ class _Bodies:
 
     def _simplified(self, body: syntax.Block, owner: syntax.Member) -> syntax.Block:
         check_visited_collections(body, self._environment)
+        check_arguments(body, self._environment)
         parameters = {name.name for name in parameters_of(owner)}
         return with_declared_locals(self._statements.block(body), parameters, self._environment)
 

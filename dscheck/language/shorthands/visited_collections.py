@@ -1,4 +1,4 @@
-"""Refuses a loop that changes what it visits, where Python would notice the change.
+"""Refuses a loop that changes what it visits, or a helper that changes its argument, where Python would notice.
 
 A loop visits a snapshot. Python visits the collection itself, so `for x in l: l.append(y)` also reaches `y`.
 Assignments to a `var` keep that meaning. Methods, `del`, views and plain locals must not differ from Python.
@@ -29,6 +29,51 @@ def check_visited_collections(body: syntax.Block, environment: Environment) -> N
                 is_python = is_view or change.is_method or visited.root not in declared
                 if is_python and _disturbs(change, visited, loop.binder, is_view=is_view):
                     _report(change, collection, environment)
+
+
+def check_arguments(body: syntax.Block, environment: Environment) -> None:
+    """Report a call `h(log)` of a helper that calls a method on `log`, and then reads its parameter, a copy."""
+    changes = environment.changes
+    for call in walk(body):
+        helper = changes.definitions.get(call.helper.name) if isinstance(call, syntax.CallHelper) else None
+        if not isinstance(call, syntax.CallHelper) or helper is None:
+            continue
+        code = helper.body.statements if isinstance(helper.body, syntax.FunctionBody) else helper.body
+        statements = code if isinstance(code, tuple) else (code,)
+        for parameter, argument in zip(helper.parameters, call.arguments, strict=False):
+            place = place_of(argument)
+            for position, statement in enumerate(statements):
+                later = statements[position + isinstance(statement, syntax.CallMethod | syntax.Delete) :]
+                if place is None or syntax.Name(parameter.name.name) not in walk(later):
+                    break
+                for change in changes.within(statement):
+                    if (
+                        change.is_method
+                        and place.root in changes.state
+                        and _overlaps(change, place)
+                        and change.depth >= len(place.steps)
+                    ):
+                        _report_argument(change, argument, environment)
+
+
+def _report_argument(change: Change, argument: syntax.Expression, environment: Environment) -> None:
+    text = environment.source.slice(argument.span)
+    environment.findings.error(
+        "DS0443",
+        f"Python would also change the parameter that gets `{text}`, but here it is a copy",
+        change.node.span,
+        "changed in place",
+        related=(Label(argument.span, "in Python, this is shared"),),
+        advice=f"pass `{text}.copy()`, or read `{text}` itself in the helper",
+        fix=Fix(argument.span, f"{text}.copy()", "make a copy"),
+    )
+
+
+def _overlaps(change: Change, place: Place) -> bool:
+    """Return whether a change is in the same variable as a place, and not in another field."""
+    pairs = zip(change.place.steps, place.steps, strict=False)
+    is_elsewhere = any(isinstance(one, syntax.Identifier) and one != other for one, other in pairs)
+    return change.place.root == place.root and not is_elsewhere
 
 
 def _visited(
@@ -68,12 +113,8 @@ def _before_next_iteration(block: syntax.Block) -> tuple[object, ...]:
 def _disturbs(change: Change, visited: Place, binder: syntax.Binder, *, is_view: bool) -> bool:
     depth = len(visited.steps)
     steps = change.place.steps
-    if change.place.root != visited.root:
+    if not _overlaps(change, visited):
         return False
-    if any(
-        isinstance(one, syntax.Identifier) and one != other for one, other in zip(steps, visited.steps, strict=False)
-    ):
-        return False  # It is in another field.
     if change.depth < depth:  # Python goes on with the old object, but a view is read entry by entry.
         return is_view
     names = [node for node in walk(getattr(binder, "targets", binder.name)) if isinstance(node, syntax.Identifier)]

@@ -108,7 +108,7 @@ targets = st.recursive(
     ),
     max_leaves=2,
 )
-assigns = st.builds(syntax.Assign, targets, st.sampled_from(["=", "+=", "-="]), small)
+assigns = st.builds(syntax.Assign, targets, st.sampled_from(["=", "+=", "-=", "*=", "|="]), small)
 simple_statements = st.one_of(
     st.builds(syntax.Assignments, tuples(assigns, 1)),
     st.builds(syntax.Send, identifiers, tuples(small), small),
@@ -119,6 +119,12 @@ simple_statements = st.one_of(
     st.builds(syntax.Defer),
     st.builds(syntax.CallHelper, identifiers, tuples(small)),
     st.builds(syntax.ParallelAssignment, st.tuples(targets, targets), st.tuples(small, small)),
+    st.builds(syntax.ParallelAssignment, st.tuples(targets, targets), st.tuples(small)),
+    st.builds(syntax.Delete, tuples(targets, 1)),
+    st.builds(
+        syntax.CallMethod,
+        st.builds(syntax.MemberCall, st.builds(syntax.Attribute, targets, identifiers), tuples(small)),
+    ),
     st.builds(syntax.Pass),
     st.builds(syntax.Break),
     st.builds(syntax.Continue),
