@@ -71,8 +71,8 @@ def mixed_indentation(text: str, indent: Span) -> Diagnostic:
     )
 
 
-def reserved(name: syntax.Identifier, text: str) -> Diagnostic:
-    """Return the error for declaring a reserved name in the file `text`."""
+def reserved(name: syntax.Identifier, text: str = "") -> Diagnostic:
+    """Return the error for declaring a reserved name. The `text` of its file allows a fix."""
     parameter = _SELF_PARAMETER.match(text, text.rfind("\n", 0, name.span.start) + 1)
     if parameter and parameter.start("it") == name.span.start:
         fix = Fix(Span(*parameter.span("it")), "", "remove `self`")
