@@ -120,7 +120,7 @@ MISTAKES = [
     (ACTION + "        m = 1«;» m = 2\n", "DS0102", None),
     (ACTION + "        m = gr«ö»sse\n", "DS0102", None),
     ("protocol P\ncheck a: expect holds within «0.5» steps\n", "DS0123", None),
-    ("protocol P\ninvariant x: len(q «for» q in S) == 1\n", "DS0124", None),
+    ("protocol P\ninvariant x: (q «for» q in S) == {}\n", "DS0124", None),
     ("protocol P\nnetwork:\n    loss «1»\n", "DS0125", "    loss up to 1"),
     (f"protocol P\nconst N = «{'9' * 5000}»\n", "DS0126", None),
     ("protocol P\ninvariant x «true»\n", "DS0101", "invariant x: true"),

@@ -387,7 +387,7 @@ def _diagnose_keyword(
         )  # fmt: skip
     if token.type == "FOR" and "RPAR" in accepted:
         return Diagnostic(
-            "DS0124", "only `sum`, `min`, `max`, `all` and `any` accept a generator", span,
+            "DS0124", "a generator must be the first argument of a function", span,
             "`for` is not allowed here",
             help="use `count(q in Node if …)`, or build a list or a set first, as in `len({q.x for q in Node})`; "
             "a set has equal values only once",
