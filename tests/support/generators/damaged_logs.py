@@ -4,6 +4,7 @@ Further kinds of damage kill a node at any line, let it hang, end the log early,
 `generated("lock", 7).text()` is one such log.
 """
 
+import re
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from random import Random
@@ -217,6 +218,20 @@ def generated(protocol: str, seed: int, settings: dict | None = None) -> Log:
         log = _attempt(protocol, random, settings)
         if PROTOCOLS[protocol].required_events <= {line.kind for line in log.lines}:
             return log
+
+
+def written(protocol: str, text: str, settings: dict) -> Log:
+    """Return a log in which `; ` separates lines such as `2 applied w1 1`: a node, an event and its values.
+
+    Three nodes start first. A line that ends in `!` is quick. The run is finished unless it ends with `0 stopped`.
+    """
+    lines = [Line("started", node) for node in NODES]
+    for short in text.split("; "):
+        node, kind, *words = short.removesuffix("!").split()
+        names = re.findall(r"\{(?!node)(\w+)\}", PROTOCOLS[protocol].wordings.get(kind, ""))
+        values = {name: int(word) if word.isdigit() else word for name, word in zip(names, words, strict=True)}
+        lines.append(Line(kind, int(node) or None, values, is_quick=short.endswith("!")))
+    return Log(protocol, _timed(Random(0), lines), settings, is_finished=lines[-1].kind != "stopped", is_damaged=True)
 
 
 def _attempt(protocol: str, random: Random, fixed_settings: dict | None) -> Log:

@@ -6,7 +6,7 @@ import pytest
 
 from tests.support.fixtures.manual import ROOT
 from tests.support.fixtures.sweeps import slow_blocks
-from tests.support.generators.damaged_logs import PROTOCOLS, generated
+from tests.support.generators.damaged_logs import PROTOCOLS, generated, written
 from tests.support.oracles.rule_files import violated
 from tests.support.oracles.rule_files.comparison import assert_formulas_agree, assert_verdicts_agree
 from tests.support.oracles.rule_files.plain_evaluation import violations_of
@@ -19,6 +19,43 @@ QUICK_SETTINGS = {
     "multicast": {"TOTAL": True, "delivery": "causal"},
     "ledger": {"STRICTLY_LONGER": True, "DURABLE": True, "ONLY_TIPS": False, "TIE": 2},
 }
+
+RESTARTS = "3 down; 3 down; 3 started"  # The second kill comes before the node can print `started`.
+SENT = "1 multicasts a; 2 multicasts b; 3 multicasts x; 3 down; 3 started; 3 multicasts y; 3 down"
+APPLIED = "3 down; 1 applied a 1; 1 applied x 2; 1 applied b 3"
+BLOCKS = "1 adopts a 1 g; 2 adopts a 1 g; 1 adopts b 2 a; 1 adopts c 3 b"
+FORK = "3 down; 1 adopts a 1 g; 1 adopts b 2 a; 2 adopts x 1 g; 2 adopts y 2 x; 2 adopts z 3 y; 1 adopts x 1 g"
+ELECTED = "1 stands 1; 2 voted 1 1 0 0; 1 counted 2 1; 1 won 1"
+# Logs that are too rare for the quick sample, and the rules that they violate.
+RARE_LOGS = [
+    ("election", f"2 wins 1; 1 view 2; {RESTARTS}", "informed"),
+    ("election", "3 wins 1; 1 view 3; 2 view 3; 4 resigns", "known_nodes"),
+    ("replication", f"1 applied a 1; 2 applied a 1; 0 acked a; {RESTARTS}", "everywhere"),
+    (
+        "replication",
+        f"{APPLIED}; 2 applied b 1; 2 applied y 2; 2 applied a 3; 0 acked a",
+        "one_order",
+    ),
+    ("replication", f"{APPLIED}; 2 applied a 1; 2 applied y 2; 2 applied b 3; 0 acked a", ""),
+    ("multicast", f"{RESTARTS}; 1 multicasts a; 1 delivers a; 2 delivers a", "everywhere"),
+    (
+        "multicast",
+        f"{SENT}; 1 delivers a; 1 delivers x; 1 delivers b; 2 delivers b; 2 delivers y; 2 delivers a",
+        "total_order everywhere",
+    ),
+    ("ledger", f"1 adopts a 1 g; 2 adopts a 1 g; {RESTARTS}", "spreads"),
+    ("ledger", f"3 down; {BLOCKS}; 1 down; 1 started", "spreads"),
+    ("ledger", f"3 down; {BLOCKS}; 2 adopts b 2 a; 1 down; 1 started", ""),
+    ("ledger", f"3 down; {BLOCKS}; 2 adopts b 2 a; 2 adopts c 3 b; 2 down; 2 started; 2 adopts a 1 g", "spreads"),
+    ("ledger", f"{FORK}; 1 down!", ""),
+    ("ledger", f"{FORK}; 1 down", "longer"),
+    ("ledger", f"{FORK}; 3 down!", "longer spreads"),
+    ("ledger", f"{FORK}; 0 stopped!", ""),
+    ("ledger", f"{FORK}; 0 stopped", "longer"),
+    ("raft", f"{ELECTED}; 2 voted 3 2 0 0", "live_leader"),
+    ("raft", f"{ELECTED}; 2 down; {RESTARTS}; 3 stands 2", "live_leader"),
+    ("raft", "1 stands 1; 2 voted 1 1 0 0; 1 stands 2; 3 voted 1 2 0 0; 1 counted 2 1; 1 won 1", "live_leader"),
+]
 
 
 def rule_names(protocol):
@@ -58,6 +95,13 @@ def test_formulas_agree_on_a_quick_sample(protocol):
         assert_formulas_agree(log)
 
 
+@pytest.mark.parametrize(("protocol", "text", "expected"), RARE_LOGS)
+def test_formulas_agree_on_a_rare_log(protocol, text, expected):
+    log = written(protocol, text, QUICK_SETTINGS.get(protocol, {}))
+    assert violated(log) == set(expected.split())
+    assert_formulas_agree(log)
+
+
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 @pytest.mark.parametrize(
     "size", [pytest.param(300, marks=pytest.mark.second_tier), pytest.param(len(SEEDS), marks=pytest.mark.slow)]
@@ -77,6 +121,13 @@ def test_formulas_agree_with_every_setting(protocol, size):
 def test_verify_agrees_on_a_violation_of_each_rule(tmp_path, protocol):
     for log in sample(protocol, 2, QUICK_SETTINGS.get(protocol)):
         assert_verdicts_agree(log, tmp_path)
+
+
+@pytest.mark.second_tier
+@pytest.mark.usefixtures("quick_rules")
+@pytest.mark.parametrize(("protocol", "text", "expected"), [row for row in RARE_LOGS if row[0] != "raft"])
+def test_verify_agrees_on_a_rare_log(tmp_path, protocol, text, expected):
+    assert_verdicts_agree(written(protocol, text, QUICK_SETTINGS[protocol]), tmp_path)
 
 
 @pytest.mark.usefixtures("quick_rules")
