@@ -76,7 +76,7 @@ class Disk:
 
     def catch_up(self) -> None:
         """Wait until the tracer has passed on the signals that the node has got so far."""
-        self._ask("has_stalled")
+        self._ask("catch_up")
 
     def save_all(self) -> None:
         """See `Tracer.save_all`."""

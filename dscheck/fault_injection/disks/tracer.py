@@ -27,8 +27,8 @@ from dscheck.host import linux, tracing
 from dscheck.host.channel import Channel
 from dscheck.host.tracing import Call, Stop
 
-_POLL_SECONDS = 0.0002
-_MAX_POLLS = 50  # A busy node must not keep the worker waiting.
+_POLL_SECONDS = 0.0005
+_MAX_CATCHING_UP_SECONDS = 2  # A node that has not been stopped may always have a stop pending.
 
 
 class Refusal(NamedTuple):
@@ -80,13 +80,13 @@ class Tracer:
         self._refusal: Refusal | None = None
 
     def serve(self, channel: Channel) -> NoReturn:
-        """Answer requests, each after the stops that have preceded it."""
+        """Answer requests, and let time pass between them."""
         while True:
             # A replacement that happens during this wait is not due before its end.
             seconds = min(self._folder.deadline - time.monotonic(), folders.COMMIT_SECONDS)
             request = channel.receive(None if self._refusal else seconds)
-            if request:
-                self._await_earlier_stops()
+            if request == ("catch_up",):  # The stops cannot be handled while this thread has the lock.
+                self._await_stops()
             with self._lock:
                 self._pass_time()
                 if request:
@@ -94,8 +94,9 @@ class Tracer:
                     result = self._attempt(getattr(self, name), *arguments)
                     channel.send((result, self._refusal))
 
-    def _await_earlier_stops(self) -> None:
-        for _ in range(_MAX_POLLS):
+    def _await_stops(self) -> None:
+        deadline = time.monotonic() + _MAX_CATCHING_UP_SECONDS
+        while time.monotonic() < deadline:
             with self._lock:
                 if not tracing.has_pending_stop():
                     return
@@ -113,6 +114,9 @@ class Tracer:
         threading.Thread(target=self._follow, args=(pid, attached), daemon=True).start()
         if error := attached.get():
             raise error
+
+    def catch_up(self) -> None:
+        """Do nothing. `serve` answers this request once no stop is pending, so all signals have been passed on."""
 
     def save_all(self) -> None:
         """Make the whole folder durable."""
