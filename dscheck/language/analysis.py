@@ -261,6 +261,7 @@ def _check_round(declared: Context, sends: Sends, *, last: bool) -> Context:
     )
     tables.core.update(before.core)
     tables.in_any_order.update(before.in_any_order)
+    tables.discarded += before.discarded
     usage = Usage(read=set(declared.usage.read), called=set(declared.usage.called))
     ctx = replace(declared, findings=Findings(), usage=usage, tables=tables, expansions={})
     check_bodies(ctx, sends, last=last)

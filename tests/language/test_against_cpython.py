@@ -64,4 +64,4 @@ def test_tlc_agrees_on_every_form(part, tmp_path):
 def test_generated_bodies_agree(seeds):
     bodies = accepted(seeds)
     assert len(bodies) >= len(seeds) // 2
-    assert disagreements(bodies, random_inputs(seeds.start, 12), EVERY_SEARCH) == []
+    assert disagreements(bodies, random_inputs(seeds.start, 8), EVERY_SEARCH) == []

@@ -83,7 +83,7 @@ def test_the_condition_sees_its_process_and_all_others(condition: str) -> None:
         ("assume lease waits until using", "DS0201"),
         ("assume Client.mine waits until holder == none", "DS0201"),
         ("assume lease waits until seen", "DS0218"),
-        ("assume lease waits until holder", "DS0301"),
+        ("assume lease waits until self", "DS0301"),
         ("assume lease waits until old(holder) == none", "DS0415"),
         ("assume lease waits until fired(ask) == 0", "DS0414"),
         ("assume Lcok.lease waits until true", "DS0216"),

@@ -72,7 +72,7 @@ def test_each_list_of_argument_types_has_its_own_expansion() -> None:
 
 
 def test_an_error_in_a_function_is_reported_once() -> None:
-    assert codes(node="number = twice(flag)\nnumber = twice(flag)", prop="twice(true) == 1") == ["DS0302"]
+    assert codes(node="number = twice(mode)\nnumber = twice(mode)", prop="twice(idle) == 1") == ["DS0302"]
 
 
 def test_sender_types_are_inferred_from_replies() -> None:

@@ -55,6 +55,12 @@ def violated(text):
     return {run.property for run in check.counterexamples}
 
 
+FIRST = """def first(entries):
+    for k, v in entries.items():
+        if v > 0:
+            return k
+    return 0
+"""
 REFUSED = [
     ("let v = m.values()\nn = list(v)[0]", "DS0412"),
     ("let v = [p for p in Node]\nwho = v[0]", "DS0412"),
@@ -69,6 +75,7 @@ REFUSED = [
     ("let v = m.values()\nfor x in v:\n    m[x] = 2 - m[x]\n    n = n * 2", "DS0411"),
     ("for p in Node:\n    if not n:\n        n = w[p]", "DS0411"),
     ("for p in Node:\n    if not who:\n        who = p", "DS0411"),
+    ("n = first(m)", "DS0411"),
     ("l = sorted(w.values(), key = lambda x: x % 2)", "DS0441"),
     ("b = n or b", "DS0301"),
     ("if o: pass", "DS0301"),
@@ -95,7 +102,7 @@ REFUSED = [
 @pytest.mark.parametrize(("body", "code"), REFUSED)
 def test_refusals(body, code):
     with pytest.raises(SpecError) as raised:
-        read(spec(body))
+        read(spec(body, FIRST if "first" in body else ""))
     assert [error.code for error in raised.value.diagnostics] == [code]
 
 
@@ -108,6 +115,7 @@ CLAIMS = [
     "forall (k, v) in m.items(): k < v",
     "count((k, _) in m.items() if k) == 1",
     "sum(values(m)) == 4 and sum([1] + values(m)) == 5 and sorted(values(m)) == [2, 2]",
+    "not {0: true}.get(1) and {(0, 1): 2}[0, 1] == 2",
     "max(m, key = m.get) == 0",
     "HALF == -4 and POWER == 512 and REST == [2, 3] and TOTAL == 9 and ORIGIN[1]",
     "1 / 2 == 0 and 10 * (0.5 + 1 // 2) == 5",
@@ -184,3 +192,33 @@ check all: expect violates small
     assert "Host.m.values()" in printed
     assert "(0, true)" in printed
     assert not re.search(r"[a-z]\d+_\d", printed)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("engine", ["reference", "native"])
+@pytest.mark.parametrize("reduce", ["none", "symmetry"])
+def test_a_tuple_has_as_many_states_as_a_record(engine, reduce):
+    text = """protocol P
+{declaration}
+message Seen(pair: Pair)
+process Node[2]:
+    clock lamport
+    var seen: map[Node, Pair] = {{}}
+    var rounds: 0..1 = 0
+    action tell when rounds < 1:
+        rounds += 1
+        seen[self] = {build}(now, self)
+        send Seen(seen[self]) to others
+    action echo when rounds == 0 and seen:
+        rounds += 1
+        send Seen({build}(now, self)) to seen.keys()
+    on Seen(pair) from q:
+        seen[q] = pair
+final: true
+check all: expect holds
+"""
+    variants = [("type Pair = (stamp, Node)", ""), ("record Pair(at: stamp, by: Node)", "Pair")]
+    specs = [text.format(declaration=declaration, build=build) for declaration, build in variants]
+    checks = [dscheck.check_text(one, engine=engine, reduce=reduce).files[0].checks[0] for one in specs]
+    assert checks[0].met
+    assert checks[0].statistics.states == checks[1].statistics.states

@@ -279,13 +279,13 @@ def test_a_call_that_discards_the_order_takes_a_concatenation(claim):
     [
         "([x[q] for q in Node] + [0])[1]",
         "tail([x[q] for q in Node] + [0])[0]",
-        "max([x[q] for q in Node] + [0], key = lambda v: 0)",
+        "0 + max([x[q] for q in Node] + [0], key = lambda v: 0)",
         "sorted([x[q] for q in Node] + [0], key = lambda v: 0)[0]",
         "max([x[q] for q in Node] + [0], [1])[0]",
     ],
 )
 def test_a_concatenation_whose_order_shows_is_refused(value):
-    assert system_or_code(leader(f"n = {value}")) in {"DS0412", "DS0304"}
+    assert system_or_code(leader(f"n = {value}")) in {"DS0412", "DS0304", "DS0441"}
 
 
 def test_the_length_of_a_constant_list_can_bound_a_type():

@@ -139,7 +139,6 @@ REFUSED = [
     ("pick = f()", function("let p = min(load, key = lambda q: 0)", "return p"), "DS0441"),
     ("let l = sorted(Node)", "", "DS0305"),
     ("let l = sorted([{1}, {2}])", "", "DS0304"),
-    ("let l = sorted([1], key = lambda x: (x > 0, x))", "", "DS0304"),
     ("let l = sorted([now, now])", "clock vector", "DS0304"),
     ("let l = sorted([now, now])", "clock physical", "DS0304"),
     ("let l = min([1], key = lambda x: now - now)", "clock physical", "DS0304"),

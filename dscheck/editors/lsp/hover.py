@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from dscheck.editors.lsp.document import ParsedDocument
 from dscheck.editors.lsp.names import ResolvedName
 from dscheck.language import syntax
-from dscheck.language.builtins import BUILTINS
+from dscheck.language.builtins import BUILTINS, METHODS
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.types import describe
 from dscheck.model import domains
@@ -26,6 +26,8 @@ def hover_text(parsed: ParsedDocument, named: ResolvedName) -> str:
 def _declaration(parsed: ParsedDocument, named: ResolvedName) -> str:
     if named.kind == "built-in":
         return BUILTINS[named.word].signature
+    if named.kind == "method":
+        return METHODS[named.word].signature
     if named.kind == "local" or named.whole is None:
         types = _types(parsed, named)
         return f"{named.word}: {' or '.join(types)}" if types else named.word
@@ -73,6 +75,8 @@ def _describe(parsed: ParsedDocument, named: ResolvedName) -> Iterator[str]:
             yield f"{named.kind} of `{named.process}`" if named.process else named.kind
         case "built-in":
             yield BUILTINS[named.word].description
+        case "method":
+            yield METHODS[named.word].description
 
 
 def _describe_message(parsed: ParsedDocument, word: str) -> Iterator[str]:

@@ -5,7 +5,7 @@ attributes such as `p.x`.
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import fields
 
 from dscheck.base.record import record
@@ -13,7 +13,7 @@ from dscheck.base.source import Span
 from dscheck.editors.lsp.document import ParsedDocument
 from dscheck.editors.lsp.symbols import Symbol
 from dscheck.language import syntax
-from dscheck.language.builtins import BUILTINS
+from dscheck.language.builtins import BUILTINS, METHODS
 from dscheck.language.checked import FieldMeaning, RemoteVariableMeaning
 from dscheck.language.syntax.traversal import children, walk
 
@@ -34,7 +34,7 @@ class ResolvedName:
 
     Attributes:
         span: The location of the occurrence.
-        kind: A symbol kind, or `local`, `event`, `line` or `built-in`.
+        kind: A symbol kind, or `local`, `event`, `line`, `built-in` or `method`.
         declared: The span of the name in its declaration; None for a built-in.
         whole: The span of the entire declaration.
         process: The owning process, if any.
@@ -89,7 +89,13 @@ def _resolve(parsed: ParsedDocument, word: str, span: Span, path: list[object]) 
         process = next((node.name.name for node in path if isinstance(node, syntax.Process)), "")
         is_own = parent.base == syntax.Name("self")
         candidates = tuple(symbol for symbol in outline if symbol.name == process or not is_own)
-        return _resolve_attribute(parsed, word, span, parent, candidates)
+        member = _resolve_attribute(parsed, word, span, parent, candidates)
+        is_method = word in METHODS and isinstance(path[path.index(parent) - 1], syntax.MemberCall)
+        return (
+            ResolvedName(word, span, "method")
+            if is_method and (member is None or member.kind != "function")
+            else member
+        )
     if _belongs_to_other_spec(parent, span):
         return None
     if isinstance(parent, syntax.NamedArgument) and parent.name.span == span:
@@ -238,13 +244,13 @@ def _bound_names(node: object) -> Iterator[tuple[str, Span]]:
             syntax.Quantifier(_, binders) | syntax.Progress(_, binders) | syntax.Eventually(_, binders)
             | syntax.TemporalProperty(_, binders) | syntax.Count(binders)
         ):  # fmt: skip
-            names = [binder.name for binder in binders]
+            names = _names_of(binders)
         case syntax.Action():
             names = [binder.name for binder in node.parameters]
         case syntax.Comprehension() | syntax.MapComprehension():
-            names = [generator.binder.name for generator in syntax.generators_of(node)]
+            names = _names_of(generator.binder for generator in syntax.generators_of(node))
         case syntax.For() | syntax.Choose():
-            names = [node.binder.name]
+            names = _names_of([node.binder])
         case (
             syntax.VariableMapping(index=syntax.Identifier() as index)
             | syntax.Timeout(index=syntax.Identifier() as index)
@@ -253,7 +259,7 @@ def _bound_names(node: object) -> Iterator[tuple[str, Span]]:
         case syntax.Lambda():
             names = [node.name]
         case syntax.Aggregate():
-            names = [generator.binder.name for generator in node.generators]
+            names = _names_of(generator.binder for generator in node.generators)
         case syntax.Handler():
             names = [*node.parameters, *([node.sender] if node.sender else [])]
         case syntax.Function() | syntax.Helper():
@@ -264,6 +270,11 @@ def _bound_names(node: object) -> Iterator[tuple[str, Span]]:
             return
     for name in names:
         yield name.name, name.span
+
+
+def _names_of(binders: Iterable[syntax.Binder]) -> list[syntax.Identifier]:
+    patterns = (binder.targets if isinstance(binder, syntax.Unpacking) else binder.name for binder in binders)
+    return [name for pattern in patterns for name in walk(pattern) if isinstance(name, syntax.Identifier)]
 
 
 def _lookup_order(outline: tuple[Symbol, ...], inside: str) -> Iterator[tuple[Symbol, str]]:

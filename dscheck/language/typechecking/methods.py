@@ -1,7 +1,7 @@
 """Typing rules for the methods of lists, sets and maps that change nothing. All are derived forms.
 
 m.values()     [m[k] for k in m], without an order; likewise `keys` and `items`
-m.get(k)       get(m, k, none)
+m.get(k)       get(m, k, none), or `k in m and m[k]` in a condition
 l.index(x)     {l[i]: i for i in reversed(range(len(l)))}[x]
 l.count(x)     count(y in l if y == x)
 s.union(t)     s + set(t); likewise the other methods of sets
@@ -15,7 +15,7 @@ from dscheck.language.builtins import METHODS
 from dscheck.language.checked import BuiltinMeaning
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import copied, literal_integer
-from dscheck.language.typechecking.expectations import refuse_order, report_wrong_type
+from dscheck.language.typechecking.expectations import CONDITION, refuse_order, report_wrong_type
 from dscheck.language.typechecking.templates import Template
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.language.types import Empty, List, Map, Set, Type, Unknown, Unordered
@@ -37,6 +37,10 @@ def infer_method(ctx: Context, node: syntax.MemberCall, owner: Type, expected: T
     match name:
         case "keys" | "values" | "items":
             return _view(form, base, name, expected)
+        case "get" if expected is CONDITION and len(node.arguments) == 1:  # A missing key is false, and no failure.
+            [key] = node.arguments
+            entry = syntax.Index(copied(base), copied(key), span=node.span)
+            return form.infer(form.binary(form.binary(key, "in", base), "and", entry), CONDITION)
         case "get":
             ctx.tables.call[id(node)] = BuiltinMeaning("get")
             return form.infer(_entry_or_default(form, base, *node.arguments), expected)

@@ -81,10 +81,13 @@ def infer_sorted(ctx: Context, node: syntax.Call) -> Type:
             "to take one best element, write `let best = min(s, key = …)` in a body"
         )
         element = element_of(ctx.tables.type_of[id(unordered)]) or Unknown()
+        twice = f"`sorted(sorted({ctx.text(unordered)}), key = …)`"
         if process := process_within(element, ctx.declarations.unordered, ctx.types.records):
-            advice = f"declare `{process}` as `ordered`, so that a tie goes to the lower ID; or {advice}"
+            is_view = isinstance(ctx.tables.type_of[id(unordered)], Unordered)
+            also = f" and write {twice}" if is_view else ""
+            advice = f"declare `{process}` as `ordered`{also}, so that a tie goes to the lower ID; or {advice}"
         elif has_order(element, ctx.declarations.ordered_types):
-            advice = f"let the values decide a tie: `sorted(sorted({ctx.text(unordered)}), key = …)`"
+            advice = f"let the values decide a tie: {twice}"
         _refuse_ties(ctx, node, unordered, advice)
         return Unknown()
     return infer_as(ctx, node, form.sorted(options.get("reverse")))

@@ -11,6 +11,7 @@ from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.assignments import assigns_ghost, check_assign, is_ghost, refuse_in_crash
 from dscheck.language.typechecking.builtin_calls import check_timer_index, report_no_timer
 from dscheck.language.typechecking.calls import check_arguments, expand, infer_arguments, report_omitted_feature
+from dscheck.language.typechecking.derived_forms import view_as_set
 from dscheck.language.typechecking.durations import check_start_duration
 from dscheck.language.typechecking.expectations import (
     bind_all,
@@ -216,7 +217,7 @@ def _check_send(ctx: Context, node: syntax.Send) -> None:
     else:
         fields = ctx.types.messages[name.name]
         check_arguments(ctx, name, node.arguments, message.fields, fields, message.name)
-    actual = infer_unwrapped(ctx, node.target)
+    actual = view_as_set(ctx, node.target, infer_unwrapped(ctx, node.target))
     one = actual.element if isinstance(actual, Set) else actual
     receiver = (
         _numbered_receiver(ctx, name.name) if isinstance(one, Int) else one.process if isinstance(one, Id) else None

@@ -157,3 +157,23 @@ def test_rename_finds_the_names_in_a_computation(name, uses):
     document = analyse_document(SourceFile("c.dsc", COMPUTATION))
     spans = rename_spans(document, name_at(document.parsed, COMPUTATION.rindex(name)), "other")
     assert [COMPUTATION[span.start : span.end] for span in spans] == [name] * uses
+
+
+UNPACKING = """protocol Unpacking
+process Node:
+    var stock: dict[0..1, (0..1, 0..1)] = {}
+    action restock:
+        stock = {item: (low, high) for item, (high, low) in stock.items() if low}
+"""
+
+
+@pytest.mark.parametrize(("name", "uses"), [("item", 2), ("low", 3), ("high", 2), ("stock", 3)])
+def test_rename_finds_the_names_of_a_pattern(name, uses):
+    document = analyse_document(SourceFile("u.dsc", UNPACKING))
+    spans = rename_spans(document, name_at(document.parsed, UNPACKING.index(name)), "other")
+    assert [UNPACKING[span.start : span.end] for span in spans] == [name] * uses
+
+
+def test_a_method_is_resolved():
+    document = analyse_document(SourceFile("u.dsc", UNPACKING))
+    assert name_at(document.parsed, UNPACKING.index("items")).kind == "method"

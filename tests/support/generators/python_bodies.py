@@ -10,6 +10,7 @@ No form is one of the documented differences: `/`, a computed negative index, or
 import re
 from itertools import count, permutations, product
 from random import Random
+from textwrap import indent
 
 VARIABLES = {
     "n": "-3..3",
@@ -58,7 +59,17 @@ PLAIN = {
         *("any(6 // x# > 3 for x# in <bag>)", "all(l[abs(x#)] for x# in <bag>)", "any(x# for x# in <list>)"),
         "all(x# <= y# for x#, y# in zip(l, l[1:]))",
     ],
-    "test": ["<test> and <test>", "<test> or <test>", "<bool>", "<int>", "<list>", "<set>", "<bag>", "range(<int>)"],
+    "test": [
+        "<test> and <test>",
+        "<test> or <test>",
+        "<bool>",
+        "<int>",
+        "<list>",
+        "<set>",
+        "<bag>",
+        "range(<int>)",
+        "<map>.get(<int>)",
+    ],
     "list": [
         *("<list>[<int>:]", "<list>[:<int>]", "<list>[<int>:<int>]", "<list>[:]", "<list>[::-1]", "<list>[:o]"),
         *("<list>[<int>:<int>:-1]", "<list>[<int>::2]", "<list>[o:<int>:-2]", "<list>.copy()", "<list> + <list>"),
@@ -89,6 +100,27 @@ PLAIN = {
         *("r = <int>", "b = <bool>", "l = list(<list>)", "s = set(<set>)", "m = dict(<map>)", "t = <pair>"),
         *("ts = list(<pairs>)", "o = m.get(<int>)", "if <test>:\n    r = <int>\nelse:\n    b = <bool>"),
         *("for x# in range(<int>):\n    r += x#", "for x# in m.keys():\n    r += m[x#]"),
+        *("l.append(<int>)", "l.extend(<list>)", "l.insert(<int>, <int>)", "l.remove(<int>)", "r = l.pop()"),
+        *("r = l.pop(0)", "r = l.pop(abs(n))", "l.reverse()", "l.sort()", "l.sort(key=lambda x#: x# % 2, reverse=b)"),
+        *("l.clear()", "del l[0]", "del l[-1]", "l[0] = <int>", "l[-1] += <int>", "ts.append(<pair>)", "ts.sort()"),
+        *("s.add(<int>)", "s.discard(<int>)", "s.remove(<int>)", "s.update(<list>)", "s |= <set>", "s &= <set>"),
+        *("s -= <set>", "m[<int>] = <int>", "del m[<int>]", "r = m.pop(<int>)", "r = m.pop(<int>, <int>)"),
+        *("r = m.setdefault(<int>, <int>)", "m.update({<int>: <int>})", "m |= <map>", "m.clear()", "r += <bool>"),
+        *("r *= <int>", "r //= <int>", "r %= <int>", "r, o = <int>, None", "r, _ = <pair>", "l[0], r = r, l[0]"),
+        *("r = l.pop() - 2 * l.pop()", "r = len(l) + l.pop(0) * len(l)", "r += k.pop()", "l.append(k.pop(0))"),
+        *("l[abs(k.pop())] = k.pop()", "m[l.pop()] = len(l)", "x#, y# = ts.pop()\nr = x# - y#"),
+        *("x# = <int>\nr = x# * x#", "x# = <list>.copy()\nx#.append(<int>)\nl = x#.copy()"),
+        *("x# = []\nfor y# in <list>:\n    if y#:\n        x#.append(y#)\nk = x#[:]", "x# = <bag>\nr = sum(x#)"),
+        "x# = {}\nfor y# in <list>:\n    x#[y#] = x#.get(y#, 0) + 1\nm = x#.copy()",
+        "x# = set()\nfor y# in <bag>:\n    x#.add(y#)\ns = x#.copy()",
+        "x# = None\nfor y# in <list>:\n    if x# is None or y# > x#:\n        x# = y#\nb = x# == o",
+        "if <test>:\n    x# = <int>\nelse:\n    x# = <int>\nr = x#",
+        *("for x#, y# in <pairs>:\n    r += x# * y#", "for x#, y# in <map>.items():\n    r += x# * y#"),
+        *("for x# in w.values():\n    r += x#", "for x#, y# in m.items():\n    m[x#] = y# + 1"),
+        "for x#, y# in enumerate(<list>):\n    if y# == <int>:\n        r = x#\n        break",
+        "for x# in reversed(k[:]):\n    if not x#:\n        continue\n    <statement>",
+        "for x# in list(m.keys()):\n    if m[x#] == 0:\n        del m[x#]",
+        "if <test>:\n    <statement>\nelif <test>:\n    <statement>",
     ],
 }
 RISKY = {
@@ -105,7 +137,25 @@ RISKY = {
     "list": ["list(<bag>)", "list(<bag>)[1:]", "sorted(<bag>, key=lambda x#: x# % 2)", "[x# for x# in <bag>]"],
     "map": ["{y#: x# for x#, y# in <map>.items()}", "{x# % 2: x# for x# in <bag>}"],
     "pairs": ["list(<map>.items())"],
-    "statement": ["for x# in <bag>:\n    r = x#", "for x# in m.keys():\n    r = 2 * r + x#"],
+    "statement": [
+        *("for x# in <bag>:\n    r = x#", "for x# in m.keys():\n    r = 2 * r + x#", "r = s.pop()", "t = m.popitem()"),
+        *("for x#, y# in w.items():\n    r = y#", "for x# in <bag>:\n    l.append(x#)", "l.extend(<bag>)"),
+        *("for x#, y# in m.items():\n    m[y#] = x#", "for x# in l:\n    l.remove(x#)", "b = n > 0 and l.pop() > 0"),
+        *("for x# in <bag>:\n    if x#:\n        r = x#\n        break", "for x# in m.keys():\n    del m[x#]"),
+        *("x# = l\nx#.append(1)", "x# = l\nl.append(1)\nr = len(x#)", "x# = m.values()\nm[5] = 1\nr = sum(x#)"),
+        *("x# = zip(l, k)\nr = len(list(x#)) + len(list(x#))", "x# = [l, k]\nx#[0].append(1)"),
+        *("for x#, y# in enumerate(l):\n    l[-1] += y#", "for x# in reversed(l):\n    l[0] += x#"),
+        *(
+            "for x# in m.values():\n    m[0] = x# + 1",
+            "x# = list(<bag>)\nr = x#.pop()",
+            "x# = s\nx# |= {7}\nr = len(x#)",
+        ),
+        *(
+            "x# = l if b else k\nx#.append(1)",
+            "for x# in [l, k]:\n    x#.append(1)",
+            "x# = (l, 1)\nl.clear()\nr = len(x#[0])",
+        ),
+    ],
 }
 _STATEMENT_FOR = {
     "int": "r = {}",
@@ -130,7 +180,11 @@ class _Generator:
 
     def filled(self, form, depth):
         text = form.replace("#", str(next(self._suffixes)))
-        return _HOLE.sub(lambda hole: self._operand(hole[1], depth), text)
+        text = _HOLE.sub(lambda hole: hole[0] if hole[1] == "statement" else self._operand(hole[1], depth), text)
+        return re.sub(r"( +)<statement>", lambda hole: indent(self._statement(depth), hole[1]), text)
+
+    def _statement(self, depth):
+        return self.any_form("statement", depth - 1) if depth else "r += 1"
 
     def _operand(self, kind, depth):
         is_leaf = depth == 0 or self._random.random() < 0.35
@@ -149,9 +203,9 @@ def one_body_for_each(forms, seed=0):
 
 
 def random_body(seed):
-    """Return one or two statements with nested forms."""
+    """Return one to three statements with nested forms."""
     generator = _Generator(seed)
-    return "\n".join(generator.any_form("statement", 2) for _ in range(1 + seed % 2))
+    return "\n".join(generator.any_form("statement", 2) for _ in range(1 + seed % 3))
 
 
 def random_inputs(seed, number):

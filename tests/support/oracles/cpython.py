@@ -4,7 +4,9 @@ One spec holds many bodies. It loads an input, runs a body, and asserts what CPy
 only the inputs for which CPython raises an exception, and asserts that no body reaches its end.
 """
 
+import ast
 from copy import deepcopy
+from functools import lru_cache, partial
 from textwrap import indent
 
 from dscheck.base.diagnostics import SpecError
@@ -34,17 +36,36 @@ def is_accepted(body):
 
 def result_in_cpython(body, values):
     """Return the variables after a body, `FAILS` if some order of insertion raises an exception, or `TOO_LARGE`."""
-    code = compile(body, "body", "exec")
     results = []
     for ordered in in_every_insertion_order(values):
         names = {name: deepcopy(value) for name, value in ordered.items()}
+        names["check_ranges"] = partial(_check_ranges, names)
         try:
-            exec(code, names)
+            exec(_compiled(body), names)
+        except OverflowError:
+            return TOO_LARGE
         except (LookupError, ValueError, ZeroDivisionError):
             return FAILS
         results.append({name: names[name] for name in VARIABLES})
     assert all(result == results[0] for result in results), f"accepted, but depends on the order:\n{body}\n{values}"
-    return results[0] if all(_fits(name, value) for name, value in results[0].items()) else TOO_LARGE
+    return results[0]
+
+
+@lru_cache(maxsize=1)
+def _compiled(body):
+    """Compile a body with a call of `check_ranges` after each statement."""
+    tree = ast.parse(body)
+    [call] = ast.parse("check_ranges()").body
+    for node in list(ast.walk(tree)):
+        if isinstance(node, ast.Module | ast.If | ast.For):
+            for block in (node.body, getattr(node, "orelse", [])):
+                block[:] = [part for statement in block for part in (statement, call)]
+    return compile(tree, "body", "exec")
+
+
+def _check_ranges(names):
+    if not all(_fits(name, names[name]) for name in VARIABLES):
+        raise OverflowError
 
 
 def _fits(name, value):
