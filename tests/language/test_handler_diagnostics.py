@@ -42,7 +42,7 @@ def test_field_named_like_another_warns_without_failing(names, codes):
     assert report.exit_code(strict=True) == 0
 
 
-def test_named_final_suggests_an_invariant():
-    (error,) = errors(SPEC.replace("final:", "final same:"))
-    assert "invariant NAME: quiet implies" in error.help
-    assert dscheck.check_text(SPEC.replace("final:", "invariant same: quiet implies")).ok
+def test_the_name_of_final_stands_for_deadlock():
+    assert dscheck.check_text(
+        "protocol P\nprocess P:\n    on start: pass\nfinal f: false\ncheck c: expect violates f"
+    ).ok

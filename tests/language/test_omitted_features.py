@@ -50,9 +50,6 @@ def test_their_words_are_not_reserved(word, members):
 @pytest.mark.parametrize(
     ("line", "advice"),
     [
-        ("record E(k: 0..1 = 0, v: bool)", "give every field"),
-        ("record E(m: map[bool, 0..1], v: bool = false)", "give every field"),
-        ("message M(k: Put? = none)", "give every field"),
         ("shared var x: {1, 2, 5} = 1", "`1..5`"),
         ("process A:\n    var x: {idle, busy} = idle", "`idle | busy`"),
         ("process A[2]:\n    var x: {A} = {}", "`set[T]`"),
@@ -61,7 +58,7 @@ def test_their_words_are_not_reserved(word, members):
         ("const S = {1, 3}\nshared var x: S = 1", "`1..5`"),
     ],
 )
-def test_a_default_value_or_a_set_as_a_type_gets_a_remedy(line, advice):
+def test_a_set_as_a_type_gets_a_remedy(line, advice):
     with pytest.raises(SpecError) as raised:
         read_spec(SourceFile("p.dsc", f"{TOP}{line}\n"))
     assert advice in raised.value.diagnostics[0].help

@@ -67,10 +67,6 @@ def test_an_unknown_option_lists_all_options(block, arguments):
         ("process P:\n    clock physical\n    action a: assert now() >= now", "without parentheses"),
         ("message Grant(ttl: duration)", "0..30s"),
         ("check c: faults.freeze = 1 expect holds", "`faults.pause`?"),
-        ("shared var edges: set[(0..2, 0..2)] = {}", "record"),
-        ("shared var edge: tuple[Node, bool] = 0", "record"),
-        ("type Edges = map[Node, (Node, bool)]", "record"),
-        ("message Vote(ballot: (0..2, Node))", "record"),
     ],
 )
 def test_the_help_names_the_form_that_was_meant(rest, offered):

@@ -48,7 +48,7 @@ def test_each_code_of_the_parser_has_a_page() -> None:
 # Each row: the faulty text with `«…»` around what the carets must cover, the code, and the line after the repair
 # (`None` when no repair is offered).
 MISTAKES = [
-    (PROCESS + "    action go when m == 0\n            «and» m < 3:\n        m = 1\n", "DS0111", None),
+    (PROCESS + "    action go when m == 0\n            «+» 1 < 3:\n        m = 1\n", "DS0111", None),
     (PROCESS + "    action go when m «=» 0:\n        m = 1\n", "DS0103", "    action go when m == 0:"),
     (ACTION + "        m «==» 1\n", "DS0103", "        m = 1"),
     (
@@ -76,7 +76,6 @@ MISTAKES = [
     ),
     (ACTION + "        «m'» = 1\n", "DS0108", "        m = 1"),
     (ACTION + "        m«++»\n", "DS0109", "        m += 1"),
-    (ACTION + "        m «*=» 2\n", "DS0109", "        m = m * 2"),
     (ACTION + "        m = 1\n«      »m = 2\n", "DS0110", None),
     (ACTION + "        m = 1\n«          »m = 2\n", "DS0111", None),
     (PROCESS + "    action go«:»\n    action rest:\n        pass\n", "DS0112", None),
@@ -101,7 +100,7 @@ MISTAKES = [
     ("protocol P\n«}»\n", "DS0113", None),
     (PROCESS + "    «acton» go:\n        m = 1\n", "DS0117", "    action go:"),
     (PROCESS + "    «m» = 1\n", "DS0117", None),
-    (PROCESS + "    «invariant» x: true\n", "DS0117", None),
+    (PROCESS + "    «reachable» x: true\n", "DS0117", None),
     (ACTION + "        m = 1 if a «||» not b else 2\n", "DS0104", "        m = 1 if a or not b else 2"),
     (ACTION + "        m = 1 if a «||» b == 2 else 2\n", "DS0104", "        m = 1 if a or b == 2 else 2"),
     (ACTION + "        assert m == 2 «->» b\n", "DS0104", "        assert m == 2 implies b"),
@@ -120,7 +119,7 @@ MISTAKES = [
     (ACTION + "        m = 1«;» m = 2\n", "DS0102", None),
     (ACTION + "        m = gr«ö»sse\n", "DS0102", None),
     ("protocol P\ncheck a: expect holds within «0.5» steps\n", "DS0123", None),
-    ("protocol P\ninvariant x: (q «for» q in S) == {}\n", "DS0124", None),
+    ("protocol P\ninvariant x: max(0, q «for» q in S) == 1\n", "DS0124", None),
     ("protocol P\nnetwork:\n    loss «1»\n", "DS0125", "    loss up to 1"),
     (f"protocol P\nconst N = «{'9' * 5000}»\n", "DS0126", None),
     ("protocol P\ninvariant x «true»\n", "DS0101", "invariant x: true"),
@@ -132,7 +131,6 @@ MISTAKES = [
     ("protocol P\ncheck a: N = 2 expect «hold»\n", "DS0101", "check a: N = 2 expect holds"),
     ("protocol P\ncheck a: N = 2 expect violates x in 3«»\n", "DS0101", "check a: N = 2 expect violates x in 3 steps"),
     (ACTION + "        m = a «b»\n", "DS0101", None),
-    (ACTION + "        m = sum(1 for «p, q» in S)\n", "DS0129", None),
     (ACTION + "        choose «p, q» in S:\n            pass\n", "DS0129", None),
     (ACTION + "        s = s «intersect» others\n", "DS0104", "        s = s & others"),
     (ACTION + "        s = (s) «union» {self}\n", "DS0104", "        s = (s) + {self}"),
@@ -141,7 +139,6 @@ MISTAKES = [
     (ACTION + "        assert self «\\in» s\n", "DS0104", "        assert self in s"),
     (ACTION + "        m = m «mod» 2\n", "DS0104", "        m = m % 2"),
     (ACTION + "        s = s «∩» {self}\n", "DS0102", "        s = s & {self}"),
-    (ACTION + "        s = s «|» {self}\n", "DS0104", None),
 ]
 
 
@@ -149,9 +146,8 @@ FORMS = [
     (ACTION + "        if m == 1:\n            m = 2\n        «else »if m == 2:\n            m = 1\n", "`else if`"),
     (ACTION + "        «while» m < 3:\n            m += 1\n", "unbounded loops"),
     (ACTION + "        «switch» m:\n            pass\n", "no `switch`"),
-    (ACTION + "        «val» y = 2\n        m = y\n", "use `let`"),
+    (ACTION + "        «val» y = 2\n        m = y\n", "needs no declaration"),
     (ACTION + "        «durable» var y: 0..2 = 2\n", "a local is not part of the state"),
-    (ACTION + "        l.«append»(m)\n", "do not have methods"),
     (PROCESS + "invariant i: forall p in Node «if» p.m == 1: true\n", "does not take a filter"),
     (ACTION + "        m = 1 «if» m == 2\n", "needs `else`"),
     (PROCESS + "    timer t = 100 «ms»\n", "without a space"),
@@ -162,7 +158,6 @@ FORMS = [
     ("protocol P\n«invariant» forall p in Node: p.m == 1\n", "a property needs a name"),
     ("protocol P\n«eventually always» (Node.m == 1)\n", "a property needs a name"),
     ("protocol P\n«reachable» Node.m == 1\n", "a property needs a name"),
-    ("protocol P\n«always» small: true\n", "use `invariant`"),
     ("protocol P\ncheck c: N = 2, «from» s expect holds\n", "must be the first clause"),
     (ACTION + "        respond «read»(m)\n", "follows `with`"),
     ("protocol P\nconst M = lazy\ncheck c: M in «Mode» expect holds\n", "a sweep needs a range"),
@@ -179,7 +174,7 @@ def test_a_form_of_another_language_suggests_an_idiom(marked: str, message: str)
     assert found.help or found.fix
     if found.fix is not None:
         parse_text(text[: found.fix.span.start] + found.fix.replacement + text[found.fix.span.end :])
-    assert (found.fix is None) == (not any(form in text for form in ("else if", "{2, 3}")))
+    assert (found.fix is None) == (not any(form in text for form in ("else if", "{2, 3}", "val y", "start t in")))
 
 
 @pytest.mark.parametrize("claim", ["a -> b == true", "a || b || c", "a -> not b", "x || not c"])

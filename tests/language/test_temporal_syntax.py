@@ -84,7 +84,7 @@ def test_a_comment_declares_no_name():
         ("progress f: a", "DS0427", "`eventually (a)`"),
         ("progress f: (always a) == b", "DS0427", "`progress NAME"),
         ("progress f: all(always a for n in Node)", "DS0427", "`forall`"),
-        ("invariant f: always a", "DS0427", "`progress NAME"),
+        ("invariant f: always a", "DS0427", "`progress f: always (…)`"),
         ("invariant f: always (a)", "DS0205", "`progress NAME"),
         ("invariant f: forall n in Node: enabled(n.x)", "DS0428", "applies to actions"),
         ("invariant f: forall n in Node: enabled(n.put(1, 2))", "DS0309", "`enabled(n.put)`"),

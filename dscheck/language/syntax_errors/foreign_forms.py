@@ -282,7 +282,8 @@ _NUMBERS = re.compile(r"\{\s*\d+(?:\s*,\s*\d+)*\s*,?\s*\}")
 
 
 _LISTED_VALUES = re.compile(
-    r"\s+(?:let +)?[\w.\[\]]+ *= *(?P<values>[^=#,(\[{]+(?:[(\[{][^=#,]*[)\]}][^=#,(\[{]*)?,[^=#]*[^=#\s,])\s*(?:#.*)?"
+    r"\s+(?:let +)?[\w.\[\]]+ *= *"
+    r"(?P<values>[^=#,(\[{\s][^=#,(\[{]*(?:[(\[{][^=#,]*[)\]}][^=#,(\[{]*)?,[^=#]*[^=#\s,])\s*(?:#.*)?"
 )
 _CALLED = re.compile(r".*\.(?P<it>[A-Za-z_]\w*)")
 _FILTERED = re.compile(r".*\b(?P<word>forall|exists)\b[^:]*\bin\b[^:]*\s(?P<it>if)\b[^:]*")
