@@ -15,7 +15,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from processes import Cost, Program, ProgramFailed, completed, machine, measured
+from processes import Program, ProgramFailed, completed, machine, measured
 
 DSCHECK = (sys.executable, "-m", "dscheck")
 EXAMPLES = ("lock", "election", "replication", "ledger", "clock", "multicast", "store")
@@ -53,13 +53,13 @@ def copied(folder: Path, name: str) -> Path:
     return file
 
 
-def cost_of(row: Row, program: Sequence[str], setting: str, seed: int) -> Cost:
+def seconds_of(row: Row, program: Sequence[str], setting: str, seed: int) -> float:
     options = ["--runs", "1", "--seed", str(seed)] if row.command == "run" else []
     command = [*program, row.command, row.file, *options, "--set", setting]
     cost = measured(Program(command, row.file.parent, row.environment))
     if cost.status != 0:
         raise ProgramFailed(f"{row.title}: {cost.end()}")
-    return cost
+    return cost.wall
 
 
 def main() -> None:
@@ -71,20 +71,18 @@ def main() -> None:
     options = parser.parse_args()
     baseline = [options.baseline] if options.baseline else DSCHECK
     print(machine(), end="\n\n")
-    print("| | true time (s) | skipping (s) | speed-up | CPU in true time (s) | CPU when skipping (s) |")
-    print("|---|--:|--:|--:|--:|--:|")
+    print("| | true time (s) | skipping (s) | speed-up |")
+    print("|---|--:|--:|--:|")
     with tempfile.TemporaryDirectory() as name:
         for row in rows(Path(name), options.files):
             if options.only not in row.title:
                 continue
             slow, fast = [], []
             for seed in range(1, options.runs + 1):
-                slow.append(cost_of(row, baseline, "private_network=true", seed))
-                fast.append(cost_of(row, DSCHECK, "skip_idle_time=true", seed))
-            walls = [statistics.mean(cost.wall for cost in costs) for costs in (slow, fast)]
-            cpus = [statistics.mean(cost.cpu for cost in costs) for costs in (slow, fast)]
-            figures = (f"{number:.2f}" for number in (*walls, walls[0] / walls[1], *cpus))
-            print(f"| {row.title} | {' | '.join(figures)} |", flush=True)
+                slow.append(seconds_of(row, baseline, "private_network=true", seed))
+                fast.append(seconds_of(row, DSCHECK, "skip_idle_time=true", seed))
+            true_time, skipping = statistics.mean(slow), statistics.mean(fast)
+            print(f"| {row.title} | {true_time:.1f} | {skipping:.1f} | {true_time / skipping:.2f} |", flush=True)
 
 
 if __name__ == "__main__":

@@ -105,6 +105,7 @@ def test_each_wait_ends_at_its_deadline(language, command_of):
         assert all(WAIT - ROUNDING <= seconds < WAIT + LOAD for seconds in by_both_clocks), name
 
 
+@pytest.mark.second_tier
 def test_paused_sleeper_neither_stops_the_clock_nor_wakes_early():
     script = """
     date +%s; (sleep {sleep}; date +%s) & sleeper=$!
