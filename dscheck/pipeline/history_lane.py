@@ -17,6 +17,7 @@ it seldom wins, so it also starts late.
 import time
 from collections.abc import Callable
 from functools import cached_property
+from importlib.util import find_spec
 from math import inf
 from typing import TYPE_CHECKING
 
@@ -46,6 +47,7 @@ if TYPE_CHECKING:
 
 _POLL_SECONDS = 0.02
 _MANY_CORES = 4  # With so many, the search can spare a whole one.
+_FASTER_SOLVER = "dscheck's extra `sat` installs a faster solver; see `dscheck docs installation`"
 _RUN_FIRST = "`--reduce histories` runs it first, with all the time and memory"
 
 
@@ -213,7 +215,16 @@ class HistoryLane:
         else:
             return search
         self._list(end)
-        return with_notes(search, Notice(f"the proof from histories {end}" + f"; {_RUN_FIRST}" * has_remedy))
+        remedies = [_RUN_FIRST] if has_remedy else []
+        if self._was_too_slow(search.end) and find_spec("pysat") is None:
+            remedies.append(_FASTER_SOLVER)
+        return with_notes(search, Notice("; ".join([f"the proof from histories {end}", *remedies])))
+
+    def _was_too_slow(self, search_end: SearchEnd) -> bool:
+        process = self._process
+        if process is None:
+            return False
+        return process.is_over_budget or (not process.obstacle and search_end is SearchEnd.TIMEOUT)
 
     def _failure(self, obstacle: str, search_end: SearchEnd) -> tuple[str, bool]:
         """Return how an attempt has ended, and whether it might succeed if it ran first."""

@@ -237,10 +237,12 @@ def test_unknown_result_says_how_the_proof_has_fared(tmp_path, monkeypatch, text
     monkeypatch.setattr(history_lane, "HISTORY_DELAY", delay)
     monkeypatch.setattr(worker.ProofProcess, "start", lambda _: None)
     monkeypatch.setattr(history_lane, "usable_cores", lambda: 2)
+    monkeypatch.setattr(history_lane, "find_spec", lambda _: None)
     result = checked(tmp_path, "small", text, verdicts_only=True, limits=Limits(timeout=600))
     notes = [note for note in result.notes if "histories" in note and note not in result.routine_notes]
     assert result.met is None
     assert [note.split(";")[0] for note in notes] == ([f"the proof from histories {end}"] if end else [])
+    assert any("extra `sat`" in note for note in notes) == (end == "ran out of time")
 
 
 def test_refusal_is_explained_and_the_search_decides(tmp_path):

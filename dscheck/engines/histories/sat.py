@@ -11,7 +11,7 @@ That is about half of the Tseitin encoding (Plaisted and Greenbaum, "A structure
 1986). A gate's variable may then differ from its real value, so only the inputs of a solution are meaningful.
 
 The solver is CaDiCaL, which keeps its clauses, and what it has learned, from one query to the next. It comes with
-`python-sat`, which has no wheels for some platforms. There z3 does the same work more slowly.
+`python-sat`, the extra `sat`. Without that, z3 does the same work more slowly.
 """
 
 import re
