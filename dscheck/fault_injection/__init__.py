@@ -11,4 +11,15 @@ dies, the worker sees their channel close and cleans up. If the worker dies, the
 
 Start reading at `Run.perform` in `worker.phases`. Each kind of fault is a row in `faults.kinds`, and `config` explains
 the keys of a run file.
+
+All processes print to one socket, which keeps their lines in order. A *keeper* adopts the orphans of its command, so
+that faults reach them too. These parts are used only if the run file asks for them:
+
+    workload    dscheck's own client of a store, which records each call and result
+    network     a namespace for each node, and a software switch that forwards, drops or delays their packets
+    clocks      shifts wall clocks through a preloaded library, and finds the programs that it misses
+    idle_time   lets the same library advance a shared clock while every thread sleeps
+    disks       traces the syncs of each node, and keeps a copy of what they have made durable
+    sweep       a series of runs for each kind of fault
+    shrinking   the shortest script of faults that repeats a failure
 """

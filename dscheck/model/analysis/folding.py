@@ -1,4 +1,4 @@
-"""Constant folding for vacuity warnings.
+"""Constant folding, for vacuity warnings and for the analysis of which steps of a log are independent.
 
 A branch that the constants disable, such as `if BUG:` with `BUG = false`, belongs to another variant of the spec
 and is not reported as dead code.
