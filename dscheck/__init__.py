@@ -1,4 +1,4 @@
-"""A model checker and trace validator for distributed protocols.
+"""A model checker, log verifier and fault injector for distributed systems.
 
 >>> import dscheck
 >>> report = dscheck.check("specs/mutex.dsc")  # doctest: +SKIP

@@ -44,8 +44,8 @@ COMMANDS = {
     "doctor": ("dscheck.cli.doctor:doctor", "Print installation details for a bug report."),
 }
 _OVERVIEW = """\
-dscheck is a model checker for distributed protocols. It explores all interleavings of a spec,
-including faults, and prints a counterexample if a property fails. pytest collects *.dsc files too.
+dscheck finds bugs in distributed systems. It model-checks a spec over all interleavings, verifies
+logs, and injects faults into real programs. pytest collects *.dsc files too.
 
 Start with the first two commands:
   dscheck new mutex                  {new}
@@ -123,7 +123,7 @@ class Commands(click.Group):
 @click.option("--version", "show_version", is_flag=True, help="Print the version and exit.")
 @click.pass_context
 def dscheck(ctx: click.Context, show_version: bool) -> int:
-    """Model-check distributed protocols and verify traces recorded from their implementations.
+    """Model-check distributed protocols, verify logs, and inject faults into real programs.
 
     \b
     Examples:
@@ -131,6 +131,7 @@ def dscheck(ctx: click.Context, show_version: bool) -> int:
       dscheck verify traces/logs/per_node/
       dscheck new mutex
       dscheck check specs/mutex.dsc
+      dscheck run traces/run/lock.run.toml
 
     The manual is installed too: start with `dscheck docs tutorial`.
     """
