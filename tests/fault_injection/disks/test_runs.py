@@ -4,12 +4,14 @@ import os
 import signal
 import subprocess
 import sys
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 
-from dscheck.fault_injection.disks.resource import has_written_file
+from dscheck.fault_injection.disks.resource import Disks, has_written_file
 from dscheck.fault_injection.judging.coverage import coverage_of
+from dscheck.fault_injection.messages import Job, RunEnded
 from dscheck.host import linux
 from dscheck.report.text.runs_as_text import fault_as_text, runs_as_text
 from dscheck.traces.run_results import InjectedFault, RunOutcome, RunResult, RunVerdict, Storage
@@ -25,7 +27,7 @@ from tests.support.fixtures.run_files import (
     text_of,
     write_run_file,
 )
-from tests.support.fixtures.traced_nodes import require_tracing
+from tests.support.fixtures.traced_nodes import require_tracing, run_traced
 
 # The first fault makes the first start durable. The second can take what the restart has written.
 TWICE = {"kinds": ["power_loss"], "count": 2}
@@ -106,6 +108,21 @@ def test_faults_without_effect_pass_only_if_the_data_was_within_reach(tmp_path, 
     runs = [RunResult(1, 1, RunVerdict(RunOutcome.ACCEPTED, storage=storage), idle) for storage in storages]
     coverage = coverage_of(config_of(tmp_path, faults=TWICE), runs)
     assert (coverage.is_tested, len(coverage.warnings)) == (is_tested, 1)
+
+
+@pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")  # pytest-xdist has a thread.
+def test_acceptance_names_files_outside_and_needs_the_tracer(tmp_path):
+    accepted, faults = RunVerdict(RunOutcome.ACCEPTED), [InjectedFault("power_loss", "1", 0, None, 1, effect=0)]
+    (tmp_path / "1").mkdir()
+    with closing(Disks(Job(config_of(tmp_path, faults=TWICE), 1, tmp_path), None)) as disks:
+        disks.before_faults()
+        run_traced(disks.of_node["1"], tmp_path / "1", "put('../data', b'x', True)")
+        verdict = disks.review(accepted, faults)
+        assert verdict.storage == Storage((), (str(tmp_path.resolve() / "data"),), has_changed=False)
+        assert "data`" in verdict.warnings[0]
+        os.kill(disks.of_node["1"].pid, signal.SIGKILL)
+        with pytest.raises(RunEnded):
+            disks.review(accepted, faults)
 
 
 @pytest.mark.second_tier
