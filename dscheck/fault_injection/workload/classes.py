@@ -75,17 +75,24 @@ class ClassConnection:
 
     def transact(self, requests: Sequence[Request], seconds: float) -> list[Reply]:
         """Like `send`, for the steps of one transaction."""
+        replies: list[Reply] = []
 
-        async def in_transaction(instance: Instance) -> list[Reply]:
-            replies = None
+        async def in_transaction(instance: Instance) -> None:
             async with AsyncExitStack() as stack:
                 await instance.begin_transaction(stack)
-                replies = [await self._reply(request, instance) for request in requests]
-            if replies is None:
+                for request in requests:
+                    replies.append(await self._reply(request, instance))  # noqa: PERF401 - kept after an error
+            if len(replies) < len(requests):
                 raise RuntimeError("`transaction` has suppressed an exception")
-            return replies
 
-        return self._call(in_transaction, seconds)
+        try:
+            self._call(in_transaction, seconds)
+        except TimedOut:  # Its later replies may come from a connection that has been closed.
+            raise
+        except Unanswered as error:
+            error.replies = replies
+            raise
+        return replies
 
     def close(self, seconds: float) -> None:
         """Call the method `close` of the instance, if it has one, and wait for at most `seconds`."""

@@ -108,6 +108,10 @@ class Client:
                 self._tally.add_error(self.node, TRANSACTION, "", error)
                 for request in requests:
                     _record_update(transaction, request)  # Others may read it.
+                # The check takes an indeterminate transaction without steps for one that may have written anything.
+                if all(request.operation == READ for request in requests):
+                    transaction.fail()
+                self._record_damage(requests, error)
                 raise
             for request, result in zip(requests, results, strict=True):
                 if request.operation == READ:
@@ -115,6 +119,16 @@ class Client:
                 _record_update(transaction, request)
         self._tally.add_answer(self.node, start_time)
         return results
+
+    def _record_damage(self, requests: Sequence[Request], error: Unanswered) -> None:
+        """Record a malformed value that a failed transaction has read, as a transaction of its own.
+
+        The checks ignore the reads of a failed transaction, and a store that validates reads fails all such ones.
+        """
+        for request, reply in zip(requests, error.replies, strict=False):
+            if any(isinstance(value, str) for value in reply.values):
+                with self._recorder.transaction(self._name) as transaction:
+                    transaction.read(request.key, self._replies.result_of(READ, reply))
 
     def close(self) -> None:
         """Release the connection."""

@@ -45,7 +45,13 @@ Result = Value | list[Value] | bool | None
 
 
 class Unanswered(Exception):
-    """An operation has no result. The message quotes what came instead of a known reply."""
+    """An operation has no result. The message quotes what came instead of a known reply.
+
+    Attributes:
+        replies: if it is a transaction, those of the steps that preceded the error.
+    """
+
+    replies: Sequence["Reply"] = ()
 
 
 class Aborted(Unanswered):

@@ -97,7 +97,7 @@ def _fault(losses: list[tuple[_FinalRead, list[Version]]]) -> Fault:
     lost = max(missed, key=lambda version: version.known_from)
     assert lost.proof is not None
     value = format_value(lost.value)
-    keys = list(dict.fromkeys(key_label(one.key) for one, _ in losses))
+    keys = list(dict.fromkeys(format_value(one.key) for one, _ in losses))
     reason = (
         f"The final read of {key_label(read.key)} ({location(read.operation)}) misses {value}, "
         f"which was committed before ({location(lost.proof)})."

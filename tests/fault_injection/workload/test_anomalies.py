@@ -11,6 +11,8 @@ from dscheck.fault_injection.workload.kinds.catalogue import WORKLOADS
 from dscheck.traces.run_results import InjectedFault
 from tests.support.fixtures.toy_store import DAMAGE, GARBAGE, NODES, STEPS, Defect, ToyStore, run_on
 
+pytestmark = pytest.mark.second_tier  # An explanation guards no pass.
+
 SENTENCE = re.compile(
     r"(?P<name>[a-z ]+): (?:no node delivered \d+ from (?P<queue>\w+)|node (?P<node>\d) (?:returned|matched) "
     r"(?:(?P<value>\S+) for )?(?P<key>key\d+)(?: without \d+)?)(?: \(and \d+ more\))?, "
@@ -56,7 +58,7 @@ def require_true(sentence, store):
 @pytest.mark.parametrize(
     "seeds",
     [
-        pytest.param(range(50), marks=pytest.mark.second_tier),
+        range(50),
         pytest.param(range(50, 1000), marks=[pytest.mark.slow, pytest.mark.unsampled]),
     ],
 )

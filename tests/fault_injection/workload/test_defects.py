@@ -16,10 +16,8 @@ STRICT = ("--isolation", "strict-serializable")
 # The cells of the default suite: each has the least evidence for its kind of workload.
 QUICK = {
     *((kind, "lost-one-once-late") for kind in WORKLOADS),
-    ("registers", "corrupted-one-once-early"),
     ("set", "duplicated-one-once-late"),
     ("lists", "aborted-one-always-early"),
-    ("queue", "invented-one-once-late"),
 }
 
 
@@ -47,15 +45,24 @@ def test_defect_is_found_unless_the_manual_excuses_it(tmp_path, kind, defect):
     assert bool(summary.remarks) == (reason == "duplicates")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("kind", WORKLOADS)
-@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.second_tier) for seed in (2, 3))])
+@pytest.mark.parametrize("seed", range(3))
 def test_correct_store_with_errors_is_accepted(tmp_path, kind, seed):
     trace, report, summary = run_on(ToyStore(kind, noise=0.15, seed=seed), tmp_path, seed=seed)
     assert (report.outcome, summary.silent_nodes) == ("accepted", set())
     assert {event.kind for event in trace.events} == {"invoke", "ok", "info", "fail"}
 
 
-@pytest.mark.parametrize("kind", ["transactions", pytest.param("lists", marks=pytest.mark.second_tier)])
+@pytest.mark.second_tier
+@pytest.mark.parametrize("kind", WORKLOADS)
+def test_errors_do_not_excuse_an_invented_value(tmp_path, kind):
+    store = ToyStore(kind, Defect("invented", ONE, is_once=True, start=STEPS), noise=0.1)
+    assert run_on(store, tmp_path)[1].outcome == "rejected"
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("kind", ["transactions", "lists"])
 def test_replica_may_catch_up_with_the_commits(tmp_path, kind):
     assert run_on(ToyStore(kind, Defect("stale", ONE, is_once=True, start=STEPS)), tmp_path)[1].ok
 

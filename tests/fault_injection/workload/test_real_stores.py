@@ -46,7 +46,7 @@ ANOMALIES = [
     pytest.param(
         "postgresql_lists", "REJECTED +isolation +G2-item", marks=[needs_postgresql, needs_psycopg], id="lists"
     ),
-    pytest.param("galera", "(?m)^stale read", marks=needs_galera, id="galera"),
+    pytest.param("galera", "REJECTED +linearizability", marks=needs_galera, id="galera"),
     pytest.param("rabbitmq", "(?m)^lost write: no node delivered", marks=needs_rabbitmq, id="rabbitmq"),
 ]
 

@@ -1,14 +1,16 @@
 """The steps of the clients: their keys and values, and the reads that follow an acknowledgement."""
 
+from contextlib import contextmanager
 from itertools import count
 from random import Random
 
 import pytest
 
 import dscheck
+from dscheck.fault_injection.workload.classes import ClassConnection
 from dscheck.fault_injection.workload.kinds.catalogue import WORKLOADS
 from dscheck.fault_injection.workload.messages import DriverJob
-from dscheck.fault_injection.workload.replies import FIRST_VALUE, Indeterminate
+from dscheck.fault_injection.workload.replies import FIRST_VALUE, MISSING, Indeterminate, LearnedReplies, Reply, Request
 from dscheck.fault_injection.workload.tally import Tally
 from dscheck.fault_injection.workload.work import Work
 from tests.support.fixtures.workloads import QUEUE, REGISTERS, SET, MemoryStore, clients_of, learned
@@ -80,6 +82,28 @@ def test_killed_node_is_not_asked():
     work.step(0)
     summary = work.read_finally(killed={"2"})
     assert (killed.requests, summary.silent_nodes, summary.followers) == ([], set(), {"2"})
+
+
+@pytest.mark.parametrize(("value", "is_rejected"), [(b"70\0", True), (1234567, False)])
+def test_malformed_value_counts_even_in_a_transaction_that_fails(value, is_rejected):
+    class Store:
+        def __init__(self, _port):
+            pass
+
+        def read(self, _key):
+            return value
+
+        @contextmanager
+        def transaction(self):
+            yield
+            raise ValueError
+
+    connection = ClassConnection(Store, 1, ("read", "transaction"), reads_collections=False)
+    replies = LearnedReplies({MISSING: Reply(None, "returns None"), "read": Reply(None, "returns $VALUE")}, False)
+    (client,), recorder, _ = clients_of([connection], REGISTERS, replies)
+    with pytest.raises(Indeterminate):
+        client.transact([Request("read", "key")])
+    assert (dscheck.verify(recorder, isolation="read-committed").outcome == "rejected") == is_rejected
 
 
 def test_tally_masks_a_port_but_not_an_address_or_a_status():
