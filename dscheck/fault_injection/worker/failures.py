@@ -84,8 +84,11 @@ def with_timing(verdict: RunVerdict, found: list[Sign], signs: Signs, config: Ru
     faults = signs.faults
     sign = min(found, key=lambda one: (not one.is_before_faults, one.awaits_line, one.begun, one.seconds or 0))
     latest = _latest_cause(sign, faults, log)
-    earliest = _earliest_cause(sign, faults, log) if config.workload and not verdict.problem else 0
-    trace = first_exception(log, config.commands, latest, [line.line for line in verdict.output], earliest)
+    is_wrong_result = config.workload is not None and not verdict.problem
+    earliest = _earliest_cause(sign, faults, log) if is_wrong_result else 0
+    # A client library logs the connections that the faults break, which explains no wrong result of a store.
+    suspects = [name for name in config.commands if not (is_wrong_result and name == DRIVER)]
+    trace = first_exception(log, suspects, latest, [line.line for line in verdict.output], earliest)
     if trace is None and sign.is_repairable:
         later = first_exception(log, config.commands, _end_of_same_faults(sign, faults, log))
         trace = later if later and later.is_uncaught else None

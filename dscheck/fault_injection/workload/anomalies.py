@@ -128,7 +128,7 @@ class _History:
         delivered = tuple(result for _, result in self._reads_of(drain.key))
         if missed := self._versions.missed(drain.key, delivered, drain.call):
             first = min(missed, key=lambda version: version.known_from)
-            text = f"no node delivered {_shown(first.value)} from {drain.key}{_others(missed)}"
+            text = f"no node delivered {_shown(first.value)}{_others(missed)} from {drain.key}"
             yield self._with_proof(LOST, text, drain, first)
 
     def _outdated_read(self, read: Operation, key: Hashable, result: Hashable, missed: list[Version]) -> Anomaly:

@@ -14,7 +14,7 @@ from tests.support.fixtures.toy_store import DAMAGE, GARBAGE, NODES, STEPS, Defe
 pytestmark = pytest.mark.second_tier  # An explanation guards no pass.
 
 SENTENCE = re.compile(
-    r"(?P<name>[a-z ]+): (?:no node delivered \d+ from (?P<queue>\w+)|node (?P<node>\d) (?:returned|matched) "
+    r"(?P<name>[a-z ]+): (?:no node delivered [^,]+ from (?P<queue>\w+)|node (?P<node>\d) (?:returned|matched) "
     r"(?:(?P<value>\S+) for )?(?P<key>key\d+)(?: without \d+)?)(?: \(and \d+ more\))?, "
     r"(?:[\d.]+ m?s after node (?P<witness>\d) had (?P<verb>\w+) (?P<missed>\d+)|which no .*|although .*)"
     r", before any fault"
