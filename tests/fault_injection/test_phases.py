@@ -119,6 +119,16 @@ def test_weak_acceptance_has_a_warning(simulation, node, warning):
     assert (verdict.outcome, [warning in text for text in verdict.warnings]) == (ACCEPTED, [True])
 
 
+def test_no_client_works_after_the_death_of_another(simulation, monkeypatch):
+    run = simulation(clients=dict.fromkeys("ab", "every 0.1 ok"), progress="ok", node="works; ready")
+    is_running = []
+    monkeypatch.setattr(
+        "tests.support.fixtures.simulated_clusters._Process.end", lambda *_: is_running.append(run.is_running())
+    )
+    run.perform()
+    assert is_running[:2] == [False, False]
+
+
 def test_busy_end_is_stated(simulation):
     verdict, _ = simulation("ready; every 0.02 works").perform()
     assert any("still appeared" in text for text in verdict.assumptions)

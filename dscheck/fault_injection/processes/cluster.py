@@ -200,6 +200,13 @@ class Cluster:
         self._read()
         self._add(self.output.unfinished_lines(name))
 
+    def end_together(self, names: Sequence[str]) -> None:
+        """Like `end`, but stop all first. Otherwise one could take a lock that the death of another has freed."""
+        for name in names:
+            self.running[name].stop()
+        for name in names:
+            self.end(name)
+
     def close(self) -> None:
         """Undo the faults that the user's commands have begun, and kill all processes. Their output is not examined."""
         with self._cleanup:

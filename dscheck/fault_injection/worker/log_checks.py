@@ -87,8 +87,7 @@ class LogChecks:
         """
         cluster = self._cluster
         trace = str(self._config.trace)
-        for name in list(cluster.running):
-            cluster.end(name)
+        cluster.end_together(list(cluster.running))
         if not (self._job.folder / trace).exists():
             remedy = "That path is relative to the folder of the run, which is `..` for each process."
             raise RunEnded(RunOutcome.INVALID, f"no process has written the trace {trace}", remedy)

@@ -276,8 +276,7 @@ class Run:
 
     def _end_clients(self) -> None:
         clients = [name for name in self._config.clients if name in self._cluster.running]
-        for name in clients:
-            self._cluster.end(name)
+        self._cluster.end_together(clients)
         if clients:
             end = self._cluster.say(WORKLOAD_ENDS)
             self._killed_clients = KilledClients(self._config, self._seen, set(clients), end)
