@@ -72,6 +72,8 @@ class Search:
                 result = replace(result, failures=result.failures + has_failed, runs=result.runs + 1)
                 if result.failures:
                     self.best = min(result, best_before, key=_rank)
+                elif script == best_before.script:  # Only the original run has failed.
+                    self.best = replace(best_before, runs=best_before.runs + result.runs)
                 if result.failures == _RELIABLE:
                     break
             self._tried[script] = result

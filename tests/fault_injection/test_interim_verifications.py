@@ -17,8 +17,8 @@ COUNTING = RULES + "rule faults: count(d in down) == 1\nrule killed: exists d in
 ABOUT_THE_LAST_LINE = RULES + "rule killed: forall s in stopped: exists d in down: d -> s\n"
 
 
-def perform(tmp_path, monkeypatch, node, rules=RULES, kinds=("pause", "kill"), **keys):
-    faults = {"kinds": kinds, "count": 2, "victims": ["1"], "after": []}
+def perform(tmp_path, monkeypatch, node, rules=RULES, kinds=("pause", "kill"), gap="10ms", **keys):
+    faults = {"kinds": kinds, "count": 2, "victims": ["1"], "after": [], "gap": gap}
     config = config_of(tmp_path, rules, **TIMES, nodes={"1": node, "2": "works; ready"}, faults=faults, **keys)
     simulation = Simulation(config, tmp_path, monkeypatch)
     return *simulation.perform(), simulation
@@ -57,6 +57,19 @@ def test_stall_between_two_faults_fails_the_run(tmp_path, monkeypatch):
     assert (verdict.outcome, verdict.problem_kind, len(faults)) == (FAILED, ProblemKind.STALLED, 1)
 
 
+@pytest.mark.parametrize(
+    ("node", "keys"),
+    [
+        ("ready | asks for 1; ready; sleep 0.9; gets 1", {}),
+        ("ready; ok; ok | ready; sleep 0.9; every 0.2 ok", {"progress": "ok"}),
+    ],
+    ids=["answer", "progress"],
+)
+def test_recovery_may_take_as_long_between_faults_as_at_the_end(tmp_path, monkeypatch, node, keys):
+    verdict, *_ = perform(tmp_path, monkeypatch, node, kinds=["restart"], gap="1s", **keys)
+    assert verdict.outcome is ACCEPTED
+
+
 PAUSE = InjectedFault("pause", "1", 1.0, None, 3)
 KILL = InjectedFault("kill", "1", None, None, 5)
 CLIENTS = {"clients": {"c": "true"}, "progress": "works"}
@@ -67,6 +80,7 @@ CLIENTS = {"clients": {"c": "true"}, "progress": "works"}
     [
         (CLIENTS, [(PAUSE, KILL)], 1),
         (CLIENTS, [(PAUSE, KILL), (PAUSE, PAUSE)], 0),
+        ({}, [(PAUSE, KILL)], 1),
         ({}, [(PAUSE, InjectedFault("kill", "1", None, None, 5, verified_before=True))], 0),
         ({}, [(PAUSE, InjectedFault("kill", "1", None, None, 5, verified_before=False))], 1),
     ],

@@ -167,6 +167,12 @@ def test_run_outlasts_the_delayed_packets(simulation):
     assert run.perform(networks_with(is_drained=lambda: run.now > 0.35))[0].outcome is FAILED
 
 
+def test_run_outlasts_the_packets_of_a_long_scripted_fault(simulation):
+    run = simulation(faults={"script": "pause of 1 for 1s"})
+    run.perform(networks_with(is_drained=lambda: run.now > 2.5))
+    assert run.now > 2.5
+
+
 def test_network_is_watched_during_the_run(simulation):
     watch = Mock(side_effect=RunEnded(INVALID, "two nodes listen on one port"))
     assert simulation().perform(networks_with(watch=watch))[0].outcome is INVALID

@@ -40,6 +40,11 @@ def test_run_is_verified_before_its_kill_and_at_one_other_point(settings):
     assert positions == {(1, 3), (2, 3)}
 
 
+def test_faults_that_may_overlap_are_kept_apart_only_in_even_seeds(settings):
+    plans = [plan_faults(replace(settings, count=2, max_down=2), seed) for seed in range(1, 5)]
+    assert [last.verifies_before for _, last in plans] == [False, True] * 2
+
+
 def test_first_kill_of_each_victim_may_hit_the_start_of_the_work(settings):
     plans = [plan_faults(replace(settings, count=1), seed) for seed in range(1, 7)]
     assert [kill.verifies_before for (kill,) in plans] == [False] * 3 + [True] * 3

@@ -8,12 +8,15 @@ import pytest
 from dscheck.base.diagnostics import UserError
 from dscheck.cli.run import parse_verify_options
 from dscheck.fault_injection.faults.schedule import plan_faults
+from dscheck.fault_injection.judging.coverage import coverage_of
 from dscheck.fault_injection.judging.verifier import Verifier
+from dscheck.fault_injection.network.resource import Networks
 from dscheck.fault_injection.run_file.scripts import script_of
 from dscheck.fault_injection.shrinking import Search, is_same_failure
 from dscheck.fault_injection.sweep.running import Sweep, SweepOptions
+from dscheck.fault_injection.worker.control_runs import control_run
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.run_results import RunOutcome, RunVerdict
+from dscheck.traces.run_results import RunOutcome, RunResult, RunVerdict
 from tests.support.fixtures.run_files import config_of, needs_linux, write_run_file
 from tests.support.fixtures.simulated_clusters import Simulation
 
@@ -31,6 +34,46 @@ def test_run_injects_its_script_and_saves_it_in_that_form(tmp_path, monkeypatch)
     _, faults = Simulation(config, tmp_path, monkeypatch).perform()
     assert script_of(faults, config.nodes) == script
     assert (faults[0].start > 0.5, config.private_network) == (True, False)
+
+
+@needs_linux
+def test_scripted_faults_may_overlap(tmp_path, monkeypatch):
+    config = config_of(tmp_path, nodes=NODES, faults={"script": "pause of 1 for 1s, kill of 2", "max_down": 2})
+    _, (pause, kill) = Simulation(config, tmp_path, monkeypatch).perform()
+    assert kill.start < pause.end
+
+
+@needs_linux
+def test_script_goes_on_immediately_after_a_kill(tmp_path, monkeypatch):
+    _, (kill, pause) = Simulation(scripted(tmp_path, "kill of 1, pause of 2"), tmp_path, monkeypatch).perform()
+    assert pause.start - kill.start < 0.1
+
+
+@needs_linux
+@pytest.mark.parametrize(("trigger", "warnings"), [("works", 0), ("is elected", 1)])
+def test_trigger_that_never_comes_is_reported(tmp_path, monkeypatch, trigger, warnings):
+    config = scripted(tmp_path, f"pause of 1 after {trigger}", patience="1s")
+    run = RunResult(1, 1, *Simulation(config, tmp_path, monkeypatch).perform())
+    assert len(coverage_of(config, [run]).warnings) == warnings
+
+
+@pytest.mark.parametrize(
+    ("faults", "plan"),
+    [
+        ({"script": "pause of 2 for 13s, loss of 1"}, [("pause", 13)]),
+        ({"script": "kill of 2, loss of 1"}, [("kill", None)]),
+        ({"script": "loss of 1"}, []),
+        ({"kinds": ["loss", "kill"], "count": 5}, [("kill", None)]),
+        ({"kinds": ["loss"], "count": 5}, []),
+    ],
+)
+def test_control_run_omits_only_the_network_faults(tmp_path, faults, plan):
+    networks = object.__new__(Networks)
+    networks.config = config_of(tmp_path, nodes=NODES, faults=faults)
+    networks.suspicion = lambda: RunVerdict(RunOutcome.INVALID)
+    settings = control_run([networks], 5).config.faults
+    assert [(fault.kind.name, fault.seconds) for fault in plan_faults(settings, 1)] == plan
+    assert settings.count == len(plan)
 
 
 def test_script_is_verified_before_its_kill_and_never_omits_it(tmp_path):
@@ -52,6 +95,7 @@ def test_script_is_verified_before_its_kill_and_never_omits_it(tmp_path):
         "kill of 1 for 2s",
         "kill of 1, pause of 1",
         "pause of 1 after work",
+        "pause of 1 after works for 2s",
         [1.5],
     ],
 )
@@ -99,6 +143,10 @@ def test_shortest_script_is_found(fails, result):
 def test_reliable_script_is_preferred_to_a_shorter_one():
     rare = cycle([True, False, False])
     assert shrunk("abc", lambda script: next(rare) if len(script) == 1 else True) == ("ccc", 2, 2)
+
+
+def test_tries_that_pass_are_counted():
+    assert shrunk("a", lambda _: False) == ("a", 1, 4)
 
 
 def test_kill_is_not_repeated():

@@ -204,9 +204,9 @@ class Injector:
         return bool(self._settings.script) or fault.seconds is None
 
     def _has_room(self) -> bool:
-        """Return whether no node is down, or `max_down` allows one more and a possible victim is free."""
+        """Return whether no node will come back, or `max_down` allows one more and a possible victim is free."""
         down = {*self._active, *self._starting()}
-        if not down:
+        if not any(map(self._will_be_free, down)):  # A script may go on after a kill.
             return True
         return len(down) < self._settings.max_down and bool(self._free(self._settings.victims))
 

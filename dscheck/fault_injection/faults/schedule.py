@@ -14,6 +14,9 @@ drawn plan is amended. With the kinds `pause`, `restart` and `kill`, and a `coun
 A fault can also repair what an earlier one has done: if a pause leaves two leaders, the kill removes one. So the plan
 has two *interim verifications*, one before the kill and one at a random point. A system that never rests cannot be
 verified in between, so every fourth seed omits its kill instead.
+
+Such a verification keeps the faults on its two sides apart. Where the user may want them close together, as in a script
+or with `max_down` above 1, only even seeds have any.
 """
 
 from collections import Counter
@@ -66,6 +69,8 @@ def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) ->
         can_rest: the log can be verified between the faults; see `RunConfig.can_rest`.
     """
     plan = _scripted(settings, seed) if settings.script else _random(settings, seed, can_rest=can_rest)
+    if (settings.script or settings.max_down > 1) and seed % 2 == 1:
+        return plan
     for position in _interim_positions(plan, seed):
         plan[position] = replace(plan[position], verifies_before=True)
     return plan

@@ -21,7 +21,10 @@ def coverage_of(config: RunConfig, runs: Sequence[RunResult]) -> Coverage:
     return Coverage(
         untried=tuple(name for name in kinds if name not in injected),
         never_killed=tuple(victim for victim in settings.victims if killed and victim not in killed),
-        warnings=tuple(f"`{kind.name}` had no effect: {kind.without_effect}." for kind in idle),
+        warnings=(
+            *(f"`{kind.name}` had no effect: {kind.without_effect}." for kind in idle),
+            *_missed_triggers(config, runs),
+        ),
         is_tested=bool(effective) or all(_is_idle_safe(kind, runs) for kind in idle),
         unverified=tuple(_unverified(config, runs)),
         notes=tuple(note for resource in resources_of(settings) for note in resource.notes_on_coverage(runs)),
@@ -32,12 +35,29 @@ def _is_idle_safe(kind: Kind, runs: Sequence[RunResult]) -> bool:
     return kind.is_idle_safe or (kind.resource is not None and kind.resource.is_idle_safe(runs))
 
 
+def _missed_triggers(config: RunConfig, runs: Sequence[RunResult]) -> Iterator[str]:
+    """Yield a warning for each entry of the script that was injected, but never after the line that it names."""
+    for position, entry in enumerate(config.faults.script):
+        triggers = [run.faults[position].trigger for run in runs if position < len(run.faults)]
+        if entry.trigger and triggers and not any(triggers):
+            yield f"Fault {position + 1} of the script began without `{entry.trigger}`, which did not come in time."
+
+
 def _unverified(config: RunConfig, runs: Sequence[RunResult]) -> Iterator[str]:
     """Yield the states between faults that no verification has seen."""
     planned = [fault.verified_before for run in runs for fault in run.faults if fault.verified_before is not None]
     if skipped := planned.count(False):
         yield f"{skipped} of {counted(len(planned), 'verification')} between faults (the events did not cease)"
-    ends_with_kill = [len(run.faults) > 1 and run.faults[-1].seconds is None for run in runs]
     has_other_kind = any(kind.end for kind in listed_kinds(config.faults))
-    if not config.can_rest and has_other_kind and runs and all(ends_with_kill):
-        yield "the state before the kill (every fourth seed omits the kill)"
+    if has_other_kind and runs and all(map(_ends_with_unverified_kill, runs)):
+        if config.can_rest:
+            remedy = "even seeds verify it"
+        elif config.faults.script:
+            remedy = "try the script without it"
+        else:
+            remedy = "every fourth seed omits the kill"
+        yield f"the state before the kill ({remedy})"
+
+
+def _ends_with_unverified_kill(run: RunResult) -> bool:
+    return len(run.faults) > 1 and run.faults[-1].seconds is None and run.faults[-1].verified_before is None

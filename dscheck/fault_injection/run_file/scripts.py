@@ -65,6 +65,11 @@ def _fault(table: Table, entry: str, kinds: Mapping[str, Kind], nodes: Collectio
         if seconds is None:
             remedy = "write a number and a unit, as in `for 2s` or `for 500ms`"
             raise table.error(SCRIPT, f"has `{entry}`, but `{parts['duration']}` is no duration", remedy)
+    elif parts["trigger"] and kind.end:
+        trigger, _, duration = parts["trigger"].rpartition(" for ")
+        if trigger and seconds_of(duration) is not None:
+            remedy = f'write "{kind.name} of {parts["nodes"]} for {duration} after {trigger}"'
+            raise table.error(SCRIPT, f"has `{entry}`, but `for` must precede `after`", remedy)
     return ScriptedFault(kind.name, victims, seconds, parts["trigger"])
 
 

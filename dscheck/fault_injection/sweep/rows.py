@@ -77,7 +77,8 @@ def _rows_of_kinds(faults: FaultSettings, *, is_restricted: bool) -> Iterator[Pl
         yield PlannedRow(name, {KINDS: name}, needs_files=Need.FILES in kind.needs and not is_restricted)
         if name == PAUSE.name:
             length = f"{faults.length * _LONG_PAUSE_FACTOR:.9f}".rstrip("0").rstrip(".")
-            count = ceil((faults.count or DEFAULT_COUNT) * _LONG_PAUSE_SHARE)
+            drawn = DEFAULT_COUNT if faults.script or not faults.count else faults.count
+            count = ceil(drawn * _LONG_PAUSE_SHARE)
             yield PlannedRow("long pause", {KINDS: name, "faults.length": f"{length}s", COUNT: str(count)})
 
 

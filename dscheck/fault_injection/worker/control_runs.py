@@ -25,8 +25,9 @@ def control_run(resources: Iterable[Resource], seconds: float) -> ControlRun | N
 def _without(resource: type[Resource], faults: FaultSettings, seconds: float) -> FaultSettings:
     kinds = [kind for kind in listed_kinds(faults) if kind.resource is not resource]
     names = tuple(kind.name for kind in kinds)
-    faults = replace(faults, script=())
+    script = tuple(fault for fault in faults.script if fault.kind in names)  # These may be the true cause.
+    faults = replace(faults, kinds=names or (PAUSE.name,), script=script, count=len(script) or faults.count)
     if any(kind.end for kind in kinds):
-        return replace(faults, kinds=names)
+        return faults
     # The program works for `gap` after the faults, and so for as long as in the failed run.
-    return replace(faults, kinds=names or (PAUSE.name,), count=min(faults.count, len(kinds), 1), gap=seconds)
+    return replace(faults, count=len(script) or min(faults.count, len(kinds), 1), gap=seconds)

@@ -48,7 +48,6 @@ from dscheck.traces.run_results import ProblemKind, RunOutcome, RunVerdict
 _SILENT_SERVICE_SECONDS = 1.0  # after which a service without its own `ready` counts as ready
 _FAULTLESS_SECONDS = 10.0  # for which a workload works if there are no faults
 _INTERIM_RESTS = 2  # An interim verification is skipped if events still come after this many times `rest`.
-_INTERIM_PATIENCE = 2  # times `patience`, for `progress` between faults. At the end, `gap` precedes that wait.
 _LONGER_REST = 4  # After a rejection, the events must cease for this many times `rest`.
 _MAX_EXTENSION = 6  # While events still appear, a rejected run goes on for about this many times `patience`.
 
@@ -202,14 +201,15 @@ class Run:
     def _drain(self) -> None:
         """Await the late effects of the faults. A packet may be delayed by a fault of its sender and its receiver."""
         for resource in self._cluster.resources:
-            self._cluster.wait(resource.is_drained, 2 * self._config.faults.length + self._config.patience)
+            self._cluster.wait(resource.is_drained, 2 * self._config.faults.longest + self._config.patience)
 
     def _interim_stall(self) -> RunVerdict | None:
         """Await `progress` between two faults, and return the failure if it has stopped."""
         config = self._config
         if may_be_settled(config, self._seen.progress, self._injector.injected()):  # The next fault may bring it.
             return None
-        verdict = self._await_new_progress(_INTERIM_PATIENCE * config.patience)
+        # At the end of the run, `gap` precedes this wait. The program must have at least as long here.
+        verdict = self._await_new_progress(max(config.faults.gap, config.patience) + config.patience)
         return verdict if verdict and verdict.outcome is RunOutcome.FAILED else None
 
     def _verify_interim(self) -> bool:
@@ -344,7 +344,8 @@ class Run:
                 return verdict
             deadline = min(deadline, time.monotonic() + _MAX_EXTENSION * config.patience)
             self._report("rejected so far, waiting for late events")
-            is_at_rest = self._await_rest(_LONGER_REST * config.rest, verified_time)
+            gap = config.faults.gap if is_interim else 0  # At the end of the run, it has passed already.
+            is_at_rest = self._await_rest(gap + _LONGER_REST * config.rest, verified_time)
 
     def _verify(self, is_at_rest: bool, is_interim: bool) -> Verification:
         self._report("verifying")
