@@ -254,6 +254,15 @@ def test_failure_stands_unless_its_control_run_passes(run_file, verifier, script
     assert report_of(run_file, verifier, runs=1).outcome == outcome
 
 
+def test_failure_stands_if_its_control_run_is_abandoned(run_file, verifier, scripts, tmp_path):
+    control_run = ControlRun(config_of(tmp_path, faults={"kinds": ["pause"]}), RunVerdict(RunOutcome.INVALID))
+    scripts["restart"] = [Finished(EXITED.verdict, control_run=control_run)]
+    with series.Series(series.SeriesOptions(run_file), verifier) as runs:
+        runs.start_run()
+        runs.serve()
+    assert runs.report().outcome == "failed"
+
+
 @pytest.mark.parametrize(
     ("has_file", "settings", "rows"), [(True, {}, 3), (False, {}, 0), (False, {"faults.kinds": "restart_all"}, 1)]
 )

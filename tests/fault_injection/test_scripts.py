@@ -37,6 +37,14 @@ def test_run_injects_its_script_and_saves_it_in_that_form(tmp_path, monkeypatch)
 
 
 @needs_linux
+def test_first_fault_awaits_the_line_of_its_own_victim(tmp_path, monkeypatch):
+    nodes = {"1": "works; ready; every 0.1 works", "2": "ready; sleep 0.3; every 0.3 works"}
+    config = config_of(tmp_path, nodes=nodes, faults={"script": "pause of 2 after works", "gap": "400ms"})
+    _, (pause,) = Simulation(config, tmp_path, monkeypatch).perform()
+    assert 0.55 < pause.start < 0.7
+
+
+@needs_linux
 def test_scripted_faults_may_overlap(tmp_path, monkeypatch):
     config = config_of(tmp_path, nodes=NODES, faults={"script": "pause of 1 for 1s, kill of 2", "max_down": 2})
     _, (pause, kill) = Simulation(config, tmp_path, monkeypatch).perform()

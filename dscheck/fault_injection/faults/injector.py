@@ -128,9 +128,7 @@ class Injector:
             self.recover()
         if self._has_fixed_victim(fault):
             self._wait(lambda: not self._will_be_free(fault.victims[0]), longest_wait)
-        is_first_of_scripted_line = isinstance(fault.trigger, str) and not self._triggers.was_printed(fault.trigger)
-        if not is_first_of_scripted_line:  # It may be printed only once.
-            self._wait(lambda: False, fault.delay)
+        self._delay(fault)
         trigger, printer = self._await_trigger(fault)
         free = self._free(fault.victims)
         if fault.kind.hits_all:
@@ -209,6 +207,16 @@ class Injector:
         if not any(map(self._will_be_free, down)):  # A script may go on after a kill.
             return True
         return len(down) < self._settings.max_down and bool(self._free(self._settings.victims))
+
+    def _delay(self, fault: PlannedFault) -> None:
+        """Let the time pass that precedes the wait for a fault's trigger."""
+        text = fault.trigger
+        if isinstance(text, str) and not self._triggers.was_printed(text):  # It may be printed only once.
+            return
+        self._wait(lambda: False, fault.delay)
+        if isinstance(text, str) and not self._injections:
+            # The victim may not have had its turn yet. Another node's line would then trigger the fault.
+            self._wait(lambda: self._triggers.least_hit(text, fault.victims), self._settings.gap)
 
     def _await_trigger(self, fault: PlannedFault) -> tuple[str | None, str | None]:
         """Choose an entry of `after`, and wait until it is printed: for at most `gap`, or `patience` if it is scripted.
