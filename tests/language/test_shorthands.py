@@ -51,7 +51,7 @@ def report_of(text, tmp_path):
         ("a, b = 4, 1 / a", {"division"}),
         ("g, h = h, g\nassert g == 3 and h == 2", set()),
         ("g, a = 1, g", "DS0218"),
-        ("a, b = 1", "DS0127"),
+        ("a, b = 1", "DS0341"),
         ("a, b += 1, 1", "DS0127"),
         ("for i in 0..3:\n    if i == 2: break\n    a += 1\nassert a == 2", set()),
         ("for i in 0..1, j in 0..1:\n    if j == 1: break\n    a += 1\nassert a == 1", set()),
