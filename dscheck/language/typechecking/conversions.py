@@ -41,11 +41,11 @@ def infer_conversion(ctx: Context, node: syntax.Call, expected: Type | None) -> 
 
 
 def _refuse_quotient(ctx: Context, operand: syntax.Expression) -> None:
-    """Refuse `int(a / b)`, which Python rounds towards 0, whereas `/` has already rounded down."""
+    """Refuse `int(a / b)` and `int(a * 0.5)`, which Python rounds towards 0. Here they are already rounded down."""
     for part in walk(operand):
-        if isinstance(part, syntax.Binary) and part.operator == "/":
-            advice = "remove `int`; `/` and `//` give an integer, which they round down"
-            ctx.findings.error("DS0310", "`int` cannot round a quotient", operand.span, advice=advice)
+        if isinstance(part, syntax.Scaled) or (isinstance(part, syntax.Binary) and part.operator == "/"):
+            advice = "remove `int`; `/`, `//` and a decimal factor give an integer, which they round down"
+            ctx.findings.error("DS0310", "`int` cannot round a fraction", operand.span, advice=advice)
 
 
 def _quantified(form: Template, name: str, operand: syntax.Expression) -> Type:
