@@ -75,6 +75,7 @@ def result_of(text):
     return set(result.violations), result.statistics.states
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("template", "short", "long"), PAIRS, ids=[str(row[1]) for row in PAIRS])
 def test_a_short_form_means_its_long_form(template, short, long):
     text = filled(template, short)

@@ -203,6 +203,7 @@ def test_statements_that_would_differ_from_python_are_refused(text, code):
     assert outcome(text) == code
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "text",
     cases(
