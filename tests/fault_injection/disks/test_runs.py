@@ -24,6 +24,7 @@ from tests.support.fixtures.run_files import (
     log_of,
     one_run,
     perform,
+    require_namespaces,
     text_of,
     write_run_file,
 )
@@ -195,3 +196,23 @@ def test_signal_leaves_no_process_although_one_is_stopped(tmp_path, target, numb
             command.kill()
     assert {tracer, node} < set(processes)
     assert eventually(lambda: all(row is None or row.state == "Z" for row in map(linux.process, processes)))
+
+
+@pytest.mark.slow
+@pytest.mark.unsampled
+@pytest.mark.parametrize(
+    ("write", "seconds", "loses"),
+    [
+        ("echo x >> log", 25, True),
+        ("echo x >> log", 35, False),
+        ("echo $$ > new; mv new state", 0.1, True),
+        ("echo $$ > new; mv new state", 6, False),
+    ],
+)
+def test_data_becomes_durable_by_the_clock_that_skips_idle_time(tmp_path, write, seconds, loses):
+    require_namespaces()
+    script = ["power_loss of 1 for 0s", f"pause of 1 for {seconds}s", "power_loss of 1 for 0s"]
+    node = f"{write}; echo works; echo ready; read line"  # A program that is paused while it loads prevents skipping.
+    run = one_run(tmp_path, nodes={"1": node}, skip_idle_time=True, faults={"script": script})
+    assert bool(run.faults[-1].effect) == loses
+    assert run.skipped_seconds > seconds / 2 - 1
