@@ -31,7 +31,8 @@ from dscheck.traces.runner.unexamined_options import unless_end_is_unexamined, u
 from dscheck.traces.verdict import TraceResult
 
 if TYPE_CHECKING:
-    from dscheck.traces.runner.declared_runs import DeclaredCase
+    from dscheck.traces.runner.declared_runs import Declarations, DeclaredCase
+    from dscheck.traces.runner.rule_runs import RuleRun
 
 C = TypeVar("C")  # what the rows of a table may consult
 
@@ -54,6 +55,20 @@ class JointReview(NamedTuple, Generic[C]):
 
     name: str
     revise: Callable[[TraceResult, C], TraceResult]
+
+
+def _with_rule_file(name: str, revise: Callable[[TraceResult, "RuleRun", Trace], TraceResult]) -> JointReview[RunCase]:
+    """Return a row that applies only to a run with a rule file."""
+    return JointReview(
+        name, lambda result, case: result if case.rules is None else revise(result, case.rules, case.trace)
+    )
+
+
+def _with_declarations(name: str, revise: Callable[[TraceResult, "Declarations"], TraceResult]) -> JointReview[RunCase]:
+    """Return a row that applies only to a run whose rule file has an `as`."""
+    return JointReview(
+        name, lambda result, case: result if case.declarations is None else revise(result, case.declarations)
+    )
 
 
 Table: TypeAlias = Sequence[Review[C] | JointReview[C]]
@@ -133,17 +148,17 @@ OF_A_RUN: Table[RunCase] = (
     # The lines may have been merged from several pipes, although their order is declared total.
     JointReview("false order", unless_order_is_false),
     # A rule on the levels of lines cannot see a traceback. An acceptance gets a warning.
-    JointReview("uncaught exception", run_cases.with_uncaught_exception),
+    _with_rule_file("uncaught exception", lambda result, rules, trace: rules.with_traceback_warnings(result, trace)),
     # A typo in an optional template hides its lines from every check. An acceptance gets a warning.
-    JointReview("mistyped templates", run_cases.with_mistyped_templates),
+    _with_rule_file("mistyped templates", lambda result, rules, trace: rules.with_typo_warnings(result, trace)),
     # A `--set` under a wrong name leaves a demand switched off. An acceptance gets a warning.
-    JointReview("unused overrides", run_cases.with_unused_overrides),
+    _with_rule_file("unused overrides", lambda result, rules, _: rules.with_override_warnings(result)),
     # The declarations give no check anything to examine.
-    JointReview("nothing declared", run_cases.unless_nothing_is_declared),
+    _with_declarations("nothing declared", lambda result, declared: declared.unless_no_check_applies(result)),
     # A rejection may rest on a guess at which node owns an entry of a vector clock.
-    JointReview("guessed vectors", run_cases.unless_vectors_are_guessed),
+    _with_declarations("guessed vectors", lambda result, declared: declared.unless_vectors_are_guessed(result)),
     # Some lines were not read as declared, which can cause either verdict.
-    JointReview("misread declarations", run_cases.unless_declarations_are_misread),
+    _with_declarations("misread declarations", lambda result, declared: declared.unless_misread(result)),
     # The lines of tests that ran at the same time may have been mixed.
     JointReview("parallel tests", run_cases.unless_tests_are_parallel),
     # A correct program of another design is refused too. The outcome stays.

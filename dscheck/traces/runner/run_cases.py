@@ -1,4 +1,4 @@
-"""What a review of a whole run may consult, and the rows of `reviews.OF_A_RUN`."""
+"""What a review of a whole run may consult, and the rows of `reviews.OF_A_RUN` that need no rule file."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -36,48 +36,6 @@ class RunCase(NamedTuple):
     file: str
     options: VerifyOptions
     decide_by_timestamps: Callable[[], TraceResult]
-
-
-def with_uncaught_exception(result: TraceResult, case: RunCase) -> TraceResult:
-    """Warn of a traceback that the rules cannot see."""
-    if case.rules is None:
-        return result
-    return case.rules.with_traceback_warnings(result, case.trace)
-
-
-def with_mistyped_templates(result: TraceResult, case: RunCase) -> TraceResult:
-    """Warn of a template that matches nothing, but nearly matches a line."""
-    if case.rules is None:
-        return result
-    return case.rules.with_typo_warnings(result, case.trace)
-
-
-def with_unused_overrides(result: TraceResult, case: RunCase) -> TraceResult:
-    """Warn of a `--set` that names no constant."""
-    if case.rules is None:
-        return result
-    return case.rules.with_override_warnings(result)
-
-
-def unless_nothing_is_declared(result: TraceResult, case: RunCase) -> TraceResult:
-    """Add an unknown finding if no check applies to the declared events."""
-    if case.declarations is None:
-        return result
-    return case.declarations.unless_no_check_applies(result)
-
-
-def unless_vectors_are_guessed(result: TraceResult, case: RunCase) -> TraceResult:
-    """Make the rejections unknown that rest on a guess about declared vector clocks."""
-    if case.declarations is None:
-        return result
-    return case.declarations.unless_vectors_are_guessed(result)
-
-
-def unless_declarations_are_misread(result: TraceResult, case: RunCase) -> TraceResult:
-    """Make every finding unknown if the events were not read as declared."""
-    if case.declarations is None:
-        return result
-    return case.declarations.unless_misread(result)
 
 
 def unless_tests_are_parallel(result: TraceResult, case: RunCase) -> TraceResult:
