@@ -9,6 +9,10 @@ can fail a correct program: the runs slow each other down, may share a file, and
 - If the first row fails beside other runs, it is repeated alone, and all rows then have one run at a time.
 - Any other row is repeated alone if it only missed a timeout, the run file's `patience`.
 - If the user has passed `--jobs`, that number stays, and the first row is treated like the others.
+
+Throughout, `jobs` is the number of simultaneous runs, and above 1 it also gives each run a private network. With 4, a
+row `pause` that times out beside three other runs is set aside, and repeated when all rows are done. It then runs
+*alone*, one run at a time, but with `jobs` still 4, so that only the load differs and not the network.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -125,8 +129,7 @@ class Sweep:
             if first.has_passed:
                 others = self._applicable(others, first)
                 waiting = [row for row in others if not row.result]
-                for row in self._perform(waiting, jobs, defers=may_be_overloaded):
-                    self._repeat_alone(row, jobs)
+                self._perform_and_repeat(waiting, jobs)
             else:
                 others = []
         except KeyboardInterrupt:
@@ -181,11 +184,11 @@ class Sweep:
         assert first.config is not None
         jobs = self._options.jobs or (1 if network_obstacle(for_faults=False) else DEFAULT_JOBS)
         if self._options.jobs:
-            for row in self._perform([first], jobs, defers=may_be_overloaded):
-                self._repeat_alone(row, jobs)
+            self._perform_and_repeat([first], jobs)
             return jobs
         # The program may need a service of this host, or its runs may share a file.
-        if not self._perform([first], jobs, defers=lambda report: report.worst_run is not None):
+        failed = self._perform([first], jobs, needs_repetition=lambda report: report.worst_run is not None)
+        if not failed:
             return jobs
         assert first.result is not None
         assert first.result.report is not None
@@ -197,30 +200,41 @@ class Sweep:
                 row.result = _result(row, RowOutcome.NOT_RUN, reason)
         return 1
 
+    def _perform_and_repeat(self, rows: Iterable[_Row], jobs: int) -> None:
+        """Run some rows side by side, and then repeat alone those that the load may have failed."""
+        for row in self._perform(rows, jobs, needs_repetition=may_be_overloaded):
+            self._repeat_alone(row, jobs)
+
     def _repeat_alone(self, row: _Row, jobs: int) -> None:
         """Run a row again, one run at a time. With `jobs` above 1, it keeps its private network."""
         row.earlier = row.result
         row.result = None
-        self._perform([row], jobs, limit=1)
+        self._perform([row], jobs, is_alone=True)
 
     def _perform(
-        self, rows: Iterable[_Row], jobs: int, limit: int = 0, defers: Callable[[RunReport], bool] = lambda _: False
+        self,
+        rows: Iterable[_Row],
+        jobs: int,
+        *,
+        is_alone: bool = False,
+        needs_repetition: Callable[[RunReport], bool] = lambda _: False,
     ) -> list[_Row]:
         """Run some rows, and return those that must be repeated alone.
 
         Args:
             rows: the rows to run.
             jobs: the number of simultaneous runs. Above 1, each run gets a private network.
-            limit: a lower number of simultaneous runs, which keeps those private networks; 0 for none.
-            defers: says from the runs of a row whether it must be repeated. It is ignored if `jobs` is 1.
+            is_alone: start one run at a time, but keep the private networks that `jobs` implies.
+            needs_repetition: says from the runs of a row whether to return it instead of showing its result. It is
+                ignored if `jobs` is 1, since the row has then run alone already.
         """
         waiting = list(rows)
         active: list[tuple[_Row, Series]] = []
-        deferred = []
+        to_repeat = []
         with ExitStack() as cleanup:
             cleanup.callback(self._abandon, active)
             while waiting or active:
-                self._start_runs(waiting, active, jobs, limit or jobs)
+                self._start_runs(waiting, active, jobs, limit=1 if is_alone else jobs)
                 statuses = (f"{row.planned.name}: {one.status}" for row, series in active for one in series.workers)
                 self._show_status("; ".join(statuses))
                 await_messages([series for _, series in active])
@@ -231,11 +245,11 @@ class Sweep:
                     active.remove((row, series))
                     row.result = _result_of_runs(row, series.report())
                     row.has_passed = series.report().outcome is RunOutcome.ACCEPTED
-                    if jobs > 1 and defers(series.report()):
-                        deferred.append(row)
+                    if jobs > 1 and needs_repetition(series.report()):
+                        to_repeat.append(row)
                     else:
                         self._show_row(row.result)
-        return deferred
+        return to_repeat
 
     def _start_runs(self, waiting: list[_Row], active: list[tuple[_Row, Series]], jobs: int, limit: int) -> None:
         """Start runs up to `limit`. A row gets two at a time only if no row waits, since its first may decide it."""

@@ -1,7 +1,19 @@
 """Says what a node did in a step that the spec refuses, what it should have done, and why.
 
+The search finds only that no transition of the spec matches a recorded step. Each transition that was tried is a *near
+miss*, with a distance from that step, and several may be equally to blame. Suppose that the log says `1 sends Reply to
+0`. These explanations compete, and the first that applies gives the headline:
+
+    wrong send      The spec replies to 2.           "1 sends Reply to 0, but should send Reply to 2"
+    surplus send    The spec defers the reply.       "1 sends Reply to 0, but should not"
+    unsent message  (of a delivery) None was sent.   "0 receives Reply, but no such message from 1 should be in flight"
+    nearest step    Its guard `idle` is false.       "1 sends Reply to 0, but should do so only if `idle`"
+
 The plain verb states the log, and "should" states the spec. If the spec leaves several possibilities, the headline says
-only that the node may not do this. The nearest step of the spec is explained, and the others become details.
+only that the node "may not do so here", and the details list them.
+
+A step of the spec sends all its messages atomically, but a program logs them one by one. A message is *pending* if the
+spec has sent it and its line has not come yet. A *lone send* is a send whose line does not say which step made it.
 """
 
 from collections.abc import Iterable, Sequence
@@ -108,7 +120,7 @@ class RefusedStep:
         self._source = self._candidates[0].source
 
     def explain(self) -> Refusal:
-        """Explain the step by the nearest one of the spec."""
+        """Return the first explanation that applies, in the order of the table at the top of this module."""
         return self._as_wrong_send() or self._as_surplus_send() or self._as_unsent_message() or self._by_nearest()
 
     def candidate_steps(self) -> list[tuple[str, ...]]:

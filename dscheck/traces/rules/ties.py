@@ -1,7 +1,15 @@
 """Decides a claim by cases, where the order of a few events leaves it undecided.
 
-The orders of those events that the log allows partition all worlds. So a claim is false if it is false in each of
-these cases, even if each has another offender, and a binding is cleared if it is cleared in each.
+Take the claim that no two acquires follow each other without a release between them, and two acquires `a` and `b` with
+equal timestamps. `Evaluation` judges each event separately, and finds that neither is surely the second one. Yet one of
+them is: `b` offends if `a` came first, and `a` otherwise.
+
+A *tie* is such a set of events that the log does not order, and a *case* is one of their possible orders. The true run
+is in one of the cases. So the claim is false if every case has an offender, even if each has another one. And an event
+is cleared if it offends in no case.
+
+A *row* is one event for the claim's outermost variable, here `a` or `b`; `Evaluation` computes many rows at a time. A
+claim without such a variable has a single row.
 """
 
 from collections.abc import Iterator
@@ -15,16 +23,17 @@ from dscheck.traces.rules.columns import Order
 from dscheck.traces.rules.evaluation import Evaluation, TooMuchWork
 from dscheck.traces.rules.ordering import known_before
 
-MAX_UNORDERED = 4  # events beside the binding
+MAX_UNORDERED = 4  # the other events of a tie, beside that of the row
 _MAX_FAILURES = 8  # ties that decide nothing. After the first, only a rejection can still be found.
-_NEARBY = 128  # undecided bindings on each side of a tie that are evaluated with it
-_WORK_PER_CASE = 30_000  # An evaluation takes as long as so many blocks, however few its rows are.
+_NEARBY = 128  # undecided rows on each side of a tie that are evaluated with it
+_WORK_PER_CASE = 30_000  # the fixed cost of an evaluation, however few its rows are, in units of `Evaluation.budget`
 
 
 class Ties:
     """The cases of one claim.
 
     Args:
+        violation: the negation of the claim, which is true in an offending row.
         variable: the outer variable of the violation, if it has one.
         members: the event that it is bound to in each row.
         possible: the rows that may violate the claim. None surely does.
@@ -81,7 +90,7 @@ class Ties:
                 yield np.sort(self._run.plan(term).tree.members), own
 
     def _unordered_with(self, position: int) -> Numbers:
-        """Return the other events of an event's join group that the log does not order with it."""
+        """Return the events that the log does not order with this one, and that fit its joins, like `a.id == b.id`."""
         log = self._run.log
         window = log.column(Order.END_OF_PAST)[position], log.column(Order.START_OF_FUTURE)[position]
         found = [np.zeros(0, np.int64)]
@@ -95,6 +104,7 @@ class Ties:
         return np.unique(np.concatenate(found))
 
     def _try_orders(self, tied: list[int], rows: Numbers) -> None:
+        """Evaluate some rows in each order of a tie, and record what all those cases agree on."""
         run = self._run
         bindings = {} if self._variable is None else run.each(self._variable, self._members[rows])
         sure = np.ones(len(rows), bool)

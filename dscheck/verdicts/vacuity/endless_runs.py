@@ -1,4 +1,20 @@
-"""What a pass says about runs that never end. `final:` is evaluated only where a run ends, so it says nothing."""
+"""Finds a `final:` condition that passes only because it was never put to the test.
+
+`final:` is evaluated only in an *end*, a state in which a run stops. If a heartbeat goes on for ever, there is no end,
+and `final: Client.done` holds although the client may never be done. Likewise, `final: A implies B` says nothing if its
+*premise* `A` is false in every end.
+
+The main search lists the premises that were never true in `Exploration.unexercised`, and "a run ends" counts as one.
+Two functions remove false alarms from that list, each by a further search:
+
+- `with_timed_ends`: runs do end, but only by waiting until a guard on the time has become false.
+- `with_excluded_ends`: the premise is false in every end because `final:` is meant to forbid such ends.
+
+Two others report:
+
+- `final_cautions` warns of what remains in the list.
+- `endless_run_remarks` covers a spec in which some runs end, but a timer may keep others going unchecked.
+"""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -25,7 +41,7 @@ from dscheck.verdicts.vacuity.implicit_premises import (
 )
 from dscheck.verdicts.vacuity.triggers import unchecked_endless_timers
 
-_NO_END = (DEADLOCK, RUN_ENDS)
+_NO_END = (DEADLOCK, RUN_ENDS)  # is in `Exploration.unexercised` if the search has found no end
 _MAX_TIMERS = 2
 
 

@@ -1,7 +1,14 @@
 """The events whose versions are checked, and the messages and operations that connect them.
 
-The versions of a failed write are dropped, a delivery gets the key of its send, and the two ends of an operation get
-each other's fields. All rules read the events in this form.
+A store's log spreads the facts about one version over several events. Here only the invocation names the key, and only
+the completion has the new version:
+
+    node=c1 kind=invoke f=put key=x
+    node=c1 kind=ok     f=put dot=["a",1]
+
+So the two *ends* of an operation get each other's fields, and a delivery gets the key of its send. The versions of a
+failed write are dropped. An event is *versioned* if it has a version field that remains. All rules read the events in
+this form.
 """
 
 from collections.abc import Hashable, Mapping
@@ -54,28 +61,14 @@ class VersionedEvents:
         self.unconfirmed: list[Unconfirmed] = []
         self._completions = {call: end for end, call in invocations.items()}
 
-        is_named_write = self._at_either_end(recorded.map_rows(lambda row: names_a_write(row.function), bool))
-        failed = self._at_either_end(kinds_of(recorded, ("fail",)))
-        is_ignored = failed & (is_named_write | ~self._at_either_end(marks_of(recorded, "function")))
-        marked = np.logical_or.reduce([marks_of(recorded, field) for field in VERSION_FIELDS]) & ~is_ignored
-        versioned = columns.index[marked[columns.index]].tolist()
-        self.events: dict[int, Event] = dict(zip(versioned, recorded.events_at(versioned), strict=True))
+        is_write = self._at_either_end(recorded.map_rows(lambda row: names_a_write(row.function), bool))
+        has_failed = self._at_either_end(kinds_of(recorded, ("fail",)))
+        self.events = self._versioned_events(columns, is_write, has_failed)
         self._share_fields()
         self.keys: dict[int, Key] = {index: frozen(event.key) for index, event in self.events.items()}
-
-        has_version = self._at_either_end(marks_of(recorded, "version") | marks_of(recorded, "dot"))
-        unversioned = np.flatnonzero(is_named_write & ~failed & ~has_version)
-        self.incomplete = {frozen(recorded[index].key) for index in unversioned.tolist()}
-        nodes = column_of(recorded, "node")
-        sends = {delivery: send for delivery, send in self.send_of.items() if send in self.events}
-        self.steps: list[tuple[int, str, int | None]] = [
-            (at, nodes[at], sends.get(at)) for at in columns.index.tolist() if at in self.events or at in sends
-        ]
-        self._operations = {  # the node and the two sequence numbers of those that have versions at both ends
-            (self.events[call].node, self.events[call].seq, self.events[end].seq)
-            for end, call in invocations.items()
-            if end in self.events and call in self.events
-        }
+        self.incomplete = self._keys_without_version(is_write & ~has_failed)
+        self.steps = self._steps(columns)
+        self._operations = self._versioned_operations()
 
     def other_end(self, index: int) -> int:
         """Return the index of the other end of an operation, or -1."""
@@ -88,6 +81,37 @@ class VersionedEvents:
         if event.kind in OPERATION_KINDS and other.kind in OPERATION_KINDS:
             return (event.node, min(event.seq, other.seq), max(event.seq, other.seq)) in self._operations
         return event.op is not None and event.op == other.op
+
+    def _versioned_events(self, columns: Columns, is_write: Marks, has_failed: Marks) -> dict[int, Event]:
+        """Return the events with a version field, except those of failed operations that are or may be writes."""
+        recorded = self.recorded
+        has_function = self._at_either_end(marks_of(recorded, "function"))
+        is_dropped = has_failed & (is_write | ~has_function)
+        has_field = np.logical_or.reduce([marks_of(recorded, field) for field in VERSION_FIELDS])
+        is_versioned = has_field & ~is_dropped
+        indices = columns.index[is_versioned[columns.index]].tolist()
+        return dict(zip(indices, recorded.events_at(indices), strict=True))
+
+    def _keys_without_version(self, writes: Marks) -> set[Key]:
+        """Return the keys of those writes that have neither a version vector nor a dot, at either end."""
+        recorded = self.recorded
+        has_version = self._at_either_end(marks_of(recorded, "version") | marks_of(recorded, "dot"))
+        return {frozen(recorded[index].key) for index in np.flatnonzero(writes & ~has_version).tolist()}
+
+    def _steps(self, columns: Columns) -> list[tuple[int, str, int | None]]:
+        """Return the index, node and versioned send of each event that is versioned or delivers a versioned send."""
+        nodes = column_of(self.recorded, "node")
+        sends = {delivery: send for delivery, send in self.send_of.items() if send in self.events}
+        return [(at, nodes[at], sends.get(at)) for at in columns.index.tolist() if at in self.events or at in sends]
+
+    def _versioned_operations(self) -> set[tuple[str, int, int]]:
+        """Return the node and the two sequence numbers of each operation that has versions at both ends."""
+        events = self.events
+        return {
+            (events[call].node, events[call].seq, events[end].seq)
+            for end, call in self.invocations.items()
+            if end in events and call in events
+        }
 
     def _at_either_end(self, chosen: Marks) -> Marks:
         """Extend a mask to the other end of each operation."""

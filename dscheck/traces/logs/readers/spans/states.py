@@ -1,11 +1,19 @@
 """Finds the moments at which spans and span events take or give up a lock or a role.
 
-A span is an interval, and its name decides which moment counts: a lock is held only after `acquire` has returned, and
-no longer once `release` has begun. Any other span with a lock is the critical section itself.
+The checks need instants, but a span is an interval, and only its name says which instant counts. These spans of one
+node all have the attribute `lock`:
 
-A span named just `lock` acquires if the trace has releases, and may otherwise be the critical section. A nested span
-with the same lock extends the section of its ancestor. Ambiguous names, simultaneous roles without terms, and dropped
-events or attributes make the result unknown.
+    acquire lock   1 to 2    an *acquire*: the lock is held from 2, when the call has returned
+    release lock   5 to 6    a *release*: the lock is free from 5, when the call begins
+    hold lock      8 to 9    a *section*: the span is the critical section itself, from 8 to 9
+
+A *record* is a span or span event that mentions a lock or a role, and its *use* is the pair of its node and its lock.
+`names` has the words by which a record is classified. A span with any other name, such as `write`, is a section too,
+unless its use has acquires or releases. A span named just `lock` acquires if the trace has releases, and may otherwise
+be a section. A nested span with the same use extends the section of its ancestor; together they are a *family*.
+
+A name is only a guess at the meaning. So ambiguous names, simultaneous roles without terms, and dropped events or
+attributes are reported as *doubts*, which make the result unknown.
 """
 
 from bisect import bisect_left
@@ -13,7 +21,7 @@ from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import chain, pairwise
-from typing import Any
+from typing import Any, NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.wording import listed
@@ -78,6 +86,22 @@ class AboutSpans(Assumption):
     """A note that follows from the spans alone. Another file may settle it, so a merge derives it again."""
 
     __slots__ = ()
+
+
+class _LockRecords(NamedTuple):
+    """The records of locks, by what their names say.
+
+    Attributes:
+        changes: for each use, the sorted times of its acquires (True) and releases (False).
+        sections: the spans that may be critical sections.
+        entries: the acquires of a lock that is never released, which last until a span such as `hold lock` ends.
+        unclear: the records that may or may not hold their lock.
+    """
+
+    changes: dict[tuple[str, str], list[tuple[int, bool]]]
+    sections: list[Mention]
+    entries: list[Mention]
+    unclear: list[Mention]
 
 
 class SpanStates:
@@ -165,40 +189,54 @@ class SpanStates:
         self.fields.setdefault(moment, {}).update(fields)
 
     def _read_locks(self, records: Sequence[Mention], spans: Sequence[Span]) -> None:
+        """Set `hold` for the acquires and releases, and then for the sections that they do not already describe."""
         records = without_repeated_steps(with_releases_by_holders(without_vain_steps(records)))
         released = {record.fields["lock"] for record in records if is_release(record)}
+        found = self._read_acquires_and_releases(records, released)
+        sections = [one for one in found.sections if _is_own_section(one, found.changes.get(use_of(one), ()))]
+        parents = {span.key: span.causes[0] for span in spans if span.parent and span.causes} if sections else {}
+
+        self._doubt_verb(records, released)
+        self._doubt_unclear([one for one in found.unclear if use_of(one) not in found.changes], sections, parents)
+        self._doubt_section(sections, parents)
+        if found.entries:
+            sections = self._with_entries(sections, found.entries, parents)
+        self._read_sections(sections, parents)
+        self._doubt_lock_ids(records)
+
+    def _read_acquires_and_releases(self, records: Sequence[Mention], released: Container[str]) -> _LockRecords:
+        """Classify the records, and set `hold` for those that take effect at one moment.
+
+        Args:
+            released: the locks that have a release anywhere in the trace.
+        """
         # A span such as `hold lock` has an end, so it describes a section better than an acquire without a release.
         spanned = {use_of(record) for record in records if record.first != record.last and record.words & HOLDS}
-        sections = []
-        unclear = []
-        entries = []  # the acquires that such a span ends
-        explicit: dict[tuple[str, str], list[tuple[int, bool]]] = {}  # the times at which `hold` is set
+        found = _LockRecords({}, [], [], [])
         for record in records:
             lock = record.fields["lock"]
             self._set(record.first, lock=lock)
             if is_release(record):
                 self._set(record.first, hold=False)
-                explicit.setdefault(use_of(record), []).append((time_of(record.span, record.first), False))
+                found.changes.setdefault(use_of(record), []).append((time_of(record.span, record.first), False))
             elif is_acquire(record, is_released=lock in released):
                 if not succeeds(record):
                     continue
                 if lock in released or use_of(record) not in spanned or record.words & HOLDS:
                     self._set(record.last, lock=lock, hold=True)
-                    explicit.setdefault(use_of(record), []).append((time_of(record.span, record.last), True))
+                    found.changes.setdefault(use_of(record), []).append((time_of(record.span, record.last), True))
                 else:
-                    entries.append(record)
+                    found.entries.append(record)
             elif record.first != record.last and record.words.isdisjoint(ONLY_MENTIONS):
-                sections.append(record)
+                found.sections.append(record)
             elif not only_mentions_lock(record):
-                unclear.append(record)
-        for changes in explicit.values():
+                found.unclear.append(record)
+        for changes in found.changes.values():
             changes.sort()
-        self._doubt_verb(records, released)
-        own = [record for record in sections if _is_own_section(record, explicit.get(use_of(record), ()))]
-        parents = {span.key: span.causes[0] for span in spans if span.parent and span.causes} if own else {}
-        self._doubt_unclear([record for record in unclear if use_of(record) not in explicit], own, parents)
-        self._doubt_section(own, parents)
-        self._read_sections(self._with_entries(own, entries, parents) if entries else own, parents)
+        return found
+
+    def _doubt_lock_ids(self, records: Sequence[Mention]) -> None:
+        """Report an attribute such as `lock.id` if no two nodes share a value, since no overlap could then be seen."""
         holders = Counter(lock for _, lock in set(map(use_of, records)))
         key = next((key for key, field in self._sources.items() if field == "lock" and key.endswith("id")), None)
         if key is not None and max(holders.values(), default=0) == 1:
