@@ -40,6 +40,10 @@ def counting_node(sync="true"):
     return f"echo start >> ../starts$NAME; {COUNTS_STARTS.format(sync=sync)}; {NODE}"
 
 
+def status_of(pid, key):
+    return int(Path(f"/proc/{pid}/status").read_text("utf-8").partition(f"\n{key}:")[2].split()[0])
+
+
 @pytest.fixture(autouse=True)
 def _tracing():
     require_tracing()
@@ -187,7 +191,7 @@ def test_signal_leaves_no_process_although_one_is_stopped(tmp_path, target, numb
         try:
             assert eventually(lambda: log.exists() and "ready" in log.read_text("utf-8"))
             worker, node = (int((tmp_path / name).read_text("utf-8")) for name in ("worker", "node"))
-            tracer = int(Path(f"/proc/{node}/status").read_text("utf-8").partition("TracerPid:")[2].split()[0])
+            tracer = status_of(status_of(node, "TracerPid"), "Tgid")  # The first is the id of a thread.
             processes = [one.id for one in linux.descendants(command.pid)]
             os.kill({"command": command.pid, "tracer": tracer, "worker": worker}[target], signal.Signals[number])
             assert command.wait(120) == code
