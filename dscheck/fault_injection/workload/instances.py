@@ -10,6 +10,7 @@ also between the calls, for the library's heartbeats. Otherwise it never suspend
 
 import asyncio
 import inspect
+import traceback
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable
 from contextlib import AsyncExitStack, suppress
@@ -84,8 +85,11 @@ class Instance(ABC):
         except BaseException as error:  # noqa: BLE001 - even `sys.exit` in a library only leaves the outcome open
             kind: type[Unanswered] = Aborted if isinstance(error, self._aborts) else Indeterminate
             self._answer(kind(_text_of(error)))
+            traceback.clear_frames(error.__traceback__)  # They may hold the instance in a reference cycle.
         with suppress(BaseException):
             await self._close()
+        # Without a method `close`, an open transaction keeps its locks until the last reference to the instance goes.
+        self._target = None
         self.closed.set()
 
     def _answer(self, result: object) -> None:

@@ -1,7 +1,9 @@
 """Commands and methods get their arguments, and are given up after a timeout."""
 
 import asyncio
+import gc
 import sys
+import weakref
 from contextlib import asynccontextmanager, contextmanager, suppress
 from pathlib import Path
 from threading import Event, get_ident
@@ -143,6 +145,28 @@ def test_instance_is_closed_before_it_is_replaced(error, outcome):
             connection.send(READ, LONG)
     connection.close(LONG)
     assert events == ["open", "close"] * 2
+
+
+@pytest.mark.parametrize("divisor", [0, 1], ids=["step", "commit"])
+def test_instance_without_close_is_freed_after_an_exception(divisor):
+    is_freed = Event()
+
+    def construct(self, _port):
+        weakref.finalize(self, is_freed.set)
+
+    @contextmanager
+    def transaction(_):
+        yield
+        raise ConnectionResetError
+
+    connection, _ = connection_to(__init__=construct, transaction=transaction, read=lambda *_: 1 // divisor)
+    gc.disable()
+    try:
+        with pytest.raises(Indeterminate):
+            connection.send(READ, LONG)
+        assert is_freed.wait(10)
+    finally:
+        gc.enable()
 
 
 def test_operation_that_could_not_connect_is_aborted():
