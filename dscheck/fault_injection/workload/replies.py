@@ -36,9 +36,11 @@ NOTHING_FOUND = {READ: MISSING, DEQUEUE: EMPTY}  # by the *query*, an operation 
 _VALUE = re.compile(r"(?<![0-9])[1-9][0-9]{6}(?![0-9])")
 _WORD = re.compile(r"\$?\w+")
 _DAMAGED_VALUE = r"(?:\$VALUE|[0-9\x00\ufffd])*"  # The last stands for a byte that is not UTF-8.
-# A refusal may name the key and the current leader. An HTTP status is kept.
-_DETAIL_OF_REFUSAL = re.compile(r"(?P<status>\b[345]\d\d\b)|\b(?:key|try)\d+|0x[0-9a-f]+|\d+")
+_HTTP_STATUS = r"\b[345]\d\d\b"
+# A refusal may name the key, the current leader, or an id that changes at each restart, as MongoDB's `processId` does.
+_DETAIL_OF_REFUSAL = re.compile(rf"(?P<code>^exit -?\d+|{_HTTP_STATUS})|\w*\d\w*")
 _MAX_QUOTED = 200  # characters
+_CUT_MARGIN = 30  # characters by which the ends of two shortened refusals may differ, as their details vary in length
 
 Value = int | str  # A string describes what a method has returned in place of a number.
 Result = Value | list[Value] | bool | None
@@ -153,8 +155,17 @@ def shortened(text: str) -> str:
 
 
 def shape_of_refusal(error: Unanswered | Reply) -> str:
-    """Return the text of an error without the keys and numbers in which its repetitions may differ."""
-    return _DETAIL_OF_REFUSAL.sub(lambda detail: detail["status"] or "N", str(error))
+    """Return the text of an error with `N` for each word that has a digit, except an exit code or an HTTP status."""
+    return _DETAIL_OF_REFUSAL.sub(lambda detail: detail["code"] or "N", str(error))
+
+
+def _has_shape(error: Unanswered | Reply, shape: str) -> bool:
+    """Return whether an error repeats the one from which `shape_of_refusal` has made `shape`."""
+    is_shortened = shape.endswith("…") and len(shape) > 2 * _CUT_MARGIN
+    parts = (shape[:-_CUT_MARGIN] if is_shortened else shape).split("N")
+    # A number such as the slot in Redis Cluster's `MOVED 412` only looks like a status.
+    pattern = f"(?:N|{_HTTP_STATUS})".join(map(re.escape, parts))
+    return re.fullmatch(f"{pattern}.*" if is_shortened else pattern, shape_of_refusal(error)) is not None
 
 
 def elements_of(reply: Reply, known: Reply) -> list[Value]:
@@ -217,11 +228,11 @@ class LearnedReplies:
 
     def is_outage(self, error: Unanswered | Reply) -> bool:
         """Return whether a query has failed as it does while no node runs."""
-        return shape_of_refusal(error) == self.outage
+        return self.outage is not None and _has_shape(error, self.outage)
 
     def is_of_follower(self, error: Unanswered | Reply) -> bool:
         """Return whether a query was refused as followers did before the faults."""
-        return shape_of_refusal(error) in self.refusals.values()
+        return any(_has_shape(error, shape) for shape in self.refusals.values())
 
     def _result_of_query(self, query: str, reply: Reply) -> Result:
         known = self.replies[query]

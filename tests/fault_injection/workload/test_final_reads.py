@@ -8,7 +8,7 @@ import pytest
 import dscheck
 from dscheck.fault_injection.workload.final_reads import FinalReads, Unreadable
 from dscheck.fault_injection.workload.kinds.catalogue import WORKLOADS
-from dscheck.fault_injection.workload.replies import FIRST_VALUE, Request, timed_out, work_key
+from dscheck.fault_injection.workload.replies import FIRST_VALUE, Aborted, Request, timed_out, work_key
 from dscheck.fault_injection.workload.tally import Tally
 from tests.support.fixtures.workloads import QUEUE, REGISTERS, SET, MemoryStore, clients_of, learned
 
@@ -38,7 +38,7 @@ class Node(MemoryStore):
 
 
 def final_reads(nodes, settings=REGISTERS, *, may_have_followers=True):
-    replies = learned(settings, outage="exit N: connection refused", refusals={"9": "exit N: 421: try nN"})
+    replies = learned(settings, outage="exit 7: connection refused", refusals={"9": "exit 22: 421: try N"})
     clients, recorder, _ = clients_of(nodes, settings, replies)
     by_node = {client.node: client for client in clients}
     limits = {"readers": 1, "timeout": TIMEOUT, "patience": PATIENCE, "may_have_followers": may_have_followers}
@@ -158,3 +158,33 @@ def test_queue_that_repeats_one_value_for_ever_has_lost_the_others(fake_time):
 
     node = Node(fake_time, script)
     assert after_updates(QUEUE, [node], lambda _: None) == "rejected"
+
+
+def test_queue_is_drained_for_as_long_as_it_delivers(fake_time):
+    calls = count()
+
+    def script(*_):
+        if node.requests[-1].operation == "dequeue":
+            fake_time.sleep(PATIENCE)
+            return "loading" if next(calls) % 2 else None
+        return None
+
+    node = Node(fake_time, script)
+    assert after_updates(QUEUE, [node], lambda _: None) == "accepted"
+
+
+def test_refused_value_is_found_in_the_set_of_any_one_node(fake_time):
+    def refuse(*_):
+        raise Aborted
+
+    first, second = Node(fake_time), Node(fake_time)
+    reads, clients, recorder = final_reads([first, second], SET)
+    workload = WORKLOADS["set"](SET, count(FIRST_VALUE))
+    workload.step(clients[0], Random(1), is_reader=False)
+    first.apply = refuse
+    with pytest.raises(Aborted):
+        workload.step(clients[0], Random(1), is_reader=False)
+    del first.apply
+    second.data[KEYS[0]] = [FIRST_VALUE, FIRST_VALUE + 1]
+    workload.read_finally(reads, recorder)
+    assert dscheck.verify(recorder, workload="set").outcome == "rejected"

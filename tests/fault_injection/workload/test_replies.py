@@ -9,6 +9,7 @@ from dscheck.fault_injection.workload.replies import (
     Malformed,
     Reply,
     reply_of_command,
+    shape_of_refusal,
 )
 from tests.support.fixtures.workloads import QUEUE, REGISTERS, SET, learned
 
@@ -82,11 +83,40 @@ def test_damaged_value_within_json_is_malformed(output):
         replies.result_of("read", reply_of_command(0, output, "key3"))
 
 
-@pytest.mark.parametrize("known", [{"outage": "exit N, no output"}, {"refusals": {"2": "exit N, no output"}}])
+@pytest.mark.parametrize("known", [{"outage": "exit 0, no output"}, {"refusals": {"2": "exit 0, no output"}}])
 def test_empty_reply_that_was_learned_as_an_error_is_not_malformed(known):
     with pytest.raises(Indeterminate) as error:
         learned(REGISTERS, **known).result_of("read", Reply(0, ""))
     assert error.type is Indeterminate
+
+
+def test_empty_success_is_malformed_although_an_outage_prints_nothing_either():
+    with pytest.raises(Malformed):
+        learned(REGISTERS, outage=shape_of_refusal(Reply(7, ""))).result_of("read", Reply(0, ""))
+
+
+def not_primary(process, counter):
+    """Return the refusal of a MongoDB secondary, which is longer than a quote."""
+    version = f"{{'processId': ObjectId('{process}'), 'counter': {counter}}}"
+    rest = "'ok': 0.0, 'errmsg': 'not primary', 'code': 10107, 'codeName': 'NotWritablePrimary'"
+    return Reply(None, f"NotPrimaryError: not primary, full error: {{'topologyVersion': {version}, {rest}}}")
+
+
+@pytest.mark.parametrize(
+    ("first", "later", "is_same"),
+    [
+        (Reply(0, "MOVED 12182 127.0.0.1:5001"), Reply(0, "MOVED 412 127.0.0.1:5002"), True),
+        (not_primary("65a1b2c3d4e5f60718293a4b", 4), not_primary("65a1b2ff00e1aa07c8d93e11", 12), True),
+        (Reply(22, "421 in term 2"), Reply(22, "421 in term 300"), True),
+        (Reply(22, "error 421"), Reply(22, "error 503"), False),
+        (Reply(7, ""), Reply(52, ""), False),  # For curl, no connection and no reply.
+        (Reply(1, "no leader"), Reply(1, "no leader, and a corrupt log"), False),
+    ],
+    ids=["slot", "process", "term", "status", "exit code", "longer"],
+)
+def test_refusal_is_recognized_whatever_its_details(first, later, is_same):
+    replies = learned(REGISTERS, outage=shape_of_refusal(first), refusals={"2": shape_of_refusal(first)})
+    assert (replies.is_outage(later), replies.is_of_follower(later)) == (is_same, is_same)
 
 
 def test_empty_reply_that_was_learned_for_a_missing_key_is_not_malformed():

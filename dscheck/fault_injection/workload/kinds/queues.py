@@ -13,7 +13,7 @@ from dscheck.fault_injection.config.workload import DEQUEUE, ENQUEUE, WorkloadSe
 from dscheck.fault_injection.workload.clients import Client
 from dscheck.fault_injection.workload.final_reads import FinalReads
 from dscheck.fault_injection.workload.kinds.definition import Workload
-from dscheck.fault_injection.workload.replies import EMPTY, Reply, Request, Result, work_key
+from dscheck.fault_injection.workload.replies import EMPTY, Reply, Request, Result, Unanswered, work_key
 from dscheck.fault_injection.workload.rounds import FailedRound, Replies, Round, VaryingRound
 from dscheck.traces.recorder import TraceRecorder
 
@@ -90,10 +90,20 @@ class Queue(Workload):
         return (f"Duplicates are allowed: the queue delivered {counted(duplicates, 'value')} more than once.",)
 
     def _drain(self, client: Client, key: str) -> None:
-        """Dequeue until the queue is empty, or has delivered more values than it can hold without a new one."""
+        """Dequeue until the queue is empty, or has delivered more values than it can hold without a new one.
+
+        A long queue may take longer than `patience`, so one error after a new value does not end this.
+        """
         repetitions = 0
+        has_progressed = False
         while repetitions <= len(self._attempted) + len(self._of_trial):
-            value = self.read(client, key)
+            try:
+                value = self.read(client, key)
+            except Unanswered:
+                if not has_progressed:
+                    raise
+                has_progressed = False
+                continue
             if value is None:
                 return
             with self._lock:
@@ -101,3 +111,4 @@ class Queue(Workload):
                 self._awaited.discard(value)
                 is_new = value in self._attempted and self._deliveries[value] == 1
             repetitions = 0 if is_new else repetitions + 1
+            has_progressed |= is_new

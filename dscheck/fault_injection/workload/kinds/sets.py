@@ -10,7 +10,7 @@ from dscheck.fault_injection.config.workload import ADD, READ, WorkloadSettings
 from dscheck.fault_injection.workload.clients import Client
 from dscheck.fault_injection.workload.final_reads import FinalReads
 from dscheck.fault_injection.workload.kinds.definition import Workload
-from dscheck.fault_injection.workload.replies import Request, Result, Value, elements_of, work_key
+from dscheck.fault_injection.workload.replies import Aborted, Request, Result, Value, elements_of, work_key
 from dscheck.fault_injection.workload.rounds import Replies, Round, VaryingRound
 from dscheck.traces.recorder import TraceRecorder
 
@@ -28,7 +28,7 @@ class GrowingSet(Workload):
 
     def __init__(self, settings: WorkloadSettings, values: Iterator[int]) -> None:
         super().__init__(settings, values)
-        self._attempted: set[Value] = set()
+        self._attempted: set[Value] = set()  # unless the store has certainly refused them
         self._acknowledged: set[Value] = set()
 
     def try_out(self, trial: Round) -> Replies:
@@ -37,7 +37,11 @@ class GrowingSet(Workload):
     def step(self, client: Client, random: Random, *, is_reader: bool) -> str | None:
         value = next(self._values)
         self._attempted.add(value)
-        client.perform(Request(ADD, _KEY, value))
+        try:
+            client.perform(Request(ADD, _KEY, value))
+        except Aborted:
+            self._attempted.remove(value)
+            raise
         self._acknowledged.add(value)
         return _KEY
 
@@ -61,7 +65,7 @@ class GrowingSet(Workload):
         return ()
 
     def _defects(self, values: list[Value]) -> tuple[int, int]:
-        """Return how many values a read lacks, and how many of its values are invented or duplicated."""
+        """Return how many values a read lacks, and how many of its values are invented, refused or duplicated."""
         return len(self._acknowledged.difference(values)), len(values) - len(self._attempted.intersection(values))
 
 
