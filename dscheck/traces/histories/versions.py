@@ -94,7 +94,8 @@ class Versions:
 
     def values_in(self, key: Hashable, result: Hashable) -> tuple[Hashable, ...]:
         """Return the values that a read of a key has found."""
-        if key in self._collections and isinstance(result, tuple):
+        may_be_collection = key in self._collections or key not in self.by_key
+        if may_be_collection and isinstance(result, tuple):
             return result
         return () if result is None else (result,)
 

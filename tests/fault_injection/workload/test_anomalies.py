@@ -117,6 +117,17 @@ def test_write_skew_is_not_called_a_stale_read(tmp_path):
     assert (report.outcome, anomaly_of(recorder.trace, report.traces[0].findings)) == ("rejected", None)
 
 
+def test_empty_list_of_a_key_without_appends_is_not_an_invented_value(tmp_path):
+    recorder = dscheck.TraceRecorder(stream_to=tmp_path / "history.jsonl")
+    for value, (read, appended) in enumerate(["xy", "yx"], 1):
+        with recorder.transaction(f"c{value}@1") as transaction:
+            transaction.read("z", [])
+            transaction.read(read, [])
+            transaction.append(appended, value)
+    report = dscheck.verify(tmp_path / "history.jsonl", isolation="serializable")
+    assert (report.outcome, anomaly_of(recorder.trace, report.traces[0].findings)) == ("rejected", None)
+
+
 FAULTS = [
     InjectedFault("restart", "1", 1, None, 0, start=1, end=2),
     InjectedFault("pause", "2", 1, None, 0, start=3, end=4),
