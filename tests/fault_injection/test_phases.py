@@ -210,16 +210,24 @@ def workload_run(tmp_path, monkeypatch):
                 start=lambda: cluster.start(DRIVER),
                 finish=lambda _, stall: stall,
                 with_remarks=lambda verdict, _: replace(verdict, warnings=("remark",)),
+                note_recovery=lambda: perform.recoveries.append(run.now),
             )
 
         return run.perform(workload=control)[0], run.now
 
+    perform.recoveries = []
     return perform
 
 
 def test_workload_adds_its_remarks_to_the_verdict(workload_run):
     verdict, _ = workload_run()
     assert (verdict.outcome, len(verdict.warnings)) == (ACCEPTED, 1)
+
+
+def test_workload_weighs_the_replies_of_a_stall_between_two_faults(workload_run):
+    verdict, seconds = workload_run(count=4, driver=f"{ACKNOWLEDGED} by 1")
+    (recovery,) = workload_run.recoveries
+    assert (verdict.problem_kind, seconds - recovery > 0.5) == (ProblemKind.STALLED, True)
 
 
 def test_workload_without_faults_works_for_a_while(workload_run):

@@ -104,7 +104,7 @@ class Run:
         without_progress = self._inject(plan)
         self._recover()
         require_within_reach(cluster, hit_directly)  # A script may call a relay only after it has printed `ready`.
-        if self.workload and plan:
+        if self.workload and plan and without_progress is None:  # After a stall, the replies during it count.
             self.workload.note_recovery()
         self._drain()
         if without_progress is None:
@@ -185,6 +185,8 @@ class Run:
             is_verified = None
             if fault.verifies_before and (config.can_rest or config.progress):
                 self._recover()
+                if self.workload:
+                    self.workload.note_recovery()
                 self._drain()
                 if stall := self._interim_stall():
                     return stall

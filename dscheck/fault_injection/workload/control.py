@@ -101,7 +101,7 @@ class WorkloadControl:
         self._await_phase_after(Phase.AWAITING_NODES)
 
     def note_recovery(self) -> None:
-        """Note that the last fault is over, so that the store should work again."""
+        """Note that the faults so far are over, so that the store should work again."""
         self._recovery_time = time.monotonic()
 
     def finish(self, faults: Sequence[InjectedFault], stall: RunVerdict | None = None) -> RunVerdict | None:
