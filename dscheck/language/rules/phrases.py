@@ -29,7 +29,7 @@ _START = "\0"  # anchors the search for a later end of a phrase
 
 
 def without_closing_marks(phrase: str) -> str:
-    """Remove the punctuation after the last word of a phrase, except for the brackets that the phrase has opened."""
+    """Remove the punctuation after the last word of a phrase, up to a bracket or quote that the phrase has opened."""
     end = len(phrase)
     unopened: dict[str, int] = {}
     while end:
@@ -39,7 +39,10 @@ def without_closing_marks(phrase: str) -> str:
             if unopened[last] <= 0:
                 break
             unopened[last] -= 1
-        elif last not in MARKS and last not in QUOTES:
+        elif last in QUOTES:
+            if phrase.count(last, 0, end) % 2 == 0:
+                break
+        elif last not in MARKS:
             break
         end -= 1
     is_word_of_its_own = not end or phrase[end - 1].isspace()  # `WHERE id = ?`

@@ -58,12 +58,17 @@ class UnclearPhrases:
     """
 
     def __init__(self, rules: RuleFile, fields: Collection[str]) -> None:
-        self._read = {one: read_captures(one, fields) for one in rules.templates if PHRASE.search(one.text)}
-        self.templates = {one for one, names in self._read.items() if names}
-        self._splits = {one: splits for one in self.templates if (splits := Splits(one.text))}
-        self._phrases = {
-            one: sorted(self._read[one].intersection(map(name_of, PHRASE.findall(one.text)))) for one in self.templates
+        self._read = {one: read_captures(one, fields) for one in rules.templates}
+        # A plain hole keeps the final punctuation that a last phrase of the same name drops.
+        last_phrases = {one.last_phrase for one in rules.templates}
+        self._examined = {
+            one: sorted(names & {*map(name_of, PHRASE.findall(one.text)), *last_phrases})
+            for one, names in self._read.items()
         }
+        self.templates = {
+            one for one, names in self._read.items() if self._examined[one] or (names and PHRASE.search(one.text))
+        }
+        self._splits = {one: splits for one in self.templates if (splits := Splits(one.text))}
         self._last = {one: one.last_phrase for one in self.templates}
         texts = (term.text for term in rules.terms() if isinstance(term, Value) and term.text)
         self._literals = tuple(text for text in texts if text[-1] in MARKS)
@@ -75,10 +80,13 @@ class UnclearPhrases:
         """Return why the values of a match are not certain, or None."""
         if template in self._splits and (unclear := self._other_split(template, match)):
             return unclear
-        for name in self._phrases[template]:
+        for name in self._examined[template]:
+            value = match[name]
             if name == self._last[template]:
-                return _unclear_rest(template, name, match) or self._unclear_mark(template, name, match[name])
-            value = match[name].strip(QUOTES)
+                if unclear := _unclear_rest(template, name, match) or self._unclear_mark(template, name, value):
+                    return unclear
+                value = without_closing_marks(value)
+            value = value.strip(QUOTES)
             if value.endswith(tuple(MARKS)):
                 self._with_kept_mark.add(value)
                 if value in self._with_dropped_mark:

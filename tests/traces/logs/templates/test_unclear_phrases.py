@@ -123,3 +123,18 @@ def test_mark_that_a_rule_names_is_not_dropped(tmp_path):
 def test_larger_unit_is_noticed_before_an_end_mark(tmp_path):
     rules = 'event ran = "ran {job...} in {time}ms$"\nrule r: forall x in ran: x.time < 9'
     assert verdict(verified(tmp_path, rules, "@1 ran a b in 1ms ; @2 ran a c in 1.2s")) == "unreadable"
+
+
+@pytest.mark.parametrize(
+    ("hole", "log", "expected"),
+    [
+        ("{text}", '@1 sends "Hi there!" to all ; @2 gets "Hi there!"', "accepted"),
+        ("{text...}", "@1 sends say 'hi!' to all ; @2 gets say 'hi!'.", "accepted"),
+        ("{text}", '@1 sends "Hi there" to all ; @2 gets "Hi there!"', "rejected"),
+        ("{text}", "@1 sends Hi! to all ; @2 gets Hi!", "unreadable"),
+    ],
+)
+def test_mark_of_the_value_causes_no_rejection(tmp_path, hole, log, expected):
+    events = f'event sends = "sends {hole} to all"\nevent gets = "gets {{text...}}"\n'
+    rule = "rule sent: forall g in gets: exists s in sends: s.text == g.text"
+    assert verdict(verified(tmp_path, events + rule, log)) == expected
