@@ -23,8 +23,10 @@ QUICK_SETTINGS = {
 RESTARTS = "3 down; 3 down; 3 started"  # The second kill comes before the node can print `started`.
 SENT = "1 multicasts a; 2 multicasts b; 3 multicasts x; 3 down; 3 started; 3 multicasts y; 3 down"
 APPLIED = "3 down; 1 applied a 1; 1 applied x 2; 1 applied b 3"
+GAPS = f"{APPLIED}; 1 applied y 4; 1 applied c 5"
 BLOCKS = "1 adopts a 1 g; 2 adopts a 1 g; 1 adopts b 2 a; 1 adopts c 3 b"
 FORK = "3 down; 1 adopts a 1 g; 1 adopts b 2 a; 2 adopts x 1 g; 2 adopts y 2 x; 2 adopts z 3 y; 1 adopts x 1 g"
+IDLE = "; ".join(["2 hears"] * 12)  # longer than the grace period
 ELECTED = "1 stands 1; 2 voted 1 1 0 0; 1 counted 2 1; 1 won 1"
 # Logs that are too rare for the quick sample, and the rules that they violate.
 RARE_LOGS = [
@@ -37,6 +39,7 @@ RARE_LOGS = [
         "one_order",
     ),
     ("replication", f"{APPLIED}; 2 applied a 1; 2 applied y 2; 2 applied b 3; 0 acked a", ""),
+    ("replication", f"{GAPS}; 2 applied a 1; 2 applied c 2; 2 applied z 3; 2 applied b 4; 0 acked a", "one_order"),
     ("multicast", f"{RESTARTS}; 1 multicasts a; 1 delivers a; 2 delivers a", "everywhere"),
     (
         "multicast",
@@ -47,6 +50,9 @@ RARE_LOGS = [
     ("ledger", f"3 down; {BLOCKS}; 1 down; 1 started", "spreads"),
     ("ledger", f"3 down; {BLOCKS}; 2 adopts b 2 a; 1 down; 1 started", ""),
     ("ledger", f"3 down; {BLOCKS}; 2 adopts b 2 a; 2 adopts c 3 b; 2 down; 2 started; 2 adopts a 1 g", "spreads"),
+    ("ledger", f"3 down; {BLOCKS}; 1 down; {IDLE}; 1 started; 0 stopped!", ""),
+    ("ledger", f"3 down; {BLOCKS}; 1 down; 1 started; {IDLE}; 0 stopped", "spreads"),
+    ("ledger", f"3 down; {BLOCKS}; 2 adopts x 2 a; 1 down; {IDLE}; 1 started; 0 stopped!", ""),
     ("ledger", f"{FORK}; 1 down!", ""),
     ("ledger", f"{FORK}; 1 down", "longer"),
     ("ledger", f"{FORK}; 3 down!", "longer spreads"),

@@ -20,9 +20,14 @@ def ledger(run: Run):
     for one, other in combinations(chains.values(), 2):
         for height in one.keys() & other.keys():
             is_tie = max(one) == max(other) and max(one) - height < run.settings["TIE"]
-            is_recent = run.is_recent(one[height]) or run.is_recent(other[height])
+            is_recent = _is_recent(run, one[height]) or _is_recent(run, other[height])
             if one[height]["hash"] != other[height]["hash"] and not is_tie and not is_recent:
                 yield "heals"
+
+
+def _is_recent(run: Run, block: Line) -> bool:
+    """Return whether a live node has had too little time to pass on a block, or to replace it."""
+    return run.is_recent(block) or run.is_recent(run.live[block.node])
 
 
 def _is_linked(run: Run, block: Line) -> bool:
@@ -93,7 +98,7 @@ def _spreads(run: Run, chains: dict[int, dict[int, Line]]):
     due = list(filter(run.is_current, run.of("adopts")))
     for chain in chains.values():
         due += list(chain.values())[:-1]
-    needed = max((block["height"] for block in due if not run.is_recent(block)), default=-1)
+    needed = max((block["height"] for block in due if not _is_recent(run, block)), default=-1)
     for node, start in run.live.items():
         blocks = run.of("adopts", node=node)
         since_start = list(filter(run.is_current, blocks))
