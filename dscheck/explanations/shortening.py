@@ -11,6 +11,7 @@ from dscheck.base.limits import LimitReached, SearchEnd, guarded
 from dscheck.base.options import Limits
 from dscheck.base.property_kinds import KINDS, Claim
 from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.engines.recordable_steps import Steps
 from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration, PartialResults, Violation
@@ -18,7 +19,6 @@ from dscheck.search.queries import DEADLOCK, queries_of
 from dscheck.semantics.evaluate import Failed, StepFailed
 from dscheck.semantics.replay import Schedule, ScheduledStep
 from dscheck.semantics.step import Transition
-from dscheck.traces.conformance.steps import Steps
 
 _MAX_REPLAYED_STEPS = 200_000  # Maximum number of steps replayed while shrinking one run.
 _MIN_SECONDS = 2.0  # Shortening gets this long even if the search has used up the time limit.

@@ -42,8 +42,8 @@ from dscheck.search.queries import DEADLOCK, queries_of
 from dscheck.verdicts.running_check import RunningCheck
 
 if TYPE_CHECKING:
-    from dscheck.engines.histories.applicability import Problem
-    from dscheck.engines.histories.worker import Budget, ProofProcess
+    from dscheck.engines.sat_proofs.applicability import Problem
+    from dscheck.engines.sat_proofs.worker import Budget, ProofProcess
 
 _POLL_SECONDS = 0.02
 _MANY_CORES = 4  # With so many, the search can spare a whole one.
@@ -117,7 +117,7 @@ class HistoryLane:
 
     @cached_property
     def _problem(self) -> "Problem | Refused":
-        from dscheck.engines.histories.applicability import problem_of
+        from dscheck.engines.sat_proofs.applicability import problem_of
 
         if self._check.limits.max_depth is not None:
             return Refused("the check has a limit on depth")
@@ -139,7 +139,7 @@ class HistoryLane:
         """Whether it starts early and decides all but deadlock, which the user is then advised to omit."""
         if not self._starts_early:
             return False
-        from dscheck.engines.histories.outcomes import open_names
+        from dscheck.engines.sat_proofs.outcomes import open_names
 
         return open_names(self._request.system) <= {DEADLOCK}
 
@@ -150,7 +150,7 @@ class HistoryLane:
                 pass
 
     def _start(self) -> None:
-        from dscheck.engines.histories.worker import ProofProcess
+        from dscheck.engines.sat_proofs.worker import ProofProcess
 
         problem = self._problem
         if isinstance(problem, Refused):
@@ -161,7 +161,7 @@ class HistoryLane:
         self._process.start()
 
     def _budget(self) -> "Budget":
-        from dscheck.engines.histories.worker import Budget
+        from dscheck.engines.sat_proofs.worker import Budget
 
         memory = memory_limit(self._request.limits.max_memory)
         if self._is_requested:
@@ -174,8 +174,8 @@ class HistoryLane:
         return 1.0 if has_spare_core else HISTORY_SHARE
 
     def _decides_check(self, process: "ProofProcess") -> bool:
-        from dscheck.engines.histories.outcomes import is_sufficient
-        from dscheck.engines.histories.proof import Proved, Refuted
+        from dscheck.engines.sat_proofs.outcomes import is_sufficient
+        from dscheck.engines.sat_proofs.proof import Proved, Refuted
 
         match process.result:
             case Proved() as proved:
@@ -190,8 +190,8 @@ class HistoryLane:
             return self._with_obstacle(search)
         if search.end in FINISHED:
             return search
-        from dscheck.engines.histories.outcomes import with_counterexamples, with_proof
-        from dscheck.engines.histories.proof import Refuted
+        from dscheck.engines.sat_proofs.outcomes import with_counterexamples, with_proof
+        from dscheck.engines.sat_proofs.proof import Refuted
 
         if isinstance(process.result, Refuted):
             self._list("found a counterexample")

@@ -44,8 +44,8 @@ def show_generated(path: Path, options: CheckOptions, engine: str) -> str:
 
 def show_reductions(path: Path, options: CheckOptions) -> str:
     """Describe which reductions apply to the first selected check, and why the others do not."""
-    from dscheck.engines.histories.description import describe_proof
     from dscheck.engines.reductions.description import describe_reductions
+    from dscheck.engines.sat_proofs.description import describe_proof
 
     system = _first_system(path, options)
     reasons = partial(why_ordered, read_spec(system.source))

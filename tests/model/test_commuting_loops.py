@@ -7,8 +7,8 @@ import pytest
 import dscheck
 from dscheck.base.diagnostics import Refused, SpecError
 from dscheck.base.options import Limits
-from dscheck.engines.histories.outcomes import settled_by
-from dscheck.engines.histories.proof import Refuted
+from dscheck.engines.sat_proofs.outcomes import settled_by
+from dscheck.engines.sat_proofs.proof import Refuted
 from dscheck.engines.strategy import explore_system
 from dscheck.results.verdict import Outcome
 from tests.support.fixtures.sweeps import slow_blocks

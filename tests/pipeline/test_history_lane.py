@@ -13,10 +13,10 @@ import pytest
 from dscheck.base.limits import OutOfTime, SearchEnd
 from dscheck.base.options import CheckOptions, Limits, NativeOptions, SearchMode
 from dscheck.cli.commands import run
-from dscheck.engines.histories import worker
-from dscheck.engines.histories.applicability import problem_of
-from dscheck.engines.histories.outcomes import with_proof
 from dscheck.engines.merging import not_searched
+from dscheck.engines.sat_proofs import worker
+from dscheck.engines.sat_proofs.applicability import problem_of
+from dscheck.engines.sat_proofs.outcomes import with_proof
 from dscheck.engines.strategy import explore_system
 from dscheck.host.child import Child
 from dscheck.pipeline import history_lane

@@ -2,10 +2,10 @@
 
 import pytest
 
+from dscheck.engines.recordable_steps import Steps
 from dscheck.engines.strategy import explore_system
 from dscheck.model.lowering import persistent_messages
 from dscheck.traces.conformance.checker import conforms
-from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.simulation.random_runs import simulate
 from tests.support.oracles.explicit_encodings import (

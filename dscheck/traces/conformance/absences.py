@@ -3,13 +3,13 @@
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Mapping, Sequence
 
+from dscheck.engines.recordable_steps import Process
 from dscheck.model.system import System
 from dscheck.traces.causality.late_sends import max_lag
 from dscheck.traces.causality.time_intervals import truncations
 from dscheck.traces.conformance.constraints import RecordedStep
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.name_matching import rules_named
-from dscheck.traces.conformance.steps import Process
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import marks_of, times_of
 

@@ -6,6 +6,7 @@ Recorded arguments, senders and message fields fix parameter values, so the sear
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 
+from dscheck.engines.recordable_steps import process_set
 from dscheck.model.analysis.read_sets import read_by, written_by
 from dscheck.model.analysis.traversal import effects_in, parts_of
 from dscheck.model.domains import Id, Value, element_of
@@ -16,7 +17,6 @@ from dscheck.model.system import UNOBSERVED_KINDS, Rule, System
 from dscheck.traces.conformance.broadcasts import Multicasts
 from dscheck.traces.conformance.constraints import MessagePattern, RecordedStep
 from dscheck.traces.conformance.step_matcher import StepMatcher
-from dscheck.traces.conformance.steps import process_set
 
 Choices = Mapping[int, frozenset[Value]]  # candidate values by parameter position
 

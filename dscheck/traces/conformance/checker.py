@@ -15,6 +15,7 @@ from functools import partial
 
 from dscheck.base.record import record
 from dscheck.base.wording import counted
+from dscheck.engines.recordable_steps import Actor, Steps, channels_of, messages_between
 from dscheck.host.interpreter import gc_paused
 from dscheck.language.rules.templates import Template
 from dscheck.model.analysis.read_sets import read_by
@@ -63,7 +64,6 @@ from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.quorum_deliveries import readings, unmarked_tallies, unrecorded_counting
 from dscheck.traces.conformance.search import TOO_MANY
 from dscheck.traces.conformance.step_matcher import StepMatcher
-from dscheck.traces.conformance.steps import Actor, Steps, channels_of, messages_between
 from dscheck.traces.conformance.timed.observability import is_time_observable
 from dscheck.traces.conformance.timed.settings import TimeSettings
 from dscheck.traces.conformance.validation import Validation

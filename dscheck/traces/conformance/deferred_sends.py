@@ -11,13 +11,13 @@ from dataclasses import replace
 from typing import TypeVar
 
 from dscheck.base.record import record
+from dscheck.engines.recordable_steps import Process, Steps
 from dscheck.model.domains import Value
 from dscheck.model.layout import State
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import Transition, initial_notes
 from dscheck.traces.conformance.constraints import RecordedStep, SentMessage, ends_of
 from dscheck.traces.conformance.step_matcher import SENT_KINDS, StepMatcher
-from dscheck.traces.conformance.steps import Process, Steps
 
 Message = tuple[Process, Process, Value]  # sender, receiver, content without ghost fields
 _Item = TypeVar("_Item")

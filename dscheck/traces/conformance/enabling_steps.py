@@ -5,6 +5,7 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 
+from dscheck.engines.recordable_steps import Process
 from dscheck.model.analysis.read_sets import read_by, written_by
 from dscheck.model.analysis.traversal import conjuncts
 from dscheck.model.expressions import Expression
@@ -12,7 +13,6 @@ from dscheck.model.lowering.context import TRUE
 from dscheck.model.system import Rule
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, evaluate
 from dscheck.semantics.step import rule_transitions
-from dscheck.traces.conformance.steps import Process
 
 _MAX_BINDINGS = 100
 

@@ -12,6 +12,7 @@ from itertools import filterfalse, islice, pairwise
 from typing import Any
 
 from dscheck.base.property_kinds import Method
+from dscheck.engines.recordable_steps import Process
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.evaluate import scope_of
 from dscheck.semantics.explain import explain_formula
@@ -33,7 +34,6 @@ from dscheck.traces.conformance.send_causes import (
     step_behind_missing,
     step_behind_surplus,
 )
-from dscheck.traces.conformance.steps import Process
 from dscheck.traces.conformance.unprinted_steps import UnprintedSteps
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import column_of, sequence_numbers

@@ -10,6 +10,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
+from dscheck.engines.recordable_steps import Actor, Process, Steps, messages_between
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.analysis.rewriting import map_effects, rewritten_in
 from dscheck.model.domains import Domain, Message, Stamp, Value, clocks_in
@@ -20,7 +21,6 @@ from dscheck.model.system import System
 from dscheck.semantics.normalise import stamps_in
 from dscheck.semantics.step import Binding, Transition
 from dscheck.traces.conformance.constraints import ends_of
-from dscheck.traces.conformance.steps import Actor, Process, Steps, messages_between
 from dscheck.traces.events.event import Event
 
 _NOW = "now!"

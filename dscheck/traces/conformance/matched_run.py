@@ -6,6 +6,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from dscheck.base.record import mutable
+from dscheck.engines.recordable_steps import Actor
 from dscheck.model.layout import State
 from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep, SentMessage, ends_of
@@ -13,7 +14,6 @@ from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation
 from dscheck.traces.conformance.spec_text import short_name
 from dscheck.traces.conformance.step_matcher import RECEIVED_KINDS
-from dscheck.traces.conformance.steps import Actor
 
 _MAX_UNRECORDED = 100  # of one sender: the latest messages that a send event may still record
 

@@ -9,10 +9,10 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from heapq import heappop, heappush
 from itertools import count
 
+from dscheck.engines.recordable_steps import Actor
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.conformance.constraints import Link, Ticket
 from dscheck.traces.conformance.event_classes import EventClasses
-from dscheck.traces.conformance.steps import Actor
 
 # The index of a send, or the id if it does not single out one; and the receiver.
 _Key = tuple[int | str, Actor]

@@ -29,6 +29,7 @@ from functools import cache
 from operator import attrgetter
 from typing import NamedTuple
 
+from dscheck.engines.recordable_steps import Actor, Channel, Process, channels_of, persistent_kinds
 from dscheck.model.domains import Value
 from dscheck.model.expressions import Apply, Read
 from dscheck.model.layout import State
@@ -36,7 +37,6 @@ from dscheck.model.system import Rule, System
 from dscheck.semantics.fault_targets import queue_position
 from dscheck.semantics.step import EvaluatedNote, Transition
 from dscheck.traces.conformance.constraints import Ends, Link, SentMessage, Ticket, ends_of
-from dscheck.traces.conformance.steps import Actor, Channel, Process, channels_of, persistent_kinds
 
 
 class Mark(NamedTuple):

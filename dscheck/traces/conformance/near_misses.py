@@ -8,6 +8,7 @@ from operator import attrgetter
 from typing import NamedTuple
 
 from dscheck.base.wording import listed
+from dscheck.engines.recordable_steps import Process, process_set
 from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.analysis.traversal import conjuncts
 from dscheck.model.domains import Bool, Stamp, Value, clocks_in
@@ -25,7 +26,6 @@ from dscheck.traces.conformance.free_clocks import FreeClockSteps
 from dscheck.traces.conformance.moves import Configuration, Moves, delivery_of
 from dscheck.traces.conformance.quorum_deliveries import is_bypassed
 from dscheck.traces.conformance.spec_text import MAX_VALUES, recorded_text
-from dscheck.traces.conformance.steps import Process, process_set
 from dscheck.traces.wording.event_descriptions import counted_with, shortened
 
 _OUT_OF_ORDER = "the sends are recorded in another order than the spec puts them in the FIFO channel"

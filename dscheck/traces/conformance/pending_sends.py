@@ -13,6 +13,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import count
 
+from dscheck.engines.recordable_steps import Actor, Process, channels_of
 from dscheck.model.analysis.read_sets import written_by
 from dscheck.model.layout import State
 from dscheck.model.system import System
@@ -20,7 +21,6 @@ from dscheck.traces.causality.late_sends import max_lag
 from dscheck.traces.conformance.absences import fault_of
 from dscheck.traces.conformance.candidates import kinds_sent
 from dscheck.traces.conformance.constraints import RecordedStep, SentMessage
-from dscheck.traces.conformance.steps import Actor, Process, channels_of
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of, times_of
 

@@ -13,6 +13,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import combinations
 
+from dscheck.engines.recordable_steps import Process, Steps, process_set
 from dscheck.model.domains import Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import TALLY
@@ -20,7 +21,6 @@ from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import EvaluatedNote, Transition
 from dscheck.traces.conformance.constraints import RecordedStep, ends_of
 from dscheck.traces.conformance.grouping import GroupedSteps
-from dscheck.traces.conformance.steps import Process, Steps, process_set
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.header_fields import has_settings
 

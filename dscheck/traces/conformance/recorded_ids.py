@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from typing import Any
 
+from dscheck.engines.recordable_steps import messages_between
 from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Bag, Domain, Enum, Id, Int, List, Map, Optional, Record, Set, element_of
 from dscheck.model.effects import Choose
@@ -17,7 +18,6 @@ from dscheck.model.system import System
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.conformance.event_classes import flat_value
 from dscheck.traces.conformance.id_uses import IdUses
-from dscheck.traces.conformance.steps import messages_between
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.typed_values import TypedValues, is_id
 

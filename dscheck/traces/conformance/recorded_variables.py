@@ -4,13 +4,13 @@ from collections.abc import Callable, Hashable, Iterator, Mapping
 from typing import Any
 
 from dscheck.base.options import setting_text
+from dscheck.engines.recordable_steps import Actor
 from dscheck.model.layout import layout_of
 from dscheck.model.system import System
 from dscheck.traces.conformance.constraints import ObservedValue
 from dscheck.traces.conformance.event_classes import fingerprint
 from dscheck.traces.conformance.name_matching import Naming, without_module
 from dscheck.traces.conformance.spec_text import SpecText
-from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.events.recorded_values import SCALAR_TYPES
 
 

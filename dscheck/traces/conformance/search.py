@@ -18,13 +18,13 @@ from itertools import count
 from typing import Protocol, TypeVar
 
 from dscheck.base.record import mutable, record
+from dscheck.engines.recordable_steps import Actor
 from dscheck.model.layout import State
 from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.constraints import RecordedStep
 from dscheck.traces.conformance.moves import Configuration, Move, Moves, StepFilter
 from dscheck.traces.conformance.properties import Properties, PropertyViolation
 from dscheck.traces.conformance.step_order import Cut, StepOrder
-from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.events.progress import report_progress
 
 TOO_MANY = "too many"  # a kind of unknown finding

@@ -4,13 +4,13 @@ from collections.abc import Iterable, Iterator
 from itertools import islice, takewhile
 from typing import NamedTuple
 
+from dscheck.engines.recordable_steps import Actor
 from dscheck.model.layout import State
 from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.branches import Grounds, decisions
 from dscheck.traces.conformance.candidates import kinds_sent
 from dscheck.traces.conformance.constraints import RecordedStep, SentMessage
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation
-from dscheck.traces.conformance.steps import Actor
 
 _MAX_STEPS_BACK = 20
 _MAX_DISTANCE = 200  # in steps, of a search for related sends

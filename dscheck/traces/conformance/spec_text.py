@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.base.wording import listed
+from dscheck.engines.recordable_steps import Process
 from dscheck.model.domains import Domain, Enum, Id, Optional, Record, Value
 from dscheck.model.expressions import Expression
 from dscheck.model.layout import layout_of
@@ -12,7 +13,6 @@ from dscheck.model.system import System, Variable
 from dscheck.semantics.display_names import owned
 from dscheck.traces.conformance.constraints import EventConstraint, Mismatch, RecordedStep, SentMessage
 from dscheck.traces.conformance.name_matching import Naming
-from dscheck.traces.conformance.steps import Process
 from dscheck.traces.events.event import EVERYWHERE, Event
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.wording.event_descriptions import shortened

@@ -9,6 +9,7 @@ from dataclasses import replace
 from itertools import chain
 from typing import Any
 
+from dscheck.engines.recordable_steps import channels_of, messages_between
 from dscheck.model.domains import Domain, Map, Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
@@ -31,7 +32,6 @@ from dscheck.traces.conformance.name_matching import Naming, aliases, argument_n
 from dscheck.traces.conformance.recorded_ids import RecordedIds
 from dscheck.traces.conformance.recorded_variables import RecordedVariables
 from dscheck.traces.conformance.spec_text import SpecText, logged_names, recorded_text
-from dscheck.traces.conformance.steps import channels_of, messages_between
 from dscheck.traces.events.event import EVERYWHERE, Event
 from dscheck.traces.events.pairing import first_unpaired
 from dscheck.traces.events.typed_values import TypedValues

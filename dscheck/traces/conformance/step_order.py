@@ -5,10 +5,10 @@ from dataclasses import field, replace
 from operator import ge, itemgetter
 
 from dscheck.base.record import record
+from dscheck.engines.recordable_steps import Actor
 from dscheck.traces.causality.known_order import KnownOrder
 from dscheck.traces.conformance.constraints import Link, RecordedStep
 from dscheck.traces.conformance.grouping import GroupedSteps
-from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event
 

@@ -8,13 +8,13 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 from itertools import islice, pairwise
 
+from dscheck.engines.recordable_steps import Actor
 from dscheck.model.analysis.read_sets import read_by, written_by
 from dscheck.model.system import Rule
 from dscheck.traces.conformance.candidates import kinds_sent
 from dscheck.traces.conformance.constraints import RecordedStep
 from dscheck.traces.conformance.moves import Configuration
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation
-from dscheck.traces.conformance.steps import Actor
 
 _MAX_STATES = 100
 _MAX_SOURCES = 20

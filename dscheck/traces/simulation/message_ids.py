@@ -14,13 +14,13 @@ A Byzantine message, or one that is in flight initially, has no send and thus no
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from dscheck.engines.recordable_steps import channels_of, messages_of, persistent_kinds, process_set
 from dscheck.model.domains import Value
 from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.semantics.fault_targets import chosen_copy, queue_position
 from dscheck.semantics.step import EvaluatedNote, Transition
 from dscheck.traces.conformance.constraints import Ends, ends_of
-from dscheck.traces.conformance.steps import channels_of, messages_of, persistent_kinds, process_set
 
 
 class _InFlight(NamedTuple):

@@ -4,12 +4,12 @@ from collections.abc import Iterator
 from itertools import islice
 from random import Random
 
+from dscheck.engines.recordable_steps import Actor, Steps
 from dscheck.model.analysis.traversal import has_probabilistic_choice
 from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.search.stepper import Edge
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
-from dscheck.traces.conformance.steps import Actor, Steps
 from dscheck.traces.events.event import Trace
 from dscheck.traces.simulation.run_events import RunRecorder
 

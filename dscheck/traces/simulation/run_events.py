@@ -17,6 +17,7 @@ from itertools import repeat
 from typing import Any
 
 from dscheck.clocks.vector import VectorClock
+from dscheck.engines.recordable_steps import Actor
 from dscheck.model.domains import Domain, Message, Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import UNOBSERVED_KINDS, System, VariableRole
@@ -24,7 +25,6 @@ from dscheck.model.values import as_json
 from dscheck.semantics.step import EvaluatedNote, Transition, message_events
 from dscheck.traces.conformance.constraints import Ends, ends_of
 from dscheck.traces.conformance.spec_text import SpecText, short_name
-from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.events.event import NETWORK, Event, EventKind, Place, Trace, TraceHeader
 from dscheck.traces.simulation.message_ids import MessageIds
 

@@ -13,6 +13,7 @@ from random import Random
 from dscheck.base.explanation_errors import explanatory
 from dscheck.base.property_kinds import Claim
 from dscheck.base.wording import counted
+from dscheck.engines.recordable_steps import Steps
 from dscheck.explanations.old_votes import Reuse, quorums_in, reuses_in
 from dscheck.model.analysis.vote_requests import VoteRequests
 from dscheck.model.constraints import restricted_rules
@@ -24,7 +25,6 @@ from dscheck.model.system import Parameter, QuorumGuard, Rule, System
 from dscheck.results.verdict import Caution
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, initial_states
-from dscheck.traces.conformance.steps import Steps
 
 _STEPS = 600
 _STEPS_PER_RUN = 150

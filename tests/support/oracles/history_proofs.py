@@ -11,10 +11,10 @@ from dscheck.base.diagnostics import Refused, SpecError
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits, NativeOptions
 from dscheck.base.source import SourceFile
-from dscheck.engines.histories.applicability import problem_of
-from dscheck.engines.histories.outcomes import settled_by, with_proof
-from dscheck.engines.histories.proof import Refuted, prove
 from dscheck.engines.merging import not_searched
+from dscheck.engines.sat_proofs.applicability import problem_of
+from dscheck.engines.sat_proofs.outcomes import settled_by, with_proof
+from dscheck.engines.sat_proofs.proof import Refuted, prove
 from dscheck.engines.strategy import explore_system
 from dscheck.language import syntax
 from dscheck.language.analysis import read_spec

@@ -7,8 +7,8 @@ from random import Random
 
 import pytest
 
+from dscheck.engines.recordable_steps import Steps
 from dscheck.traces.conformance.checker import conforms
-from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.simulation.random_runs import simulate

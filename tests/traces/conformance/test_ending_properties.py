@@ -9,12 +9,12 @@ from random import Random
 import pytest
 
 import dscheck
+from dscheck.engines.recordable_steps import Steps
 from dscheck.semantics.step import initial_states, transitions
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.endings import check
 from dscheck.traces.conformance.endings.ending import Ending, final_of
 from dscheck.traces.conformance.endings.local_runs import LocalRuns
-from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.simulation.random_runs import simulate
 from dscheck.traces.simulation.run_events import recorded
 from tests.support.fixtures.conformance_inputs import SPECS, system_of, systems_of

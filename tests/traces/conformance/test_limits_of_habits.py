@@ -6,10 +6,10 @@ from functools import cache
 
 import pytest
 
+from dscheck.engines.recordable_steps import Steps
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.endings.ending import Ending
 from dscheck.traces.conformance.moves import Habits
-from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.finding import PRESUMED_DOWN
 from dscheck.traces.logs.readers import json_lines
 from dscheck.traces.logs.syntax.files.sources import Source

@@ -6,6 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from dscheck.engines.recordable_steps import Steps
 from dscheck.semantics.step import initial_states
 from dscheck.traces.conformance import checker
 from dscheck.traces.conformance.constraints import SentMessage
@@ -14,7 +15,6 @@ from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.moves import Habits
 from dscheck.traces.conformance.pending_sends import PendingSends
 from dscheck.traces.conformance.quorum_deliveries import NO_VOTES, RecordedDeliveries
-from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Fact
 from dscheck.traces.wording.facts import with_facts
 from tests.support.fixtures.conformance_inputs import systems_of

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
+from dscheck.engines.recordable_steps import Steps
 from dscheck.traces.conformance.checker import conforms
-from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.simulation.random_runs import simulate

@@ -4,11 +4,11 @@ from functools import cache
 
 import pytest
 
+from dscheck.engines.recordable_steps import Steps
 from dscheck.model.domains import Bool, Optional, Set
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.constraints import is_whole
 from dscheck.traces.conformance.name_matching import match_nodes, match_silent_nodes, numbered_nodes
-from dscheck.traces.conformance.steps import Steps
 from tests.support.fixtures.conformance_inputs import systems_of
 from tests.support.fixtures.timed_conformance import PING, of_log
 from tests.support.short_traces import trace_in

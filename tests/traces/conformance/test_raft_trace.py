@@ -15,11 +15,11 @@ from typing import Any
 import pytest
 
 from dscheck.base.source import SourceFile
+from dscheck.engines.recordable_steps import Steps
 from dscheck.language.analysis import read_spec
 from dscheck.model.run_settings import system_as_declared
 from dscheck.model.system import System
 from dscheck.traces.conformance.checker import conforms
-from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
 from dscheck.traces.logs.readers import read_traces

@@ -4,12 +4,12 @@ from collections.abc import Iterator
 
 import pytest
 
+from dscheck.engines.recordable_steps import Steps
 from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.effects import Choose
 from dscheck.model.system import CHOSEN_COPY
 from dscheck.traces.checks import causality, delivery
 from dscheck.traces.conformance.checker import conforms
-from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import NETWORK, Trace
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.logs.readers import json_lines as reader

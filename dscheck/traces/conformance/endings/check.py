@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from dscheck.engines.recordable_steps import Process
 from dscheck.model.layout import State
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
@@ -21,7 +22,6 @@ from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.endings.unseen_waits import unlogged_waits, unseen_waits
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
-from dscheck.traces.conformance.steps import Process
 from dscheck.traces.events.event import Place
 from dscheck.traces.finding import PRESUMED_DOWN, STUCK, TraceFinding, TraceOutcome, assuming, unconfirmed, warned
 

@@ -10,12 +10,12 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
+from dscheck.engines.recordable_steps import Process
 from dscheck.language.rules.event_fields import DeclaredField
 from dscheck.language.rules.templates import Template
 from dscheck.traces.conformance.candidates import kinds_sent
 from dscheck.traces.conformance.name_matching import messages_named, rules_named
 from dscheck.traces.conformance.step_matcher import StepMatcher
-from dscheck.traces.conformance.steps import Process
 
 KindAt = tuple[str | None, str]  # a process set, and a kind of message that it sends or receives
 _Fields = Mapping[str, DeclaredField]

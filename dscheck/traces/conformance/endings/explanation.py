@@ -8,6 +8,7 @@ from itertools import chain, islice, pairwise
 from typing import NamedTuple
 
 from dscheck.base.wording import listed
+from dscheck.engines.recordable_steps import Process
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.expressions import Connective, Expression
 from dscheck.model.layout import State
@@ -33,7 +34,6 @@ from dscheck.traces.conformance.send_causes import (
     sends_made,
     step_behind_missing,
 )
-from dscheck.traces.conformance.steps import Process
 from dscheck.traces.events.event import Event, Place
 from dscheck.traces.finding import MATCHED_RUN, STUCK, TraceFinding, Witness
 from dscheck.traces.wording.event_descriptions import witness

@@ -8,13 +8,13 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Hashable
 from functools import cached_property, partial
 
+from dscheck.engines.recordable_steps import Actor, Process
 from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.constraints import SentMessage
 from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.moves import Moves, StepFilter
 from dscheck.traces.conformance.search import Explanation
 from dscheck.traces.conformance.step_order import Cut, StepOrder
-from dscheck.traces.conformance.steps import Actor, Process
 
 
 class FinalGoal:

@@ -14,6 +14,7 @@ from functools import cache, cached_property, partial
 from itertools import chain, product
 from math import prod
 
+from dscheck.engines.recordable_steps import Actor, Process, persistent_kinds
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.domains import Value
 from dscheck.model.layout import State
@@ -27,7 +28,6 @@ from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.independence import detects_crashes, shared_variables
 from dscheck.traces.conformance.moves import Configuration
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
-from dscheck.traces.conformance.steps import Actor, Process, persistent_kinds
 
 _OWN_ROLES = ("variable", "timer", "up")
 _PLAIN_ROLES = (*_OWN_ROLES, "budget", "channel")  # With logical clocks, the sendable messages would be infinite.

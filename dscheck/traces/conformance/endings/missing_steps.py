@@ -3,10 +3,10 @@
 from collections.abc import Sequence
 from heapq import heappop, heappush
 
+from dscheck.engines.recordable_steps import Process, Steps
 from dscheck.model.layout import State
 from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
 from dscheck.traces.conformance.endings.settling import Settling
-from dscheck.traces.conformance.steps import Process, Steps
 
 _MAX_STATES = 60  # that are expanded for each process
 _MAX_STEPS = 3

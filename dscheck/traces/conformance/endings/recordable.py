@@ -23,6 +23,7 @@ and a *process set* is a `process` of the spec with all its instances. A *bare h
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 
+from dscheck.engines.recordable_steps import Actor
 from dscheck.language.rules.templates import Template
 from dscheck.model.layout import State
 from dscheck.model.system import Rule
@@ -32,7 +33,6 @@ from dscheck.traces.conformance.candidates import kinds_sent
 from dscheck.traces.conformance.constraints import RecordedStep, SentMessage, ends_of
 from dscheck.traces.conformance.endings.declarations import DeclarationReader, KindAt, PrintedVariable, Traffic
 from dscheck.traces.conformance.step_matcher import StepMatcher
-from dscheck.traces.conformance.steps import Actor
 
 
 class Recordable:

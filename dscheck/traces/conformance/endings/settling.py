@@ -11,6 +11,7 @@ from dataclasses import replace
 from functools import cached_property, partial
 from heapq import heappop, heappush
 
+from dscheck.engines.recordable_steps import Actor, Process
 from dscheck.model.analysis.read_sets import read_by, written_by
 from dscheck.model.layout import State
 from dscheck.model.system import Property
@@ -26,7 +27,6 @@ from dscheck.traces.conformance.moves import Configuration, Move, Moves
 from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.search import SearchLimitExceeded
 from dscheck.traces.conformance.step_matcher import RECEIVED_KINDS
-from dscheck.traces.conformance.steps import Actor, Process
 
 
 class Settling:

@@ -6,13 +6,13 @@ If only a coordinator has a log, managers that wait for its decision look like m
 
 from collections.abc import Collection, Iterator
 
+from dscheck.engines.recordable_steps import Steps
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.layout import State
 from dscheck.traces.conformance.candidates import kinds_sent
 from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
 from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.spec_text import SpecText
-from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.finding import Omission
 
 

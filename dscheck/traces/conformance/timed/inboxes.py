@@ -7,6 +7,7 @@ from collections.abc import Collection
 from dataclasses import replace
 from functools import cached_property
 
+from dscheck.engines.recordable_steps import Actor, Process
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.layout import State
 from dscheck.traces.conformance.constraints import RecordedStep
@@ -14,7 +15,6 @@ from dscheck.traces.conformance.independence import shared_variables
 from dscheck.traces.conformance.moves import Configuration
 from dscheck.traces.conformance.search import ConformanceSearch
 from dscheck.traces.conformance.step_order import Cut
-from dscheck.traces.conformance.steps import Actor, Process
 
 
 class Inboxes:

@@ -4,9 +4,9 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
 from dscheck.base.record import record
+from dscheck.engines.recordable_steps import Actor, Process
 from dscheck.model.system import System
 from dscheck.traces.conformance.name_matching import Naming, match_silent_nodes
-from dscheck.traces.conformance.steps import Actor, Process
 from dscheck.traces.events.event import LogSpans, Trace
 from dscheck.traces.events.packed_events import nodes_in
 

@@ -10,8 +10,8 @@ from functools import cache
 from typing import Any, NamedTuple
 
 from dscheck.base.diagnostics import Refused
-from dscheck.engines.histories.circuit import FALSE, Bit
-from dscheck.engines.histories.values import MAX_CASES, Entries, Symbolic, Values, boolean, set_of, truth
+from dscheck.engines.sat_proofs.circuit import FALSE, Bit
+from dscheck.engines.sat_proofs.values import MAX_CASES, Entries, Symbolic, Values, boolean, set_of, truth
 from dscheck.model.analysis.intervals import cardinality
 from dscheck.model.domains import Bool, Domain, Map, Message, Set, Value, members
 

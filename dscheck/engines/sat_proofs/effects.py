@@ -3,10 +3,10 @@
 from collections.abc import Callable, Mapping, Sequence
 
 from dscheck.base.diagnostics import Refused
-from dscheck.engines.histories.circuit import FALSE, TRUE, Bit
-from dscheck.engines.histories.encoding import Atom, Bits, Slot
-from dscheck.engines.histories.expressions import Bindings, Element, Evaluator
-from dscheck.engines.histories.values import Symbolic, Values, set_of
+from dscheck.engines.sat_proofs.circuit import FALSE, TRUE, Bit
+from dscheck.engines.sat_proofs.encoding import Atom, Bits, Slot
+from dscheck.engines.sat_proofs.expressions import Bindings, Element, Evaluator
+from dscheck.engines.sat_proofs.values import Symbolic, Values, set_of
 from dscheck.model.domains import Set, contains
 from dscheck.model.effects import Assert, Choose, Count, Effect, Effects, ForEach, If, LetIn, Note, Require, Write
 from dscheck.model.expressions import Apply, Connective, Expression, Narrow, Read

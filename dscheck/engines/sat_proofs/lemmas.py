@@ -22,8 +22,8 @@ from collections.abc import Iterable
 from collections.abc import Set as AbstractSet
 from functools import cached_property
 
-from dscheck.engines.histories.circuit import FALSE, TRUE, Bit, Substitution
-from dscheck.engines.histories.formula import Formula
+from dscheck.engines.sat_proofs.circuit import FALSE, TRUE, Bit, Substitution
+from dscheck.engines.sat_proofs.formula import Formula
 
 _Position = tuple[int, int]  # The number of a history, and the index of a step in it.
 _Maker = tuple[_Position | None, Bit]  # A step, or None for the start, and the condition that it makes some fact.

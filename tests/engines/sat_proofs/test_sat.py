@@ -6,8 +6,8 @@ from random import Random
 
 import pytest
 
-from dscheck.engines.histories import sat
-from dscheck.engines.histories.circuit import TRUE, Circuit
+from dscheck.engines.sat_proofs import sat
+from dscheck.engines.sat_proofs.circuit import TRUE, Circuit
 
 
 @pytest.fixture(params=[sat.Cadical, sat.Z3])

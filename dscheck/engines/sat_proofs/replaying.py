@@ -7,13 +7,13 @@ it shows is real, because only the reference semantics has produced it.
 from collections.abc import Container, Iterable, Iterator
 from dataclasses import replace
 
-from dscheck.engines.histories.circuit import TRUE, Circuit
-from dscheck.engines.histories.encoding import Atom, Bits, Slot, encode
-from dscheck.engines.histories.formula import Formula
-from dscheck.engines.histories.solutions import Solution
-from dscheck.engines.histories.start import CRASHED
-from dscheck.engines.histories.steps import Process, Step, Taken
-from dscheck.engines.histories.values import Values
+from dscheck.engines.sat_proofs.circuit import TRUE, Circuit
+from dscheck.engines.sat_proofs.encoding import Atom, Bits, Slot, encode
+from dscheck.engines.sat_proofs.formula import Formula
+from dscheck.engines.sat_proofs.solutions import Solution
+from dscheck.engines.sat_proofs.start import CRASHED
+from dscheck.engines.sat_proofs.steps import Process, Step, Taken
+from dscheck.engines.sat_proofs.values import Values
 from dscheck.model.effects import Choose, Effect
 from dscheck.model.expressions import Literal
 from dscheck.model.layout import State, layout_of

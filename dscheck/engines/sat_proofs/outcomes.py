@@ -4,11 +4,11 @@ from dataclasses import replace
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.wording import counted
-from dscheck.engines.histories.applicability import PROPERTY_KINDS
-from dscheck.engines.histories.evidence import wanted_in
-from dscheck.engines.histories.proof import Proved, Refuted
 from dscheck.engines.merging import merge, with_notes
 from dscheck.engines.reductions.proofs import coverage_in
+from dscheck.engines.sat_proofs.applicability import PROPERTY_KINDS
+from dscheck.engines.sat_proofs.evidence import wanted_in
+from dscheck.engines.sat_proofs.proof import Proved, Refuted
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.expressions import FAILURES

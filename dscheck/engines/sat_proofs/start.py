@@ -1,10 +1,10 @@
 """The initial states as a circuit, whose inputs are the initial choices."""
 
-from dscheck.engines.histories.applicability import Problem
-from dscheck.engines.histories.circuit import FALSE, Circuit
-from dscheck.engines.histories.effects import Execution
-from dscheck.engines.histories.encoding import Atom, Bits, Slot, atoms_of
-from dscheck.engines.histories.values import Values, truth
+from dscheck.engines.sat_proofs.applicability import Problem
+from dscheck.engines.sat_proofs.circuit import FALSE, Circuit
+from dscheck.engines.sat_proofs.effects import Execution
+from dscheck.engines.sat_proofs.encoding import Atom, Bits, Slot, atoms_of
+from dscheck.engines.sat_proofs.values import Values, truth
 
 CRASHED = "crashed"
 

@@ -7,8 +7,8 @@ and counts work on their bits instead.
 from collections.abc import Callable, Sequence
 from functools import partial
 
-from dscheck.engines.histories.circuit import FALSE, TRUE, Bit
-from dscheck.engines.histories.values import (
+from dscheck.engines.sat_proofs.circuit import FALSE, TRUE, Bit
+from dscheck.engines.sat_proofs.values import (
     Cases,
     Count,
     Entries,

@@ -22,9 +22,9 @@ from functools import partial
 from typing import NamedTuple
 
 from dscheck.base.diagnostics import Refused
-from dscheck.engines.histories.applicability import Problem
-from dscheck.engines.histories.proof import Proved, Refuted, prove
 from dscheck.engines.registry import coverage_of_walks
+from dscheck.engines.sat_proofs.applicability import Problem
+from dscheck.engines.sat_proofs.proof import Proved, Refuted, prove
 from dscheck.engines.thresholds import HISTORY_FIRST_SECONDS, HISTORY_WALK_DEPTH, SCOUT_BYTES
 from dscheck.host.channel import Channel, start_heartbeat
 from dscheck.host.child import Child

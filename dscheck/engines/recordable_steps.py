@@ -9,6 +9,7 @@ from functools import cache, cached_property
 
 from dscheck.base.record import record
 from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.engines.multicast_log import Multicast, with_multicast_log
 from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.analysis.step_log import LOG, Logged, append_to_log, with_logging
 from dscheck.model.domains import Bag, Domain, Id, Int, List, Message, Set, Value, element_of
@@ -20,7 +21,6 @@ from dscheck.model.lowering.starts import noted_start
 from dscheck.model.system import Rule, System, Variable
 from dscheck.search.stepper import Edge, Formulas
 from dscheck.semantics.step import Binding, EvaluatedNote, Transition
-from dscheck.traces.conformance.multicast_log import Multicast, with_multicast_log
 
 Process = tuple[str, int]  # process set and index
 Actor = Process | None  # None for the network

@@ -5,7 +5,7 @@ from functools import cache
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
-from dscheck.engines.histories.outcomes import is_sufficient, with_proof
+from dscheck.engines.sat_proofs.outcomes import is_sufficient, with_proof
 from dscheck.engines.strategy import explore_system
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Notice

@@ -15,7 +15,7 @@ from typing import Any
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.record import mutable
-from dscheck.engines.histories.circuit import FALSE, TRUE, Bit, Circuit
+from dscheck.engines.sat_proofs.circuit import FALSE, TRUE, Bit, Circuit
 from dscheck.model.domains import Map, Value
 from dscheck.semantics.operators import map_of
 

@@ -11,16 +11,16 @@ from dataclasses import field, replace
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.record import record
-from dscheck.engines.histories.applicability import Problem
-from dscheck.engines.histories.circuit import TRUE, Bit, Circuit
-from dscheck.engines.histories.encoding import Atom
-from dscheck.engines.histories.evidence import Evidence, Walks
-from dscheck.engines.histories.formula import Formula, History
-from dscheck.engines.histories.replaying import replayed, schedule_of, transitions_of
-from dscheck.engines.histories.sat import Solver
-from dscheck.engines.histories.solutions import Solution, Solutions
-from dscheck.engines.histories.start import Start
-from dscheck.engines.histories.steps import Step, steps_of
+from dscheck.engines.sat_proofs.applicability import Problem
+from dscheck.engines.sat_proofs.circuit import TRUE, Bit, Circuit
+from dscheck.engines.sat_proofs.encoding import Atom
+from dscheck.engines.sat_proofs.evidence import Evidence, Walks
+from dscheck.engines.sat_proofs.formula import Formula, History
+from dscheck.engines.sat_proofs.replaying import replayed, schedule_of, transitions_of
+from dscheck.engines.sat_proofs.sat import Solver
+from dscheck.engines.sat_proofs.solutions import Solution, Solutions
+from dscheck.engines.sat_proofs.start import Start
+from dscheck.engines.sat_proofs.steps import Step, steps_of
 from dscheck.model.expressions import FAILURES
 from dscheck.model.system import System
 from dscheck.search.exploration import Coverage, PartialResults, Violation

@@ -8,13 +8,13 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
-from dscheck.engines.histories.applicability import Problem
-from dscheck.engines.histories.circuit import FALSE, TRUE, Bit, Circuit
-from dscheck.engines.histories.encoding import Atom, Bits, Slot, value_in
-from dscheck.engines.histories.expressions import Evaluator
-from dscheck.engines.histories.start import Start, crash_of
-from dscheck.engines.histories.steps import Step, Taken
-from dscheck.engines.histories.values import Symbolic, Values
+from dscheck.engines.sat_proofs.applicability import Problem
+from dscheck.engines.sat_proofs.circuit import FALSE, TRUE, Bit, Circuit
+from dscheck.engines.sat_proofs.encoding import Atom, Bits, Slot, value_in
+from dscheck.engines.sat_proofs.expressions import Evaluator
+from dscheck.engines.sat_proofs.start import Start, crash_of
+from dscheck.engines.sat_proofs.steps import Step, Taken
+from dscheck.engines.sat_proofs.values import Symbolic, Values
 from dscheck.model.expressions import Expression
 from dscheck.model.system import up_name
 

@@ -16,13 +16,13 @@ from typing import NamedTuple
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.record import record
-from dscheck.engines.histories.applicability import OWN_ROLES, Problem
-from dscheck.engines.histories.circuit import FALSE, TRUE, Bit, Circuit, Substitution
-from dscheck.engines.histories.effects import Execution
-from dscheck.engines.histories.encoding import Atom, Bits, Slot, atoms_of, labels_of, value_in
-from dscheck.engines.histories.expressions import Bindings
-from dscheck.engines.histories.start import Start, crash_of
-from dscheck.engines.histories.values import Symbolic, Values, boolean, truth
+from dscheck.engines.sat_proofs.applicability import OWN_ROLES, Problem
+from dscheck.engines.sat_proofs.circuit import FALSE, TRUE, Bit, Circuit, Substitution
+from dscheck.engines.sat_proofs.effects import Execution
+from dscheck.engines.sat_proofs.encoding import Atom, Bits, Slot, atoms_of, labels_of, value_in
+from dscheck.engines.sat_proofs.expressions import Bindings
+from dscheck.engines.sat_proofs.start import Start, crash_of
+from dscheck.engines.sat_proofs.values import Symbolic, Values, boolean, truth
 from dscheck.model.analysis.read_sets import written_by
 from dscheck.model.domains import Set
 from dscheck.model.system import Parameter, Rule, Variable

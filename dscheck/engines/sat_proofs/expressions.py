@@ -7,10 +7,10 @@ evaluate an expression, and only a failure under that condition counts.
 from collections.abc import Callable, Mapping
 
 from dscheck.base.diagnostics import Refused
-from dscheck.engines.histories.circuit import FALSE, TRUE, Bit
-from dscheck.engines.histories.encoding import Slot
-from dscheck.engines.histories.operators import Partial, apply, by_cases, narrow, put
-from dscheck.engines.histories.values import Entries, Symbolic, Values, boolean, set_of, truth
+from dscheck.engines.sat_proofs.circuit import FALSE, TRUE, Bit
+from dscheck.engines.sat_proofs.encoding import Slot
+from dscheck.engines.sat_proofs.operators import Partial, apply, by_cases, narrow, put
+from dscheck.engines.sat_proofs.values import Entries, Symbolic, Values, boolean, set_of, truth
 from dscheck.model.domains import List, Map, Optional, Set, Value, element_of, order_key
 from dscheck.model.expressions import (
     Apply,

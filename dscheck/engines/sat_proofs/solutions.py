@@ -10,11 +10,11 @@ from functools import cache
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.record import record
-from dscheck.engines.histories.circuit import FALSE, Bit
-from dscheck.engines.histories.formula import Formula
-from dscheck.engines.histories.lemmas import Lemmas
-from dscheck.engines.histories.sat import Solver
-from dscheck.engines.histories.steps import Step, Taken
+from dscheck.engines.sat_proofs.circuit import FALSE, Bit
+from dscheck.engines.sat_proofs.formula import Formula
+from dscheck.engines.sat_proofs.lemmas import Lemmas
+from dscheck.engines.sat_proofs.sat import Solver
+from dscheck.engines.sat_proofs.steps import Step, Taken
 
 _MAX_ROUNDS = 30  # of lemmas for one query. With thresholds, there may be a new group for each set of senders.
 

@@ -5,10 +5,10 @@ from dataclasses import replace
 import pytest
 
 from dscheck.base.diagnostics import Refused
-from dscheck.engines.histories import proof
-from dscheck.engines.histories.applicability import problem_of
-from dscheck.engines.histories.outcomes import is_sufficient, settled_by
-from dscheck.engines.histories.proof import Proved, Refuted
+from dscheck.engines.sat_proofs import proof
+from dscheck.engines.sat_proofs.applicability import problem_of
+from dscheck.engines.sat_proofs.outcomes import is_sufficient, settled_by
+from dscheck.engines.sat_proofs.proof import Proved, Refuted
 from dscheck.model.analysis.rewriting import rewritten_in
 from dscheck.model.constraints import constrained
 from dscheck.model.domains import Bool, Id
@@ -369,7 +369,7 @@ def test_property_that_observes_the_steps_is_refused():
 
 
 def test_operator_that_is_not_listed_is_refused(monkeypatch):
-    monkeypatch.setattr("dscheck.engines.histories.applicability.OPERATORS", frozenset())
+    monkeypatch.setattr("dscheck.engines.sat_proofs.applicability.OPERATORS", frozenset())
     with pytest.raises(Refused, match="the operator"):
         problem_of(system_of(spec([COUNT_UP])))
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from dscheck.engines.histories import sat
+from dscheck.engines.sat_proofs import sat
 from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.oracles.history_proofs import DECIDED, compare_seed
 

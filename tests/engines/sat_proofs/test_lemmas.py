@@ -5,13 +5,13 @@ from random import Random
 
 import pytest
 
-from dscheck.engines.histories.applicability import problem_of
-from dscheck.engines.histories.circuit import TRUE, Circuit
-from dscheck.engines.histories.formula import Formula
-from dscheck.engines.histories.lemmas import Lemmas
-from dscheck.engines.histories.proof import Proved
-from dscheck.engines.histories.start import Start
-from dscheck.engines.histories.steps import steps_of
+from dscheck.engines.sat_proofs.applicability import problem_of
+from dscheck.engines.sat_proofs.circuit import TRUE, Circuit
+from dscheck.engines.sat_proofs.formula import Formula
+from dscheck.engines.sat_proofs.lemmas import Lemmas
+from dscheck.engines.sat_proofs.proof import Proved
+from dscheck.engines.sat_proofs.start import Start
+from dscheck.engines.sat_proofs.steps import steps_of
 from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.generators.history_protocols import protocol
 from tests.support.oracles.history_lemmas import check_lemmas, check_seed

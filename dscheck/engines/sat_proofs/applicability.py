@@ -16,8 +16,8 @@ from dataclasses import replace
 
 from dscheck.base.diagnostics import Refused, SpecError
 from dscheck.base.record import record
-from dscheck.engines.histories.operators import OPERATORS
 from dscheck.engines.reductions.symmetry import with_strict_failures
+from dscheck.engines.sat_proofs.operators import OPERATORS
 from dscheck.language.certificates import builtins_called, verified_kinds
 from dscheck.model import domains, expressions
 from dscheck.model.analysis.read_sets import read_by, written_by

@@ -4,11 +4,11 @@ from collections.abc import Iterator
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import for_at_most
-from dscheck.engines.histories.applicability import problem_of
-from dscheck.engines.histories.circuit import Circuit
-from dscheck.engines.histories.outcomes import open_names
-from dscheck.engines.histories.start import Start
-from dscheck.engines.histories.steps import steps_of
+from dscheck.engines.sat_proofs.applicability import problem_of
+from dscheck.engines.sat_proofs.circuit import Circuit
+from dscheck.engines.sat_proofs.outcomes import open_names
+from dscheck.engines.sat_proofs.start import Start
+from dscheck.engines.sat_proofs.steps import steps_of
 from dscheck.model.expressions import FAILURES
 from dscheck.model.system import System
 

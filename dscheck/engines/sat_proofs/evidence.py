@@ -27,11 +27,11 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from dscheck.base.diagnostics import Refused
-from dscheck.engines.histories.applicability import PROPERTY_KINDS
-from dscheck.engines.histories.circuit import FALSE, TRUE, Bit
-from dscheck.engines.histories.formula import History
-from dscheck.engines.histories.replaying import replayed, schedule_of, transitions_of
-from dscheck.engines.histories.solutions import Solution, Solutions
+from dscheck.engines.sat_proofs.applicability import PROPERTY_KINDS
+from dscheck.engines.sat_proofs.circuit import FALSE, TRUE, Bit
+from dscheck.engines.sat_proofs.formula import History
+from dscheck.engines.sat_proofs.replaying import replayed, schedule_of, transitions_of
+from dscheck.engines.sat_proofs.solutions import Solution, Solutions
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.expressions import Expression
 from dscheck.model.layout import State

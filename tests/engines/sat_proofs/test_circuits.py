@@ -5,12 +5,12 @@ from typing import get_args
 
 import pytest
 
-from dscheck.engines.histories.applicability import problem_of
-from dscheck.engines.histories.circuit import FALSE, TRUE, Circuit, Substitution
-from dscheck.engines.histories.encoding import labels_of
-from dscheck.engines.histories.operators import OPERATORS
-from dscheck.engines.histories.start import Start
-from dscheck.engines.histories.steps import steps_of
+from dscheck.engines.sat_proofs.applicability import problem_of
+from dscheck.engines.sat_proofs.circuit import FALSE, TRUE, Circuit, Substitution
+from dscheck.engines.sat_proofs.encoding import labels_of
+from dscheck.engines.sat_proofs.operators import OPERATORS
+from dscheck.engines.sat_proofs.start import Start
+from dscheck.engines.sat_proofs.steps import steps_of
 from dscheck.model.analysis.traversal import effects_in, parts_of
 from dscheck.model.domains import members
 from dscheck.model.effects import Effect
