@@ -7,14 +7,14 @@ from typing import Any
 from dscheck.base.options import setting_texts
 from dscheck.base.record import record
 from dscheck.clocks.vector import VectorClock
+from dscheck.conformance.simulation.run_events import recorded
+from dscheck.conformance.simulation.saved_runs import with_origin
 from dscheck.host.installers import installation_advice
 from dscheck.model.layout import State
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
 from dscheck.test_generation.labelled import Label, SpecRuns
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.traces.events.event import Trace
-from dscheck.traces.simulation.run_events import recorded
-from dscheck.traces.simulation.saved_runs import with_origin
 
 __all__ = ["Behaviour", "behaviours", "schedules", "traces", "vector_clocks"]
 

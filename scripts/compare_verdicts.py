@@ -194,7 +194,7 @@ def replayed(call: dict[str, Any]) -> Result:
     from dscheck.cli import verify as command
     from dscheck.report.serialization.reports import report_as_json
     from dscheck.traces.options import VerifyOptions
-    from dscheck.traces.runner.verification import verify
+    from dscheck.verification.runner.verification import verify
 
     os.chdir(call["folder"])
     if "arguments" in call:

@@ -30,9 +30,9 @@ from dscheck.traces.logs.syntax.files.sources import keeping_pipes
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.times.timestamps import TimeDefaults, TimeUnit
 from dscheck.traces.options import DEFAULT_CONTEXT, UNSET, IsolationLevel, VerifyOptions
-from dscheck.traces.runner.trace_inputs import TraceLike, trace_sources
-from dscheck.traces.runner.verification import verify as verify_traces
 from dscheck.traces.verdict import TraceReport
+from dscheck.verification.runner.trace_inputs import TraceLike, trace_sources
+from dscheck.verification.runner.verification import verify as verify_traces
 
 FileName = str | PathLike[str]
 

@@ -48,9 +48,9 @@ from dscheck.traces.logs.syntax.files.sources import keeping_pipes
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.times.time_bases import header_with_time_bases
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.runner.supervision import unreadable
-from dscheck.traces.runner.two_times import TWO_TIMES
-from dscheck.traces.runner.verification import verify
+from dscheck.verification.runner.supervision import unreadable
+from dscheck.verification.runner.two_times import TWO_TIMES
+from dscheck.verification.runner.verification import verify
 
 _SUFFIXES = {".jsonl": json_lines.NAME, ".itf.json": itf.NAME}
 

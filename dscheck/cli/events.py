@@ -16,8 +16,6 @@ from dscheck.cli.trace_options import READING_OPTIONS, reading_from, reject_spec
 from dscheck.report.text.columns import printable
 from dscheck.report.text.traces_as_text import unreadable_as_text
 from dscheck.results.verdict import EXIT_INVALID_INPUT, EXIT_MET
-from dscheck.traces.declared.fields import read_rule_file
-from dscheck.traces.declared.translation import Translator
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Event, Place, TimeBase, Trace
@@ -33,7 +31,9 @@ from dscheck.traces.logs.syntax.times.timestamps import LOCAL, NO_YEAR, SECOND, 
 from dscheck.traces.logs.templates.listing import listing
 from dscheck.traces.logs.templates.needs import INTERNAL_FIELDS
 from dscheck.traces.logs.templates.reader import RuleReader
-from dscheck.traces.runner.supervision import unreadable
+from dscheck.verification.declared.fields import read_rule_file
+from dscheck.verification.declared.translation import Translator
+from dscheck.verification.runner.supervision import unreadable
 
 _MAX_FIELDS = 12
 _MAX_TEXT = 100  # characters of a line that is not an event

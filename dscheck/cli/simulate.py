@@ -22,14 +22,14 @@ from dscheck.cli.completion import check_names
 from dscheck.cli.console import reading, write_stderr
 from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import open_output, write_output
+from dscheck.conformance.simulation.random_runs import has_timestamps
+from dscheck.conformance.simulation.random_runs import simulate as walks
+from dscheck.conformance.simulation.saved_runs import as_json_lines
 from dscheck.host.files import path_relative_to
 from dscheck.language.analysis import read_spec
 from dscheck.model.durations import refuse_physical_clocks
 from dscheck.model.run_settings import run_notes, system_of
 from dscheck.results.verdict import EXIT_MET
-from dscheck.traces.simulation.random_runs import has_timestamps
-from dscheck.traces.simulation.random_runs import simulate as walks
-from dscheck.traces.simulation.saved_runs import as_json_lines
 
 _MAX_CHECKED_STEPS = 100_000  # With --judge, all states of a run stay in memory until it ends.
 

@@ -23,7 +23,7 @@ from dscheck.traces.checks import NAMES, could_precede
 from dscheck.traces.events.durations import Duration, has_unit, in_unit
 from dscheck.traces.histories.models.catalogue import MODELS
 from dscheck.traces.options import DEFAULT_CONTEXT, DELIVERY_WORDS, ISOLATION_LEVELS, UNSET, WORKLOADS, VerifyOptions
-from dscheck.traces.runner.verification import verify as verify_traces
+from dscheck.verification.runner.verification import verify as verify_traces
 
 
 def _parse_duration(_context: click.Context, _option: click.Parameter, text: str | None) -> Duration | None:

@@ -4,6 +4,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from dscheck.base.diagnostics import UserError
+from dscheck.conformance.simulation.run_events import recorded
+from dscheck.conformance.simulation.saved_runs import as_json_lines
 from dscheck.explanations.descriptions import describe_run
 from dscheck.explorer.position import Position
 from dscheck.host.files import path_relative_to
@@ -17,8 +19,6 @@ from dscheck.semantics.replay import Run
 from dscheck.test_generation.covering import Case
 from dscheck.test_generation.labelled import SpecRuns
 from dscheck.test_generation.pytest_text import tests_as_text
-from dscheck.traces.simulation.run_events import recorded
-from dscheck.traces.simulation.saved_runs import as_json_lines
 from dscheck.verdicts.scenarios.replay import violated_at_end
 
 SUFFIXES = (".jsonl", ".py", ".scenario", ".svg")

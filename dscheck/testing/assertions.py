@@ -31,9 +31,9 @@ from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.logs.syntax.files.input_files import trace_files
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import UNSET, IsolationLevel
-from dscheck.traces.runner.trace_inputs import OneRun, TraceLike, trace_sources
 from dscheck.traces.verdict import TraceReport
 from dscheck.traces.wording.outgrown import as_argument, with_advice_spelled
+from dscheck.verification.runner.trace_inputs import OneRun, TraceLike, trace_sources
 
 Setting = int | bool | str
 

@@ -13,7 +13,7 @@ from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.output.own_lines import own_line
 from dscheck.fault_injection.run_file.reading import read_config
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.runner.rule_runs import may_use_spec
+from dscheck.verification.runner.rule_runs import may_use_spec
 from tests.support.fixtures.run_files import NODE, RULES, config_of, needs_linux, write_run_file
 
 TWO_NODES = {"1": NODE, "2": NODE}

@@ -21,7 +21,7 @@ from dscheck.traces.logs.readers import read_source
 from dscheck.traces.logs.readers.writers.json_lines import write
 from dscheck.traces.logs.syntax.files.sources import source_of
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
-from dscheck.traces.runner.verification import verify
+from dscheck.verification.runner.verification import verify
 from tests.support.fixtures.schemas import validate
 
 pytestmark = pytest.mark.second_tier

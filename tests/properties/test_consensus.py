@@ -2,12 +2,12 @@
 
 import pytest
 
+from dscheck.conformance.checker import conforms
+from dscheck.conformance.simulation.random_runs import simulate
 from dscheck.engines.recordable_steps import Steps
 from dscheck.engines.strategy import explore_system
 from dscheck.model.lowering import persistent_messages
-from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.simulation.random_runs import simulate
 from tests.support.oracles.explicit_encodings import (
     BYZANTINE,
     ORDERS,

@@ -159,7 +159,7 @@ def run_pytest(folder, test):
 
 def assert_detected(folder, edits, test):
     """Require that a test fails in a copy of the project with some edits, and passes without them."""
-    for part in ("dscheck", "specs", "tests/support", "tests/properties", "tests/traces/conformance"):
+    for part in ("dscheck", "specs", "tests/support", "tests/properties", "tests/conformance"):
         shutil.copytree(ROOT / part, folder / part)
     for file in ("pyproject.toml", "tests/conftest.py"):
         shutil.copy(ROOT / file, folder / file)

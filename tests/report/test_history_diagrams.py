@@ -18,7 +18,7 @@ from dscheck.report.diagrams.viewer.report_page import report_as_html
 from dscheck.report.serialization.reports import SavedError, report_as_json, report_from_json
 from dscheck.traces.histories.linearizability import timeline as timelines
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.runner.verification import verify
+from dscheck.verification.runner.verification import verify
 from tests.support.fixtures.browser import in_view, resize, texts
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
 

@@ -4,8 +4,8 @@ from enum import Enum, IntEnum
 
 import pytest
 
+from dscheck.conformance.typed_values import TypedValues
 from dscheck.model import domains
-from dscheck.traces.events.typed_values import TypedValues
 
 STATUS = domains.Enum(("sold", "Nil", "some", "ok", "OK"))
 

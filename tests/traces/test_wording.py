@@ -9,8 +9,8 @@ import pytest
 
 from dscheck.base.wording import counted
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.runner.verification import verify
 from dscheck.traces.wording.event_descriptions import counted_with
+from dscheck.verification.runner.verification import verify
 
 
 def test_counted_uses_singular_and_plural() -> None:

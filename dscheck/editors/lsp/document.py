@@ -16,7 +16,7 @@ from dscheck.model.domains import Domain
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.model.system import System
-from dscheck.traces.declared.fields import read_rule_file
+from dscheck.verification.declared.fields import read_rule_file
 
 
 @record

@@ -44,10 +44,10 @@ from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.run_results import RunOutcome, RunVerdict
-from dscheck.traces.runner.rule_runs import asks_for_other_checks, may_use_spec, rule_run_for
-from dscheck.traces.runner.unexamined_options import END_NOT_CHECKED, EXAMINE_THE_END
-from dscheck.traces.runner.verification import verify
 from dscheck.traces.verdict import TraceReport
+from dscheck.verification.runner.rule_runs import asks_for_other_checks, may_use_spec, rule_run_for
+from dscheck.verification.runner.unexamined_options import END_NOT_CHECKED, EXAMINE_THE_END
+from dscheck.verification.runner.verification import verify
 
 _ORDER_OPTIONS = ("--order", "total", "--skew", "0")  # One socket orders the lines, and one clock dates them.
 _OUTCOMES = {

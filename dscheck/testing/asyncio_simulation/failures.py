@@ -190,7 +190,7 @@ def _with_whole_messages(run: Run) -> Iterator[Record]:
 
 def _rejections(runner: Runner, run: Run, trace_file: Path) -> list[TraceFinding]:
     """Verify the saved trace, so that the findings refer to its lines."""
-    from dscheck.traces.runner.verification import verify
+    from dscheck.verification.runner.verification import verify
 
     given = runner.checks.options
     report = verify([str(trace_file)], VerifyOptions(checks=given.checks, spec=given.spec, timeout=given.timeout))

@@ -13,10 +13,10 @@ from hashlib import sha256
 from itertools import filterfalse
 
 from dscheck.base.record import record
+from dscheck.conformance.event_classes import NATIVE_FIELDS
 from dscheck.testing.asyncio_simulation.event_log import CRASH_EFFECT, EXCLUSION_FIELDS, Record
 from dscheck.testing.asyncio_simulation.unchecked_fields import STATE_FIELDS, UncheckedFields
 from dscheck.traces.checks import CHECKS, CONFORMANCE, chosen_checks, mutual_exclusion, single_leader
-from dscheck.traces.conformance.event_classes import NATIVE_FIELDS
 from dscheck.traces.events.confused_values import ConfusedValues
 from dscheck.traces.events.event import REPORTED_LEADER, Trace
 from dscheck.traces.events.header_fields import header_with_field
@@ -25,9 +25,9 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
 from dscheck.traces.logs.readers.json_lines import read_records
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import UNSET, VerifyOptions
-from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.verdict import TraceReport, TraceResult
 from dscheck.traces.wording.outgrown import OUTGROWN, PROMISED
+from dscheck.verification.runner.notes import with_sorted_notes
 
 _UNCONTESTED = "one node"
 # A fault can keep one run from electing a leader or completing an operation. Some other run must then do so.
@@ -125,7 +125,7 @@ class TraceChecks:
         self.has_spec = options.spec is not None
         self.accepted: set[str] = set()
         if self.has_spec or options.model is not None:  # Importing the compiler takes as long as fifty short runs.
-            from dscheck.traces.runner.specs import TraceSpecs
+            from dscheck.verification.runner.specs import TraceSpecs
 
             self._specs = TraceSpecs(options)
         self._verdicts: dict[bytes, Verdict] = {}
@@ -262,7 +262,7 @@ class TraceChecks:
 
     def verify_without_spec(self, trace: Trace) -> TraceReport:
         """Run the built-in checks alone, so that they also read the roles and locks in `vars`."""
-        from dscheck.traces.runner.verification import verify
+        from dscheck.verification.runner.verification import verify
 
         checks = tuple(name for name in self.options.checks if name != CONFORMANCE)
         options = VerifyOptions(checks=checks, with_order=False, timeout=self.options.timeout)

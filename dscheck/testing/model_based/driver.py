@@ -19,6 +19,8 @@ from typing import Any, Self
 from dscheck.base.options import setting_texts
 from dscheck.base.source import contents_with_references
 from dscheck.base.wording import listed
+from dscheck.conformance.checker import conforms
+from dscheck.conformance.constraints import ObservedValue
 from dscheck.host.terminal import dscheck_command
 from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, WAITING_KINDS
@@ -31,8 +33,6 @@ from dscheck.testing.model_based.drivable_steps import AnotherWay, is_among, is_
 from dscheck.testing.model_based.int_enums import has_int_enum, with_enum_names
 from dscheck.testing.model_based.refusals import Refusals
 from dscheck.testing.model_based.roles import Roles, WrongAdapter, roles_of
-from dscheck.traces.conformance.checker import conforms
-from dscheck.traces.conformance.constraints import ObservedValue
 from dscheck.traces.events.event import NETWORK, Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceOutcome, without_details
 from dscheck.traces.recorder import save_trace

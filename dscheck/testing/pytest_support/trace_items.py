@@ -21,8 +21,8 @@ from dscheck.testing.pytest_support.settings import record_assumptions
 from dscheck.testing.pytest_support.trace_detection import has_nothing_to_check
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.logs.syntax.files.input_files import trace_files
-from dscheck.traces.runner import verification as trace_verification
 from dscheck.traces.wording.outgrown import as_sidecar_table, with_advice_spelled
+from dscheck.verification.runner import verification as trace_verification
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

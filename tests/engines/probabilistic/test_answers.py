@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 import dscheck
+from dscheck.conformance.simulation.random_runs import simulate
 from dscheck.engines.probabilistic import solving
-from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.markov import with_bounds_only
 from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.oracles.unreduced_search import systems

@@ -4,8 +4,8 @@ import json
 from functools import cache
 
 import dscheck
+from dscheck.conformance.simulation.random_runs import simulate
 from dscheck.traces.logs.readers.writers.json_lines import event_record
-from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.conformance_inputs import SPECS, system_of
 
 # For each spec: a check that holds, and whether its network is FIFO.

@@ -11,7 +11,7 @@ import dscheck.schedules
 import dscheck.testing.pytest_support.spec_items
 import dscheck.testing.pytest_support.trace_items
 import dscheck.timing
-import dscheck.traces.runner.specs  # noqa: F401
+import dscheck.verification.runner.specs  # noqa: F401
 
 
 @pytest.fixture(autouse=True)

@@ -26,7 +26,7 @@ from dscheck.traces.logs.syntax.files.sources import source_of
 from dscheck.traces.logs.syntax.json_text import DECODER
 from dscheck.traces.logs.syntax.read_options import ReadNeeds, ReadOptions
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.runner.verification import verify
+from dscheck.verification.runner.verification import verify
 from tests.support.fixtures.log_samples import NATIVE
 
 OF_SPECS = frozenset({"arguments", "variables", "before", "other"})

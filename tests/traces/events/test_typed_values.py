@@ -10,6 +10,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from dscheck.conformance.name_matching import match_nodes
+from dscheck.conformance.typed_values import TypedValues
 from dscheck.model.domains import (
     Bag,
     Bool,
@@ -28,11 +30,9 @@ from dscheck.model.domains import (
     members,
 )
 from dscheck.model.values import as_json
-from dscheck.traces.conformance.name_matching import match_nodes
 from dscheck.traces.events.recorded_values import Map as RecordedMap
 from dscheck.traces.events.recorded_values import Tuple as RecordedTuple
 from dscheck.traces.events.recorded_values import frozen, text_of
-from dscheck.traces.events.typed_values import TypedValues
 from tests.support.fixtures.conformance_inputs import system_of
 
 NAMES = match_nodes(system_of("ricart_agrawala", "three"), ["a", "b", "c"])

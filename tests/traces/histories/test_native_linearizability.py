@@ -20,7 +20,7 @@ from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions, Item
 from dscheck.traces.logs.syntax import bulk_reading
 from dscheck.traces.options import UNSET, VerifyOptions
-from dscheck.traces.runner import verification
+from dscheck.verification.runner import verification
 from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
 from tests.support.generators.simulated_histories import simulated_lines, simulated_trace
 from tests.support.oracles.operation_pairing import checked_history

@@ -14,6 +14,8 @@ from hypothesis import strategies as st
 import dscheck
 from dscheck import verify
 from dscheck.base.source import SourceFile
+from dscheck.conformance.spec_actions import NotAnObject
+from dscheck.conformance.spec_object import SpecObjects
 from dscheck.language.analysis import read_spec
 from dscheck.model.run_settings import system_as_declared
 from dscheck.traces.checks import sequential
@@ -24,10 +26,8 @@ from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.partitioning import partition
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions, ObjectType, Unknown
-from dscheck.traces.histories.models.spec_actions import NotAnObject
-from dscheck.traces.histories.models.spec_object import SpecObjects
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.runner.specs import STEPPER
+from dscheck.verification.runner.specs import STEPPER
 from tests.support.fixtures.history_notation import history
 from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
 from tests.support.fixtures.tiered_cases import one_healthy

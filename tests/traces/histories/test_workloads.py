@@ -16,7 +16,7 @@ from dscheck.traces.checks import workloads
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.histories.workloads.catalogue import BY_NAME
 from dscheck.traces.options import WORKLOADS, VerifyOptions
-from dscheck.traces.runner.verification import verify
+from dscheck.verification.runner.verification import verify
 from tests.support.fixtures.history_notation import history
 from tests.support.fixtures.history_traces import history_trace
 from tests.support.fixtures.tiered_cases import one_healthy

@@ -17,5 +17,5 @@ def read_once(source, overrides=None):
 @pytest.fixture
 def quick_rules(monkeypatch):
     """Parse each rule file once, and omit the reasons of a rejection. Each takes longer than the verdict does."""
-    monkeypatch.setattr("dscheck.traces.declared.fields.read_rules", read_once)
+    monkeypatch.setattr("dscheck.verification.declared.fields.read_rules", read_once)
     monkeypatch.setattr("dscheck.traces.rules.explanation.Explanation._reasons", lambda *_: [])

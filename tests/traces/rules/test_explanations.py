@@ -5,7 +5,7 @@ import pytest
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.rules import explanation
 from dscheck.traces.rules.evaluation import TooMuchWork
-from dscheck.traces.runner.verification import verify
+from dscheck.verification.runner.verification import verify
 from tests.support.rule_logs import verified
 
 EVENTS = 'event put = "{node} puts {n}"\nevent got = "{node} gets {n}"\n'

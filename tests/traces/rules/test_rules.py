@@ -16,7 +16,7 @@ from dscheck.testing.pytest_support.expected_trace import difference, expected_o
 from dscheck.traces.logs.meaning.thresholds import AT_ONCE, NEVER, fast_path
 from dscheck.traces.logs.templates import extraction
 from dscheck.traces.rules import evaluation
-from dscheck.traces.runner import verification
+from dscheck.verification.runner import verification
 from tests.support.rule_logs import verdict, verified
 
 ROOT = Path(__file__).parents[3]

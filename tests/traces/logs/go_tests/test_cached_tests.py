@@ -12,7 +12,7 @@ from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.logs.go_tests.replays import find_replays
 from dscheck.traces.logs.syntax.files.sources import LineBlock
-from dscheck.traces.runner.cached_tests import _completed
+from dscheck.verification.runner.cached_tests import _completed
 from tests.support.fixtures.tiered_cases import default, tiered
 
 EVENTS = 'event begun = "ordered {n}"\nevent ended = "shipped {n}"\n'

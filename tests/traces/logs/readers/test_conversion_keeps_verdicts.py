@@ -8,6 +8,7 @@ import pytest
 
 import dscheck
 from dscheck.base.source import SourceFile
+from dscheck.conformance.simulation.random_runs import simulate
 from dscheck.language.analysis import read_spec
 from dscheck.model.plans import plans_of
 from dscheck.model.run_settings import system_of
@@ -15,7 +16,6 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.logs.readers import read_source
 from dscheck.traces.logs.readers.writers import WRITERS
 from dscheck.traces.logs.syntax.files.sources import source_of
-from dscheck.traces.simulation.random_runs import simulate
 from tests.support.fixtures.conformance_inputs import TRACEABLE
 
 pytestmark = pytest.mark.second_tier

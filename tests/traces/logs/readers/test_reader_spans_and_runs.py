@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
+from dscheck.conformance.checker import conforms
 from dscheck.traces.checks import causality, delivery
-from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.logs.readers.writers import WRITERS
 from tests.support.fixtures.conformance_inputs import systems_of

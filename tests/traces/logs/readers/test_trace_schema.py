@@ -68,10 +68,10 @@ COPIERS = {
     "dscheck/traces/logs/readers/writers/itf.py",
     "dscheck/traces/logs/readers/writers/json_lines.py",
     "dscheck/traces/logs/meaning/node_logs.py",
-    "dscheck/traces/runner/specs.py",
-    "dscheck/traces/runner/validation.py",
+    "dscheck/verification/runner/specs.py",
+    "dscheck/verification/runner/validation.py",
     "dscheck/traces/logs/go_tests/saved_replays.py",
-    "dscheck/traces/simulation/saved_runs.py",
+    "dscheck/conformance/simulation/saved_runs.py",
 }
 
 

@@ -14,8 +14,8 @@ from dscheck.traces.finding import TraceFinding
 from dscheck.traces.logs.meaning.mapping.mapping_parser import parse_mapping
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.runner.verification import verify
 from dscheck.traces.verdict import TraceReport
+from dscheck.verification.runner.verification import verify
 
 ROOT = Path(__file__).parents[5]
 MAPPINGS = ROOT / "traces" / "mappings"

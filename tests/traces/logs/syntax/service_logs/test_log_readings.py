@@ -12,7 +12,7 @@ from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.recorded_values import exact_number
 from dscheck.traces.logs.syntax.service_logs.log_lines import parse_line
 from dscheck.traces.logs.syntax.times.timestamps import parse_date
-from dscheck.traces.runner.verification import verify
+from dscheck.verification.runner.verification import verify
 
 NINE = 1_748_854_800  # 2025-06-02 09:00:00 UTC
 ELECTED = "node=a role=leader term=2\nnode=b role=follower term=1\n"

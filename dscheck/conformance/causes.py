@@ -1,0 +1,110 @@
+"""What an explanation rests on: the lines that set its variables, the order of IDs, and Lamport timestamps."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from dscheck.conformance.constraints import RecordedStep
+from dscheck.conformance.enabling_steps import Condition
+from dscheck.conformance.free_clocks import lamport_clocks, recorded_timestamps, timestamp_names
+from dscheck.conformance.moves import Moves
+from dscheck.conformance.search import ConformanceSearch, Explanation
+from dscheck.conformance.spec_text import SpecText, short_name
+from dscheck.model.analysis.traversal import parts_of
+from dscheck.model.domains import holds_stamps
+from dscheck.model.expressions import Apply
+from dscheck.semantics.comparisons import deciding_comparisons
+from dscheck.semantics.data_flow import slots_read
+from dscheck.traces.causality.happens_before import is_program_log
+from dscheck.traces.events.event import Fact, Trace
+from dscheck.traces.finding import DETAIL
+
+_CITED_ROLES = ("variable", "shared", "timer", "up")
+_MAX_VARIABLES = 2  # in the role of one line
+
+
+class Change(NamedTuple):
+    """The last recorded step that changed a variable.
+
+    Attributes:
+        matched: the search state after it.
+        is_last: no hidden step changed the variable later.
+        is_emptied: it became `none` or an empty collection.
+    """
+
+    variable: str
+    step: RecordedStep
+    matched: Explanation
+    is_last: bool
+    is_emptied: bool
+
+
+def slots_of(conditions: Iterable[Condition]) -> set[int]:
+    """Return the slots that some conditions read."""
+    return {slot for condition in conditions for slot in slots_read(*condition)}
+
+
+def last_changes(search: ConformanceSearch, slots: Iterable[int], end: Explanation) -> list[Change]:
+    """Return the last recorded change of each of the spec's variables among some slots, up to a search state."""
+    variables = search.moves.matcher.layout.slots
+    cited = (slot for slot in sorted(slots) if variables[slot][0].role in _CITED_ROLES)
+    return list(filter(None, (last_change(search, slot, end) for slot in cited)))
+
+
+def last_change(search: ConformanceSearch, slot: int, end: Explanation) -> Change | None:
+    """Return the last recorded change of a slot up to a search state, if there is one."""
+    is_last = True
+    while (before := end.before) is not None:
+        if before.state[slot] != end.state[slot]:
+            if step := search.step_order.between(before.read, end.read) or end.anticipated:
+                name = short_name(search.moves.matcher.layout.slots[slot][0])
+                return Change(name, step, end, is_last, end.state[slot] in (None, (), frozenset()))
+            is_last = False
+        end = before
+    return None
+
+
+def roles_of(changes: Iterable[Change]) -> Iterator[tuple[int, str]]:
+    """Yield the index of each event that made some of the changes, with a role such as "sets `granted`"."""
+    by_event = defaultdict(list)
+    for change in changes:
+        by_event[change.step.index].append(change)
+    for index, own in by_event.items():
+        lasting = [change for change in own if change.is_last]
+        names = list(dict.fromkeys(f"`{change.variable}`" for change in lasting or own))
+        verb = "clears" if all(change.is_emptied for change in lasting or own) else "sets"
+        role = f"{verb} {', '.join(names[:_MAX_VARIABLES])}"
+        if own[0].matched.anticipated:
+            role += ", if logged late"
+        elif not lasting:
+            role += " before an unlogged step"
+        yield index, role
+
+
+def correspondence(text: SpecText, conditions: Iterable[Condition] = ()) -> list[str]:
+    """Return a line with the process of each node. It is a detail, unless the order of IDs decides a condition."""
+    if not (assignment := text.assignment()):
+        return []
+    if any(one.orders_ids for condition in conditions for one in deciding_comparisons(*condition)):
+        return [f"the order of IDs decides here: {assignment}"]
+    return [f"{DETAIL}{assignment}"]
+
+
+def clock_advice(trace: Trace, moves: Moves, conditions: Sequence[Condition]) -> list[str]:
+    """Return advice to log timestamps, if the spec has computed its own and a comparison of them may have decided."""
+    system = moves.matcher.system
+    is_of_program = Fact.DECLARED in trace.edges.facts or is_program_log(trace)
+    names = timestamp_names(system) if is_of_program and lamport_clocks(system) else []
+    if not names or recorded_timestamps(system, moves.matcher.events):
+        return []
+    deciding = [one.applied for condition in conditions for one in deciding_comparisons(*condition)]
+    hidden = (system.rules[at] for at in moves.hidden)
+    unseen = [part for rule in hidden for part in parts_of((rule.guard, rule.body)) if isinstance(part, Apply)]
+    if not any(map(_orders_timestamps, (*deciding, *unseen))):
+        return []
+    return [f"the timestamps are the spec's; if the program's Lamport clocks tick otherwise, record `args.{names[0]}`"]
+
+
+def _orders_timestamps(applied: Apply) -> bool:
+    is_comparison = applied.operator in ("<", "<=", ">", ">=", "==", "!=")
+    return is_comparison and all(holds_stamps(side.domain) for side in applied.arguments)

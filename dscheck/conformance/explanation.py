@@ -1,0 +1,394 @@
+"""The findings for a trace that no execution matches, or whose execution violates a property.
+
+The core of a rejection consists of the event, the steps and sends that its explanation mentions, the other end of its
+message, the events that set the variables shown, and the previous event of its node.
+"""
+
+import re
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+from itertools import filterfalse, islice, pairwise
+from typing import Any
+
+from dscheck.base.property_kinds import Method
+from dscheck.conformance.causes import clock_advice, correspondence, last_changes, roles_of, slots_of
+from dscheck.conformance.constraints import RecordedStep
+from dscheck.conformance.grouping import GroupedSteps
+from dscheck.conformance.matched_run import MatchedRun
+from dscheck.conformance.near_misses import NearMisses
+from dscheck.conformance.refusals import Refusal, RefusedStep
+from dscheck.conformance.search import ConformanceSearch, Explanation, SearchResult
+from dscheck.conformance.send_causes import (
+    describe_reading,
+    describe_unsent,
+    has_choice_of_receiver,
+    last_request,
+    later_sends,
+    recent_steps,
+    step_behind_missing,
+    step_behind_surplus,
+)
+from dscheck.conformance.unprinted_steps import UnprintedSteps
+from dscheck.engines.recordable_steps import Process
+from dscheck.results.counterexample import Reason
+from dscheck.semantics.evaluate import scope_of
+from dscheck.semantics.explain import explain_formula
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.packed_events import column_of, sequence_numbers
+from dscheck.traces.finding import (
+    DETAIL,
+    MATCHED_RUN,
+    MISSING_SEND,
+    OTHER_DESIGN,
+    UNPRINTED,
+    TraceFinding,
+    TraceOutcome,
+    Witness,
+    unconfirmed,
+)
+from dscheck.traces.logs.syntax.unordered_lines import tied_places
+from dscheck.traces.wording.event_descriptions import described, witness
+
+NAME = "conformance"
+_MAX_LINE_LENGTH = 300
+_MAX_SOURCES = 200  # search states that are compared with the event
+_MAX_ALTERNATIVES = 3
+_MAX_DETAILS = 8  # candidate steps in the reason; the data of the finding lists all
+_MAX_REASONS = 8
+_MAX_CORE = 6
+_IS_UP = re.compile(rf"^(?P<indent> *(?:{DETAIL} *)?)(?P<name>.+) up(?: is|:) true$", re.MULTILINE)
+
+
+def rejected(kind: str, reason: str, core: Sequence[Witness] = (), **data: Any) -> TraceFinding:
+    """Return a finding that rejects the trace at the first event of the core."""
+    return TraceFinding(NAME, TraceOutcome.REJECTED, reason, tuple(core[:1]), tuple(core[:_MAX_CORE]), kind, data=data)
+
+
+def explain_rejection(
+    trace: Trace, search: ConformanceSearch, grouped: GroupedSteps, found: SearchResult
+) -> TraceFinding:
+    """Explain why the search could not match the next recorded step."""
+    item, sources = _refused_step(search, found)
+    finding = _explain_refusal(trace, search, item, sources)
+    if blocking := _blocking_step(search, item, sources):
+        # The kind and the event decide which other readings of the trace are tried, so only the explanation changes.
+        cause = _explain_refusal(trace, search, blocking, sources)
+        finding = replace(cause, kind=finding.kind, data={**finding.data, "refused": cause.data["refused"]})
+    finding = _with_assumed_up(finding, search, _assumed_up(search, sources[0]) - {item.actor})
+    holds_properties = any(not any(one.violation for one in source.path()) for source in sources)
+    run = MatchedRun(search, grouped, sources)
+    finding = replace(finding, data={**finding.data, MATCHED_RUN: run, OTHER_DESIGN: holds_properties})
+    if not search.moves.habits.omits_steps:
+        return finding
+    unprinted = UnprintedSteps(search)
+    if needed := unprinted.needed_after(found.furthest):
+        return replace(finding, data={**finding.data, UNPRINTED: needed})
+    if finding.kind != MISSING_SEND and (awaited := unprinted.awaited_messages(item)):
+        problem = f"This step waits for {', '.join(awaited)}, but no delivery is declared."
+        remedy = "Declare the lines of the messages. If the program prints none, omit --spec."
+        return unconfirmed(finding, "no deliveries", Doubt(Cause.INCOMPLETE, problem, remedy))
+    return finding
+
+
+def _explain_refusal(
+    trace: Trace, search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation]
+) -> TraceFinding:
+    if item.observes:
+        return _explain_observation(trace, search, item, sources)
+    if (finding := _explain_missing_send(trace, search, item, sources)) is not None:
+        return finding
+    step = RefusedStep(search, item, sources)
+    refusal = step.explain()
+    others = [list(lines) for lines in step.candidate_steps() if not set(lines).issubset(refusal.lines)]
+    reason = _reason(trace, search, item.first.event, refusal, others)
+    core = _core_of_refusal(trace, search, item, refusal, sources[0])
+    action = item.first.recorded_name()
+    return rejected(step.kind, reason, core, event=item.index, action=action, refused=[refusal.lines, *others])
+
+
+def _reason(
+    trace: Trace, search: ConformanceSearch, event: Event, refusal: Refusal, others: Sequence[Sequence[str]] = ()
+) -> str:
+    """Join the parts of an explanation. The `others`, which are candidate steps, become details."""
+    lines = [_where(event) + refusal.headline, *refusal.lines]
+    lines += clock_advice(trace, search.moves, refusal.conditions)
+    lines += correspondence(search.moves.matcher.text, refusal.conditions)
+    if others:
+        lines.append(f"{DETAIL}candidate steps:")
+        lines += [f"{DETAIL}  {line}" for other in others[:_MAX_DETAILS] for line in other]
+    return joined(lines)
+
+
+def _core_of_refusal(
+    trace: Trace, search: ConformanceSearch, item: RecordedStep, refusal: Refusal, source: Explanation
+) -> list[Witness]:
+    event = item.first.event
+    roles = [(item.index, "refused"), *refusal.roles.items()]
+    other_end = _other_end(trace, event)
+    roles += ((index, "the other end of the message") for index in other_end)
+    rules = search.moves.matcher.system.rules
+    restarts = [one for one in recent_steps(search, source, item.actor) if rules[one.transition.rule].kind == "recover"]
+    roles += ((one.item.index, "restarts") for one in restarts[:1] if one.item.first.event.seq > 1)
+    roles += roles_of(refusal.changes)
+    has_ties = bool(tied_places(trace))
+    previous = _previous_at_node(trace, event) if has_ties or not refusal.roles else []
+    roles += ((index, "previous event of that node") for index in previous)
+    proof = [*refusal.proof, *other_end, *previous]
+    if has_ties:
+        proof += last_request(search, source, item) if step_behind_surplus(search, source, item) else []
+        roles += ((index, "leads up to it") for index in proof)
+    return _witnesses(trace, roles, () if item.observes else proof)
+
+
+def _witnesses(trace: Trace, roles: Sequence[tuple[int, str]], proof: Collection[int]) -> list[Witness]:
+    """Present each event once, with the first of its roles. The first event is the offending one.
+
+    A rejection becomes unknown if it cites a line whose order is unknown. Such a line is therefore omitted if it only
+    illustrates. If it is part of the `proof`, it comes early, so that a shortened core keeps it.
+    """
+    first: dict[int, str] = {}
+    for index, role in roles:
+        first.setdefault(index, role)
+    offender, *others = first
+    tied = tied_places(trace)
+    ordered = [index for index in others if trace.events[index].place not in tied]
+    unordered = [index for index in others if index not in ordered and index in proof]
+    return [witness(trace.events[index], first[index]) for index in (offender, *unordered, *ordered)]
+
+
+def _blocking_step(
+    search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation]
+) -> RecordedStep | None:
+    """If a step does match, return the step that stopped the search, which partial-order reduction put first."""
+
+    def matches(step: RecordedStep) -> bool:
+        return any(search.recorded_moves(source, step, step.index) for source in sources)
+
+    if not matches(item):
+        return None
+    order = search.step_order
+    tried = order.following(sources[0].read, partial(search.moves.matching, sources[0].configuration))
+    return next(filterfalse(matches, (order.located(step, index) for step, index, _ in tried)), None)
+
+
+def _refused_step(search: ConformanceSearch, found: SearchResult) -> tuple[RecordedStep, list[Explanation]]:
+    """Return the earliest step that cannot follow the longest prefixes, and the explanations of its prefix.
+
+    A delivery without an id comes last, because it may only be waiting for a node that is stuck.
+    """
+    waiting = []
+    for item, cut in islice(search.step_order.steps_after({one.read for one in found.furthest}), _MAX_SOURCES):
+        sources = [candidate for candidate in found.furthest if candidate.read == cut][:_MAX_SOURCES]
+        configuration = sources[0].configuration
+        is_delivery_without_id = item.first.event.kind == "recv" and not item.links
+        if not is_delivery_without_id or search.moves.matching(configuration, item):
+            return item, sources
+        if not NearMisses(search.moves, item, configuration).closest().lacks_message:
+            return item, sources
+        waiting.append((item, sources))
+    return waiting[0]
+
+
+def _explain_missing_send(
+    trace: Trace, search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation]
+) -> TraceFinding | None:
+    """Explain a step that matches, but leaves behind a message which the rest of the trace lacks."""
+    moves = search.moves
+    if moves.pending is None:
+        return None
+    ways = []
+    for source in sources:
+        successors = (after for after, _ in moves.matching(source.configuration, item))
+        lacking = (moves.pending.missing(after.unrecorded, item.actor, item.index) for after in successors)
+        ways += [(source, one) for one in lacking if one]
+    if not ways:
+        return None
+    source, missing = ways[0]
+    step = step_behind_missing(search, source, missing)
+    assert step is not None  # The messages of `on start` are not required.
+    text = moves.matcher.text
+    node = text.process(missing.sender)
+    refusal = Refusal(f"{node} does not send {text.message(missing)}, but should")
+    if reading := describe_reading(search, step.item, step.transition.rule, step.source):
+        refusal.add(search, reading, step.source)
+    refusal.add_step(search, step, source)
+    # The first of several missing messages may differ between the executions, although they all lack this one.
+    route = (missing.message[0], missing.ends)
+    others = [one for of, one in ways if route not in [(m.message[0], m.ends) for m in of.configuration.unrecorded]]
+    if others:
+        refusal.headline = f"{node} continues, but may not before it has finished its sends"
+        options = list(dict.fromkeys(map(text.message, others)))[: _MAX_ALTERNATIVES - 1]
+        refusal.lines += [f"{text.message(missing)} is missing, or in another execution {' or '.join(options)}"]
+    if missing.receiver in _silently_crashed(search, step.source):
+        refusal.lines.append(f"that is if {text.process(missing.receiver)} has crashed, which no line says")
+    elif missing.receiver in _assumed_up(search, source):
+        refusal.lines.append(_up_by_assumption(text.process(missing.receiver)))
+    roles = [*refusal.roles.items(), (item.index, f"continues without {missing.message[0]}")]
+    send = None if item.is_lone_send else next(later_sends(search, source, item), None)
+    if send and send.first.message and send.first.message.peer == missing.receiver:
+        roles.append((send.index, "its next send"))
+    core = _witnesses(trace, [*roles, *roles_of(refusal.changes)], [item.index])
+    return rejected(MISSING_SEND, _reason(trace, search, step.item.first.event, refusal), core, refused=[refusal.lines])
+
+
+def presumed_down(search: ConformanceSearch, end: Explanation) -> list[str]:
+    """Name the nodes that must have crashed for an execution to match, although no event records a crash."""
+    moves = search.moves
+    if not moves.silent_crashes or not moves.ends_are_crashes:
+        return []
+    matcher = moves.matcher
+    down = _silently_crashed(search, end)
+    if moves.pending:
+        down |= moves.pending.omitted_receivers(end.configuration.unrecorded)
+    nodes = {actor: node for node, actor in reversed(list(matcher.names.actors.items()))}
+    return [nodes.get(actor) or matcher.system.process_name(*actor) for actor in sorted(down)]
+
+
+def _silently_crashed(search: ConformanceSearch, end: Explanation) -> set[Process]:
+    """Return the processes that are down in a search state, if no event records a crash."""
+    if not search.moves.ends_are_crashes:
+        return set()
+    slots = zip(search.moves.matcher.layout.slots, end.state, strict=True)
+    return {(one.indices[0].process, at[0]) for (one, at), is_up in slots if one.role == "up" and not is_up}
+
+
+def _assumed_up(search: ConformanceSearch, end: Explanation) -> set[Process]:
+    """Return the processes that may crash and are up in a search state, but have had no event."""
+    lanes = zip(search.step_order.lanes, end.read, strict=True)
+    acting = {step.actor for lane, read in lanes for step in lane.steps[:read]}
+    slots = zip(search.moves.matcher.layout.slots, end.state, strict=True)
+    up = ((one.indices[0].process, at[0]) for (one, at), is_up in slots if one.role == "up" and is_up)
+    return {process for process in up if process not in acting}
+
+
+def _up_by_assumption(name: str) -> str:
+    return f"{name} has no event yet, and the spec assumes that it is up"
+
+
+def _with_assumed_up(finding: TraceFinding, search: ConformanceSearch, silent: Collection[Process]) -> TraceFinding:
+    """Reword the lines of a reason which state that a silent process is up."""
+    names = set(map(search.moves.matcher.text.process, silent))
+
+    def reworded(fact: re.Match[str]) -> str:
+        return fact["indent"] + _up_by_assumption(fact["name"]) if fact["name"] in names else fact[0]
+
+    return replace(finding, reason=_IS_UP.sub(reworded, finding.reason))
+
+
+def unfinished_step(search: ConformanceSearch, end: Explanation) -> Doubt | None:
+    """Return a doubt if the log of a node ends with a step, but before any of its sends, as in a deadlock."""
+    moves = search.moves
+    owed = {one.sender: one for one in end.configuration.unrecorded if one.is_required and not one.is_overtaken}
+    if not owed or not moves.habits.omits_steps:
+        return None
+    for new, old in pairwise(reversed(end.path())):
+        step = search.step_order.between(old.read, new.read)
+        if step is None or step.actor is None:
+            continue
+        missing = owed.pop(step.actor, None)
+        has_begun_sending = step.first.event.kind == "send"
+        if missing and not has_begun_sending:
+            event = step.first.event
+            text = moves.matcher.text
+            deciding = step_behind_missing(search, end, missing)
+            is_open = deciding and has_choice_of_receiver(search, deciding, missing)
+            message = text.content(missing.message) if is_open else text.message(missing)
+            lines = [f"{_where(event)}{text.process(step.actor)} should send {message}, but its log ends."]
+            if deciding:
+                lines += describe_unsent(search, deciding, missing).lines
+            remedy = "If the program hangs there, --finished rejects the run. If it was stopped, remove that last line."
+            return Doubt(Cause.INCOMPLETE, joined(lines) + "\n", remedy, event.place)
+    return None
+
+
+def _explain_observation(
+    trace: Trace, search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation]
+) -> TraceFinding:
+    """Explain how an observation differs from the closest of the possible states."""
+    matcher = search.moves.matcher
+    if item.quiet:
+        sources = [source for source in sources if not search.moves.is_active(source.state)] or sources
+    observed = (*item.first.before, *item.first.after)
+    ways = [(list(matcher.variable_mismatches(observed, source.state)), source) for source in sources]
+    nearest, source = min(ways, key=lambda way: len(way[0]))
+    options = list(dict.fromkeys(matcher.text.differences(way) for way, _ in ways if len(way) == len(nearest)))
+    changes = last_changes(search, (one.slot for one in nearest if one.slot is not None), source)
+    refusal = Refusal(options[0], changes=changes)
+    if not nearest:
+        refusal.headline = "the program is at rest, but should take a further step"
+        refusal.lines = options = ["the spec reaches this state, but it is not quiescent"]
+    elif len(options) > 1:
+        refusal.headline = f"{matcher.text.deed(item)}, but may not be in that state here"
+        refusal.lines = [f"in one possible execution, {option}" for option in options[:_MAX_ALTERNATIVES]]
+    else:
+        refusal.lines = [f"{matcher.system.protocol} cannot reach the observed state after the preceding steps"]
+    reason = _reason(trace, search, item.first.event, refusal)
+    core = _core_of_refusal(trace, search, item, refusal, source)
+    return rejected("values", reason, core, event=item.index, refused=[[option] for option in options])
+
+
+def violation_finding(
+    trace: Trace, search: ConformanceSearch, grouped: GroupedSteps, found: SearchResult
+) -> TraceFinding | None:
+    """Report the first property violation along the execution that was found, if there is one."""
+    path = found.furthest[0].path()
+    at, violation = next(((at, entry.violation) for at, entry in enumerate(path) if entry.violation), (0, None))
+    if violation is None:
+        return None
+    order = search.step_order
+    steps = [order.between(one.read, other.read) for one, other in pairwise(path[: at + 1])]
+    item = next(filter(None, reversed(steps)), order.located(order.lanes[0].steps[0], order.lanes[0].indices[0]))
+    event, broken = item.first.event, violation.property
+    lines = [f"{broken.kind} {broken.name} is broken: {broken.text}"]
+    if steps and steps[-1] is None:
+        lines.append(f"by a hidden step, {'after' if any(steps) else 'before'} {_where(event)}{described(event)}")
+    elif broken.method is Method.STEPS:
+        lines.append(f"by {_where(event)}{described(event)}")
+    text = search.moves.matcher.text
+    lines += reason_lines(explain_formula(text.system, broken.condition, violation.after, violation.before))
+    conditions = [(broken.condition, scope_of(text.system, violation.after, violation.before))]
+    lines += clock_advice(trace, search.moves, conditions)
+    lines += correspondence(text, conditions)
+    previous = _previous_at_node(trace, event)
+    roles = [(item.index, "broken here"), *((index, "before it") for index in previous)]
+    core = _witnesses(trace, [*roles, *roles_of(last_changes(search, slots_of(conditions), path[at]))], previous)
+    run = {MATCHED_RUN: MatchedRun(search, grouped, path[-1:])}
+    finding = rejected(broken.kind, "\n  ".join(lines), core, property=broken.name, **run)
+    return _with_assumed_up(finding, search, _assumed_up(search, path[at]))
+
+
+def reason_lines(reasons: Sequence[Reason]) -> list[str]:
+    """Format the beginning of a tree of reasons as indented lines."""
+    return list(islice(_reason_lines(reasons), _MAX_REASONS))
+
+
+def _reason_lines(reasons: Sequence[Reason]) -> Iterator[str]:
+    for reason in reasons:
+        yield f"{reason.text}: {reason.value}" if reason.value else reason.text
+        yield from (f"  {line}" for line in _reason_lines(reason.because))
+
+
+def _other_end(trace: Trace, event: Event) -> list[int]:
+    """Return the index of the send of a delivery or of the delivery of a send, if their id tells it."""
+    if event.msg is None:
+        return []
+    ends = enumerate(zip(column_of(trace.events, "msg"), column_of(trace.events, "kind"), strict=True))
+    return [index for index, (msg, kind) in ends if msg == event.msg and kind != event.kind][:1]
+
+
+def _previous_at_node(trace: Trace, event: Event) -> list[int]:
+    """Return the index of the event that precedes an event in program order, if there is one."""
+    numbered = zip(column_of(trace.events, "node"), sequence_numbers(trace.events).tolist(), strict=True)
+    earlier = {index: seq for index, (node, seq) in enumerate(numbered) if node == event.node and seq < event.seq}
+    return [max(earlier, key=earlier.__getitem__)] if earlier else []
+
+
+def _where(event: Event) -> str:
+    return f"{event.place}: " if event.place.line else ""
+
+
+def joined(lines: Sequence[str]) -> str:
+    """Indent all lines but the first, and truncate long ones."""
+    return "\n  ".join(line if len(line) <= _MAX_LINE_LENGTH else line[: _MAX_LINE_LENGTH - 1] + "…" for line in lines)

@@ -1,0 +1,91 @@
+"""Resolution of recorded variable names, such as `x`, `n1.x` or `bank::x`, to the state slots of a spec."""
+
+from collections.abc import Callable, Hashable, Iterator, Mapping
+from typing import Any
+
+from dscheck.base.options import setting_text
+from dscheck.conformance.constraints import ObservedValue
+from dscheck.conformance.event_classes import fingerprint
+from dscheck.conformance.name_matching import Naming, without_module
+from dscheck.conformance.spec_text import SpecText
+from dscheck.engines.recordable_steps import Actor
+from dscheck.model.layout import layout_of
+from dscheck.model.system import System
+from dscheck.traces.events.recorded_values import SCALAR_TYPES
+
+
+class RecordedVariables:
+    """Finds the slots of recorded variables.
+
+    Args:
+        ignore: is called with a description of each recorded value that has no slot.
+    """
+
+    def __init__(self, system: System, names: Naming, text: SpecText, ignore: Callable[[str], None]) -> None:
+        self._system = system
+        self._names = names
+        self._text = text
+        self._ignore = ignore
+        self._layout = layout_of(system)
+        self._actors = {**{system.process_name(*process): process for process in names.ids}, **names.actors}
+        self._slots = {(variable.name, indices): slot for slot, (variable, indices) in enumerate(self._layout.slots)}
+        self._observed: dict[tuple[Actor, str, Hashable], ObservedValue] = {}
+
+    def initial(self, recorded: Mapping[str, Any]) -> tuple[ObservedValue, ...]:
+        """Resolve the header's initial values, which are keyed by variable (`n1.x`, `x`) or nested by node."""
+        constants = self._system.settings
+        for name in filter(constants.__contains__, recorded):
+            if setting_text(recorded[name]) != constants[name]:
+                self._ignore(f"`{name}` of the header's `init` (the spec has {name} = {constants[name]})")
+        return tuple(self.of(None, {name: recorded[name] for name in recorded if name not in constants}))
+
+    def of(self, actor: Actor, recorded: Mapping[str, Any]) -> Iterator[ObservedValue]:
+        """Yield the values that an event of an actor records."""
+        for name, value in recorded.items():
+            key = (actor, name, value if value.__class__ in SCALAR_TYPES else fingerprint(value))
+            if key not in self._observed and (slot := self.slot(actor, name)) is not None:
+                self._observed[key] = self._observation(slot, value)
+            if key in self._observed:
+                yield self._observed[key]
+                continue
+            short = without_module(name)
+            if list(map(without_module, recorded)).count(short) == 1 and (slot := self.slot(actor, short)) is not None:
+                yield self._observation(slot, value)
+            elif name in self._actors and isinstance(value, Mapping):
+                yield from self.of(self._actors[name], value)
+            elif observations := self._by_process(short, value):
+                yield from observations
+            else:
+                self._ignore(f"`{name}`, which is not a variable of {actor[0] if actor else 'one process'}")
+
+    def slot(self, actor: Actor, name: str) -> int | None:
+        """Return the slot of a variable. The name may be qualified with a node or a process."""
+        if (name, ()) in self._slots:
+            return self._slots[name, ()]
+        owner, dot, rest = name.replace(" honest", ".honest").rpartition(".")
+        if dot:
+            actor, name = self._actors.get(owner), rest
+        if actor is None:  # without a process, the name must be unique
+            alone = [slot for key, slot in self._slots.items() if key[0].partition(".")[2] == name and not dot]
+            return alone[0] if len(alone) == 1 else None
+        own = (f"{actor[0]}.{name}", f"{name} {actor[0]}")
+        return next((self._slots[key, (actor[1],)] for key in own if (key, (actor[1],)) in self._slots), None)
+
+    def _by_process(self, name: str, value: Any) -> tuple[ObservedValue, ...]:
+        """Expand a map such as `{n1: 0, n2: 3}` to one observation per process."""
+        if not isinstance(value, Mapping):
+            return ()
+        for process, size in self._system.processes.items():
+            slots = [self.slot((process, index), name) for index in range(size)]
+            observations = [
+                self._observation(slot, part)
+                for key, part in value.items()
+                for index, slot in enumerate(slots)
+                if slot is not None and self._names.is_process(key, process, index)
+            ]
+            if observations and len(observations) == len(value) == len({observed.slot for observed in observations}):
+                return tuple(observations)
+        return ()
+
+    def _observation(self, slot: int, recorded: Any) -> ObservedValue:
+        return ObservedValue(slot, self._text.slot(slot), recorded, self._layout.slots[slot][0].domain)

@@ -1,0 +1,99 @@
+"""Confirms that one drifting clock per process explains all its timers.
+
+The search bounds each timer separately, so it lets one run fast while another of the same process runs slow.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from fractions import Fraction
+from itertools import pairwise
+from math import inf
+
+from dscheck.base.time_units import UNITS
+from dscheck.conformance.timed.execution import Execution, Span
+from dscheck.conformance.timed.intervals import NOW, drift_of
+from dscheck.engines.recordable_steps import Process
+from dscheck.timing.formulas import Formula, compare
+from dscheck.timing.polynomial import Polynomial, number, scale, subtract, unknown
+from dscheck.timing.runs.constraints import elapsed
+from dscheck.timing.runs.history import reading_name
+from dscheck.timing.runs.times import solver_of
+
+_ROUNDING = 2  # nanoseconds by which rounded bounds and timestamps may be off
+
+
+def inconsistent_clocks(execution: Execution) -> list[Process]:
+    """Return the processes with overlapping timers, if their clocks have no rates that explain an execution."""
+    timers = overlapping_timers(execution)
+    if not timers:
+        return []
+    formulas = [one for process, spans in timers.items() for one in _of_clock(execution, process, spans)]
+    return list(timers) if solver_of([*_of_zones(execution), *formulas]).check() is None else []
+
+
+def overlapping_timers(execution: Execution) -> dict[Process, list[Span]]:
+    """Return the timers whose drift exceeds the slack, for each process that runs two of them together."""
+    settings = execution.search.settings
+    timers: defaultdict[Process, list[Span]] = defaultdict(list)
+    for span in execution.spans:
+        interval = span.interval
+        owner = interval.subject.owner
+        longest = interval.low if interval.high == inf else interval.high
+        exceeds_slack = 2 * drift_of(interval.subject, settings.durations) * longest > settings.slack
+        if owner and exceeds_slack and not interval.is_of_on_start:
+            timers[owner].append(span)
+    return {process: spans for process, spans in timers.items() if _has_overlap(spans)}
+
+
+def _has_overlap(spans: Sequence[Span]) -> bool:
+    return any(one.end is None or other.start < one.end for one, other in pairwise(spans))
+
+
+def _of_zones(execution: Execution) -> Iterator[Formula]:
+    """Yield the bounds between each move and what precedes it."""
+    for move, state in enumerate(execution.path[1:], start=1):
+        yield compare(elapsed(None, move - 1, move), ">=", number(0))
+        boots = {start for interval, start in execution.path[move - 1].running if interval.is_of_on_start}
+        for variable, earlier in enumerate(execution.moves_of_variables[move - 1]):
+            if variable != NOW and variable not in boots:
+                start = unknown(f"origin {variable}" if earlier is None else reading_name(None, earlier))
+                age = subtract(unknown(reading_name(None, move)), start)
+                yield from _between(-state.during[variable][NOW], age, state.during[NOW][variable])
+
+
+def _of_clock(execution: Execution, process: Process, spans: Sequence[Span]) -> Iterator[Formula]:
+    search = execution.search
+    durations = search.settings.durations
+    drift = durations.drift[process[0]]
+    unit = UNITS[durations.unit]
+    readings = set()
+    for span in spans:
+        low, high = span.interval.written
+        last, has_elapsed = _end_of_run(execution, span)
+        least = low * unit - _ROUNDING if has_elapsed else 0
+        greatest = inf if high is None else high * unit + search.settings.slack + _ROUNDING
+        is_due = last > span.start and search.is_enforced(execution.path[last - 1], span.interval)
+        readings |= {span.start, last}
+        yield from _between(least, elapsed(process, span.start, last), greatest if is_due else inf)
+    for start, end in pairwise(sorted(readings)):
+        yield compare(elapsed(process, start, end), ">=", scale(elapsed(None, start, end), 1 - drift))
+        yield compare(elapsed(process, start, end), "<=", scale(elapsed(None, start, end), 1 + drift))
+
+
+def _end_of_run(execution: Execution, span: Span) -> tuple[int, bool]:
+    """Return the last move to which the bounds of a timer apply, and whether the timer expires in it."""
+    search = execution.search
+    last = span.start
+    for move in range(span.start + 1, len(execution.path) if span.end is None else span.end + 1):
+        if span.interval.subject in map(search.intervals.ended_by, execution.path[move].passed):
+            return move, True
+        if search.is_enforced(execution.path[move - 1], span.interval):
+            last = move
+    return last, False
+
+
+def _between(low: float, value: Polynomial, high: float) -> Iterator[Formula]:
+    if low > -inf:
+        yield compare(value, ">=", number(Fraction(low)))
+    if high < inf:
+        yield compare(value, "<=", number(Fraction(high)))

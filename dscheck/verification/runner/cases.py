@@ -1,0 +1,137 @@
+"""What a review of the checks may consult, and the rows of `reviews` that need more than one call to pass it on."""
+
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from dataclasses import replace
+from functools import cached_property
+from typing import TYPE_CHECKING, NamedTuple, Protocol
+
+from dscheck.base.limits import LimitReached
+from dscheck.traces.causality.known_order import in_causal_order
+from dscheck.traces.checks import CONFORMANCE
+from dscheck.traces.checks.evidence import unless_confused
+from dscheck.traces.checks.replayed_times import unless_check_is_replayed
+from dscheck.traces.checks.windows.gaps import is_service_log, may_be_explained_by_gaps
+from dscheck.traces.checks.windows.histories import with_missing_halves
+from dscheck.traces.events.event import Trace
+from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.lifetimes.crashes import has_claims_as_fields, may_depend_on_other_lines
+from dscheck.traces.options import VerifyOptions
+from dscheck.traces.verdict import TraceResult
+from dscheck.verification.runner.validation import misspelled_key_findings
+
+if TYPE_CHECKING:
+    from dscheck.verification.runner.logged_fields import LoggedFields
+
+Check = Callable[[Trace], TraceFinding]
+
+
+class NodeLines(Protocol):
+    """All lines that the nodes of a run have printed, events or not. They are read on first use."""
+
+    def with_killed_holders(self, finding: TraceFinding, case: "Case") -> TraceFinding:
+        """Revise a finding on locks or leaders by what the lines show of killed and paused processes."""
+
+
+def _cannot_repeat(_: Trace) -> TraceFinding:
+    raise AssertionError("only the rows of OF_A_FINDING may repeat a check")
+
+
+class Case(NamedTuple):
+    """What a review of the built-in checks or of a spec may consult.
+
+    Attributes:
+        trace: the events that were checked.
+        file: the first file of the run.
+        has_own_model: the user has given the sequential specification of the history.
+        repeat: runs the check on other events, with the rows above the current one.
+    """
+
+    trace: Trace
+    file: str
+    options: VerifyOptions
+    has_own_model: bool
+    lines: NodeLines
+    repeat: Check = _cannot_repeat
+
+
+class LoggedLines:
+    """The `NodeLines` of logs that have their locks and leaders as fields.
+
+    Args:
+        files: the sources that can be read again, by name.
+    """
+
+    def __init__(self, files: Mapping[str, str], options: VerifyOptions) -> None:
+        self._files = files
+        self._options = options
+
+    def with_killed_holders(self, finding: TraceFinding, case: Case) -> TraceFinding:
+        """Review a finding, if other lines could change it."""
+        trace = case.trace
+        names = trace.files or (case.file,)
+        is_in_memory = not all(name in self._files for name in names)  # It then has no lines but its events.
+        if is_in_memory or not has_claims_as_fields(trace):
+            return finding
+        may_change = finding.outcome is TraceOutcome.REJECTED or trace.edges.guessed_nodes
+        if (may_change and is_service_log(trace)) or may_depend_on_other_lines(trace):
+            return self._fields.reviewed(finding, case.repeat, [self._files[name] for name in names], trace)
+        return finding
+
+    @cached_property
+    def _fields(self) -> "LoggedFields":
+        from dscheck.verification.runner.logged_fields import LoggedFields
+
+        return LoggedFields(tuple(self._files), self._options.format, self._options.reading)
+
+
+def blamed_in_causal_order(rejection: TraceFinding, case: Case) -> TraceFinding:
+    """Repeat a rejection in causal order, unless a limit prevents that."""
+    with suppress(LimitReached, MemoryError):
+        ordered = in_causal_order(case.trace)
+        if ordered is not case.trace:
+            repeated = case.repeat(ordered)
+            if repeated.outcome is TraceOutcome.REJECTED:
+                return repeated
+    return rejection
+
+
+def with_killed_holders(finding: TraceFinding, case: Case) -> TraceFinding:
+    """Allow for killed and paused holders, whether their events come from fields or from `as`."""
+    revised = case.lines.with_killed_holders(finding, case)
+    # The silence of a node shows little in a log with gaps, so the row on gaps gives the better reason.
+    if revised.outcome is TraceOutcome.UNKNOWN and may_be_explained_by_gaps(finding, case.trace):
+        return finding
+    return revised
+
+
+def with_cut_operations(finding: TraceFinding, case: Case) -> TraceFinding:
+    """Allow for the operations of which a service log, or a trace with gaps, has only one half."""
+    if not (is_service_log(case.trace) or case.trace.header.gaps):
+        return finding
+    return with_missing_halves(finding, case.repeat, case.trace, case.options)
+
+
+def unless_seconds_are_whole(rejection: TraceFinding, case: Case) -> TraceFinding:
+    """With --durations, allow for the events that may have a resolution of a second."""
+    if not case.options.check_durations:
+        return rejection
+    from dscheck.conformance.timed.coarse_times import unless_times_are_coarse
+
+    return unless_times_are_coarse(rejection, case.trace, case.repeat)
+
+
+def unless_test_is_cached(finding: TraceFinding, case: Case) -> TraceFinding:
+    """Withhold a finding that rests on the times of a replay."""
+    measures_durations = finding.check == CONFORMANCE and case.options.check_durations
+    return unless_check_is_replayed(finding, case.trace, durations=measures_durations)
+
+
+def unless_values_are_confused(finding: TraceFinding, case: Case) -> TraceFinding:
+    """Make a finding on a history unknown if the recording confuses two values."""
+    return unless_confused(case.trace, finding, case.options, has_own_model=case.has_own_model)
+
+
+def with_misspelled_keys(result: TraceResult, case: Case) -> TraceResult:
+    """Add an unknown finding if a key of the header looks like a misspelled one."""
+    return replace(result, findings=(*result.findings, *misspelled_key_findings(case.trace, case.file)))

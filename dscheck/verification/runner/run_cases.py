@@ -1,0 +1,53 @@
+"""What a review of a whole run may consult, and the rows of `reviews.OF_A_RUN` that need no rule file."""
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import TYPE_CHECKING, NamedTuple
+
+from dscheck.traces.events.event import Trace
+from dscheck.traces.finding import OTHER_DESIGN, TraceOutcome
+from dscheck.traces.options import VerifyOptions
+from dscheck.traces.verdict import TraceResult
+from dscheck.verification.runner.delimited_runs import among_parallel_tests
+
+if TYPE_CHECKING:
+    from dscheck.verification.runner.declared_runs import Declarations
+    from dscheck.verification.runner.rule_runs import RuleRun
+
+_OTHER_DESIGN = (
+    "The run differs from this design, which is a bug or another design. To check only what the service promises, "
+    "`dscheck examples NAME` copies lock_rules, election_rules, replication_rules or ledger_rules."
+)
+
+
+class RunCase(NamedTuple):
+    """A run, and the rule file with which it was read.
+
+    Attributes:
+        trace: the events as they were read.
+        declarations: None unless the rule file has an `as`.
+        file: the first file of the run.
+        decide_by_timestamps: decides and reviews the run again, without a declared order of its lines.
+    """
+
+    trace: Trace
+    rules: "RuleRun | None"
+    declarations: "Declarations | None"
+    file: str
+    options: VerifyOptions
+    decide_by_timestamps: Callable[[], TraceResult]
+
+
+def unless_tests_are_parallel(result: TraceResult, case: RunCase) -> TraceResult:
+    """Make the rejections unknown that the lines of another test may have caused."""
+    if not case.trace.edges.has_parallel_tests:
+        return result
+    return among_parallel_tests(result)
+
+
+def with_other_designs(result: TraceResult, _: RunCase) -> TraceResult:
+    """Point to the rule files if the only violation is a step that a spec for programs refuses."""
+    rejections = [one for one in result.findings if one.outcome is TraceOutcome.REJECTED]
+    if not rejections or not all(one.data.get(OTHER_DESIGN) for one in rejections):
+        return result
+    return replace(result, notes=(_OTHER_DESIGN, *result.notes))

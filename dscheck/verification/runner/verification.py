@@ -1,0 +1,177 @@
+"""Verifies traces: reads them, groups them into runs, decides each run, and reviews the verdicts.
+
+The terms are:
+
+    run         The events of one execution. They may come from several files, and a file may have several runs.
+    check       A built-in property, such as mutual exclusion, or conformance to a spec.
+    rule        A property that the user states in a rule file, about the lines that its templates match.
+    `as`        Makes such a line an event for the checks too: `event takes = "locks" as "lock=jobs hold=true"`.
+    finding     The outcome of one check or rule on one run, with its reason.
+    review      Revises a finding with what its check could not know. The tables `OF_…` in `reviews` list them.
+    pass        Reads all sources once, and decides their runs.
+    true times  Those that a Go test has logged itself, as opposed to those at which Go replays its cached output.
+
+A verdict can change at these steps, in this order, and at no other:
+
+    For each run, in `Decider.decide`
+     1. A check decides, and the table `OF_A_FINDING` reviews its finding.
+     2. `OF_THE_CHECKS` reviews the findings of all built-in checks and of the spec.
+     3. If a rule file has an `as`, `OF_DECLARED_EVENTS` reviews them again.
+     4. The rules decide, and `OF_A_RUN` reviews all findings. It may repeat steps 1 to 4 by the timestamps.
+     5. If the logs include other systems, such as etcd, these get steps 1 to 4, and the worst findings count.
+
+    For all sources, in `one_pass`
+     6. `two_times`: if the times of a run may be a logical clock, it is decided again by the logger's times.
+     7. `separate_runs`: logs that were taken for separate runs are decided together, if they could be one run.
+     8. `other_splits`: a delimited log is instead split in other ways, and its parts are compared with each other.
+
+    For the report, in `verify`
+     9. If the rules and the other checks need a pass each, their findings are combined.
+    10. What a cached Go test has left unknown is decided in further passes, by the true times.
+    11. `OF_A_REPORT` applies --finished, --durations and --strict.
+
+Before step 1, the readers, `Inputs` and `preparation` attach their doubts to the trace, such as a damaged line or an
+unreadable file. The checks, the rules and step 2 weigh these. The attempts of a spec, in `specs`, are part of step 1.
+At any step, a limit, Ctrl-C or an error makes unknown whatever it stops; see `supervision`.
+Diagrams are drawn while a run is in memory, but get their titles after the last step.
+"""
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from time import perf_counter
+
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.explanation_errors import explaining, noting_explanation_errors
+from dscheck.base.progress import Observer, quiet
+from dscheck.traces.events.event import Trace
+from dscheck.traces.finding import OUTLINE, TraceOutcome, without_data
+from dscheck.traces.logs.go_tests.cache import GoCache
+from dscheck.traces.logs.syntax.files.input_files import trace_files
+from dscheck.traces.logs.syntax.files.sources import keeping_pipes
+from dscheck.traces.options import VerifyOptions
+from dscheck.traces.verdict import TraceReport, Unreadable
+from dscheck.verification.runner import reviews
+from dscheck.verification.runner.cached_tests import needs_true_times, with_true_times
+from dscheck.verification.runner.diagrams import with_true_titles
+from dscheck.verification.runner.one_pass import verify_in_one_pass
+from dscheck.verification.runner.python_models import with_python_model
+from dscheck.verification.runner.trial_merge import is_accepted
+from dscheck.version import version
+
+_NO_INPUT = Unreadable("<no input>", 0, "no trace was given", "the list of inputs is empty")
+_MIN_TIMEOUT = 1e-9  # seconds; 0 would mean no limit
+
+
+@keeping_pipes()
+def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: Observer = quiet) -> TraceReport:
+    """Verify recorded traces.
+
+    Args:
+        sources: plain or compressed files, directories, `-` for standard input, or traces that are already in memory.
+        options: the checks to run, their limits, and what is known about the traces.
+        observer: is notified when a check starts, and as a long one advances.
+
+    Raises:
+        WrongQuestion: an option is invalid.
+    """
+    start_time = perf_counter()
+    options = with_python_model(options)
+    expanded: list[str | Trace] = []
+    skipped: list[str] = []
+    for source in sources:
+        expanded += trace_files([source], skipped) if isinstance(source, str) else [source]
+
+    go_cache = GoCache(options.format, options.reading)  # It notices cached tests in every file that is read.
+    with noting_explanation_errors() as explanation_errors, go_cache.watching():
+        for source in expanded:
+            if isinstance(source, Trace):  # Its log will not be read, so the trace itself says what was cached.
+                go_cache.adopt(source)
+        report = _by_rules_and_checks(expanded, options, observer)  # steps 1 to 9
+        go_cache.omits_times = True  # From here on, readers see only the true times. That holds for quotations too.
+        if needs_true_times(report):  # step 10
+            again = _by_rules_and_checks(expanded, _with_time_left(options, start_time), observer)
+            report = with_true_times(report, again)
+        report = _with_final_verdicts(report, options)  # step 11
+        report = _without_outlines(_quoted(report, expanded, options))
+
+    report = _with_notes_unless_accepted(report, explanation_errors)
+    errors = report.errors if expanded else (*report.errors, _NO_INPUT)
+    return replace(report, errors=errors, seconds=perf_counter() - start_time, skipped=tuple(skipped))
+
+
+def _by_rules_and_checks(sources: Sequence[str | Trace], options: VerifyOptions, observer: Observer) -> TraceReport:
+    """Make one pass over the sources, or two if the rules and the other checks read different events from them."""
+    if options.rules is None:
+        return verify_in_one_pass(sources, options, observer)
+    from dscheck.verification.runner.rule_runs import (
+        asks_for_other_checks,
+        combined,
+        only_of_rules,
+        rule_run_for,
+        without_rule_constants,
+    )
+
+    start_time = perf_counter()
+    # A rule may relate lines of different files, so by default all files are joined into one run.
+    options = replace(options, reading=options.reading.with_run(presumes_one_run=True))
+    try:
+        rules = rule_run_for(sources, options)
+    except (OSError, SpecError) as error:
+        from dscheck.verification.runner.specs import spec_errors
+
+        return TraceReport(version(), (), tuple(spec_errors(error, str(options.rules))))
+    options = without_rule_constants(options, rules.rules)
+    if rules.rules.has_fields:  # Some template has an `as`, so the checks read the same events as the rules.
+        return verify_in_one_pass(sources, options, observer, rules)
+
+    by_rules = verify_in_one_pass(sources, replace(options, checks=(), spec=None, model=None), observer, rules)
+    del rules  # The next pass can use the memory of its reader.
+    if not asks_for_other_checks(options):
+        return only_of_rules(by_rules)
+    if by_rules.errors or by_rules.interrupted:
+        return by_rules
+    by_checks = verify_in_one_pass(sources, replace(_with_time_left(options, start_time), rules=None), observer)
+    return combined(by_rules, by_checks)
+
+
+def _with_final_verdicts(report: TraceReport, options: VerifyOptions) -> TraceReport:
+    """Apply the last reviews, and make the title of each diagram state the outcome that they leave."""
+    results = [reviews.reviewed(result, reviews.OF_A_REPORT, options) for result in report.traces]
+    return replace(report, traces=tuple(map(with_true_titles, results)))
+
+
+def _quoted(report: TraceReport, sources: Sequence[str | Trace], options: VerifyOptions) -> TraceReport:
+    """Add the user's own lines to the explanation of a failure."""
+    if report.interrupted or report.outcome is TraceOutcome.ACCEPTED:
+        return report
+    from dscheck.verification.runner.excerpts.rejections import with_excerpts
+    from dscheck.verification.runner.quotations import with_quotations
+
+    files = [one for one in sources if isinstance(one, str)]
+    try:
+        with explaining():
+            report = with_quotations(report, files, options)
+            report = with_excerpts(report, files, options)
+    except KeyboardInterrupt:
+        return replace(report, interrupted=True)
+    return report
+
+
+def _without_outlines(report: TraceReport) -> TraceReport:
+    """Remove the outline of its run that a rejection carries only so that `_quoted` can make an excerpt."""
+    traces = (
+        replace(trace, findings=tuple(without_data(one, OUTLINE) for one in trace.findings)) for trace in report.traces
+    )
+    return replace(report, traces=tuple(traces))
+
+
+def _with_notes_unless_accepted(report: TraceReport, notes: Sequence[str]) -> TraceReport:
+    traces = tuple(one if is_accepted(one) else replace(one, notes=(*one.notes, *notes)) for one in report.traces)
+    return replace(report, traces=traces)
+
+
+def _with_time_left(options: VerifyOptions, start_time: float) -> VerifyOptions:
+    """Return the options for a further pass, whose timeout counts from `start_time`."""
+    if not options.timeout:
+        return options
+    return replace(options, timeout=max(options.timeout - (perf_counter() - start_time), _MIN_TIMEOUT))
