@@ -14,7 +14,7 @@ from dscheck.report.runs.as_html import runs_as_html
 from dscheck.results.run_timeline import RunTimeline
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.run_results import RunOutcome, RunReport, RunResult
-from dscheck.verification.runner.run_timelines import timeline_of
+from dscheck.verification.runner.explaining.run_timelines import timeline_of
 
 
 class RunPage:

@@ -34,7 +34,7 @@ from dscheck.conformance.endings.recordable import Recordable, is_bare_hold
 from dscheck.conformance.endings.settling import Settling
 from dscheck.conformance.event_classes import EventClasses, flat_value
 from dscheck.conformance.event_translation import EventTranslator
-from dscheck.conformance.explanation import NAME, rejected
+from dscheck.conformance.explaining.explanation import NAME, rejected
 from dscheck.conformance.free_clocks import FreeClockSteps, recorded_timestamps
 from dscheck.conformance.grouping import GroupedSteps, group_steps
 from dscheck.conformance.independence import shared_variables

@@ -7,8 +7,8 @@ from functools import cache, partial
 from dscheck.base.wording import hint
 from dscheck.conformance.constraints import EventConstraint, MessagePattern
 from dscheck.conformance.event_classes import flat_value
+from dscheck.conformance.explaining.spec_text import recorded_text
 from dscheck.conformance.name_matching import UnknownName, messages_named, rules_named, without_module
-from dscheck.conformance.spec_text import recorded_text
 from dscheck.conformance.step_matcher import StepMatcher
 from dscheck.model.domains import Optional
 from dscheck.traces.causality.messages import BROADCAST_PEERS

@@ -6,8 +6,8 @@ from typing import Any
 from dscheck.base.options import setting_text
 from dscheck.conformance.constraints import ObservedValue
 from dscheck.conformance.event_classes import fingerprint
+from dscheck.conformance.explaining.spec_text import SpecText
 from dscheck.conformance.name_matching import Naming, without_module
-from dscheck.conformance.spec_text import SpecText
 from dscheck.engines.recordable_steps import Actor
 from dscheck.model.layout import layout_of
 from dscheck.model.system import System

@@ -23,10 +23,10 @@ from dscheck.conformance.constraints import (
     SentMessage,
     ends_of,
 )
+from dscheck.conformance.explaining.spec_text import SpecText, logged_names, recorded_text
 from dscheck.conformance.name_matching import Naming, aliases, argument_names
 from dscheck.conformance.recorded_ids import RecordedIds
 from dscheck.conformance.recorded_variables import RecordedVariables
-from dscheck.conformance.spec_text import SpecText, logged_names, recorded_text
 from dscheck.conformance.typed_values import TypedValues
 from dscheck.engines.recordable_steps import channels_of, messages_between
 from dscheck.model.domains import Domain, Map, Value

@@ -12,7 +12,7 @@ from dscheck.base.wording import counted
 from dscheck.conformance.absences import are_faults_dated, may_recover
 from dscheck.conformance.constraints import is_whole
 from dscheck.conformance.endings.check import EndCheck
-from dscheck.conformance.explanation import (
+from dscheck.conformance.explaining.explanation import (
     NAME,
     explain_rejection,
     presumed_down,

@@ -8,9 +8,9 @@ from dscheck.model.expressions import Expression
 from dscheck.model.physical_time import holds_times
 from dscheck.model.system import System
 from dscheck.results.counterexample import Reason
-from dscheck.semantics.data_flow import flow_of, initial_flow
 from dscheck.semantics.evaluate import EvaluationScope, Failed
-from dscheck.semantics.explain import explain_in_step
+from dscheck.semantics.explaining.data_flow import flow_of, initial_flow
+from dscheck.semantics.explaining.explain import explain_in_step
 from dscheck.semantics.replay import Run
 
 

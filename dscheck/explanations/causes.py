@@ -22,9 +22,9 @@ from dscheck.model.physical_time import holds_times
 from dscheck.model.system import System
 from dscheck.results.blame import blamed_steps, blamed_variables, blamed_writes
 from dscheck.results.counterexample import Assignment, Branch, Cause, Counterexample, match_messages
-from dscheck.semantics.data_flow import Decision, Output, flow_of, initial_flow, slots_read
 from dscheck.semantics.evaluate import EvaluationScope, scope_of
-from dscheck.semantics.explain import source_of, values_read
+from dscheck.semantics.explaining.data_flow import Decision, Output, flow_of, initial_flow, slots_read
+from dscheck.semantics.explaining.explain import source_of, values_read
 from dscheck.semantics.replay import Run
 
 _MAX_HANDLERS = 4  # The number of different actions and handlers that are named.

@@ -19,9 +19,9 @@ from dscheck.model.physical_time import KNOWN_IN, PRESENT, TIME, holds_times, re
 from dscheck.model.system import System
 from dscheck.model.values import show
 from dscheck.results.counterexample import Cause, ClockReading, Counterexample, Reason
-from dscheck.semantics.data_flow import flow_of, slots_read
-from dscheck.semantics.display_names import entry_text
 from dscheck.semantics.evaluate import EvaluationScope, Failed, scope_of
+from dscheck.semantics.explaining.data_flow import flow_of, slots_read
+from dscheck.semantics.explaining.display_names import entry_text
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition
 from dscheck.timing.polynomial import Polynomial, value_at

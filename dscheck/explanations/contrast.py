@@ -27,9 +27,9 @@ from dscheck.model.physical_time import holds_times
 from dscheck.model.system import Rule, System
 from dscheck.model.values import show
 from dscheck.results.counterexample import Difference
-from dscheck.semantics.data_flow import Flow, flow_of, initial_flow
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, alternatives, evaluate, scope_of
-from dscheck.semantics.explain import source_of
+from dscheck.semantics.explaining.data_flow import Flow, flow_of, initial_flow
+from dscheck.semantics.explaining.explain import source_of
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
 

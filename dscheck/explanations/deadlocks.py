@@ -10,7 +10,7 @@ from dscheck.model.real_time import WAITING
 from dscheck.model.system import Property, System
 from dscheck.model.values import show
 from dscheck.results.counterexample import Reason, Step
-from dscheck.semantics.explain import explain_formula
+from dscheck.semantics.explaining.explain import explain_formula
 
 
 def deadlock_reasons(system: System, prop: Property, state: State, steps: Sequence[Step]) -> tuple[Reason, ...]:

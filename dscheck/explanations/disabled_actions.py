@@ -19,9 +19,9 @@ from dscheck.model.layout import State
 from dscheck.model.system import Parameter, Rule, System
 from dscheck.model.values import show
 from dscheck.results.counterexample import Reason
-from dscheck.semantics.distance import distance
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, alternatives, evaluate, scope_of
-from dscheck.semantics.explain import values_read
+from dscheck.semantics.explaining.distance import distance
+from dscheck.semantics.explaining.explain import values_read
 
 _MAX_BINDINGS = 200  # Maximum number of parameter bindings examined per rule and process.
 NOT_DUE = "more time to pass, but another deadline comes first"

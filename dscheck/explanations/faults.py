@@ -12,8 +12,8 @@ from dscheck.model.analysis.read_sets import read_by, reads_in, writes_in
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Rule, System, up_name
 from dscheck.results.counterexample import Counterexample, MessageEvent, Reason, Step, expires_in
-from dscheck.semantics.data_flow import flow_of, slots_read
 from dscheck.semantics.evaluate import EvaluationScope, evaluate, scope_of
+from dscheck.semantics.explaining.data_flow import flow_of, slots_read
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition
 

@@ -21,7 +21,7 @@ from dscheck.results.counterexample import Reason
 from dscheck.search.exploration import Loop
 from dscheck.search.small_searches import reachable
 from dscheck.semantics.evaluate import evaluate, scope_of
-from dscheck.semantics.explain import explain_formula
+from dscheck.semantics.explaining.explain import explain_formula
 from dscheck.semantics.fairness import ObligationStatus, obligation_statuses
 from dscheck.semantics.normalise import clocks_of, floors_of, normalise
 from dscheck.semantics.replay import Run

@@ -11,9 +11,9 @@ from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note, Wri
 from dscheck.model.expressions import Apply, Bound, Conditional, Expression, Invoke, Let, Literal, Narrow, Read
 from dscheck.model.physical_time import NUMBERS, TEMPORARY
 from dscheck.model.system import Rule
-from dscheck.semantics.data_flow import slots_read
-from dscheck.semantics.distance import distance, unmet_parts
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate
+from dscheck.semantics.explaining.data_flow import slots_read
+from dscheck.semantics.explaining.distance import distance, unmet_parts
 from dscheck.semantics.step import Transition
 
 _MAX_STATEMENTS = 200  # The number of executed statements by which the arguments of a step are judged.

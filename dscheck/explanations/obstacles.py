@@ -37,9 +37,9 @@ from dscheck.model.layout import State
 from dscheck.model.physical_time import holds_times
 from dscheck.model.system import Rule, System
 from dscheck.results.counterexample import Reason
-from dscheck.semantics.data_flow import Output, Slots, flow_of
 from dscheck.semantics.evaluate import EvaluationScope, scope_of
-from dscheck.semantics.explain import source_of
+from dscheck.semantics.explaining.data_flow import Output, Slots, flow_of
+from dscheck.semantics.explaining.explain import source_of
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, rule_transitions
 

@@ -16,7 +16,7 @@ from dscheck.model.layout import layout_of
 from dscheck.model.real_time import NOW
 from dscheck.model.system import Property, System
 from dscheck.results.counterexample import Counterexample, Reason
-from dscheck.semantics.explain import explain_formula
+from dscheck.semantics.explaining.explain import explain_formula
 from dscheck.timing.runs.confirm import Times
 from dscheck.timing.runs.constraints import Limit
 from dscheck.timing.runs.history import TimedRun

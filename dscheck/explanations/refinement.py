@@ -14,7 +14,7 @@ from dscheck.model.range_checks import format_domain
 from dscheck.model.system import Refinement, System
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, evaluate, scope_of
-from dscheck.semantics.explain import explain_in_scope
+from dscheck.semantics.explaining.explain import explain_in_scope
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
 
 

@@ -18,8 +18,8 @@ from dscheck.model.system import Monitor, System
 from dscheck.model.values import message_fields
 from dscheck.results.changed_parts import changed_parts
 from dscheck.results.counterexample import MessageEvent
-from dscheck.semantics.data_flow import Flow, Output, flow_of, initial_flow
-from dscheck.semantics.explain import source_of
+from dscheck.semantics.explaining.data_flow import Flow, Output, flow_of, initial_flow
+from dscheck.semantics.explaining.explain import source_of
 from dscheck.semantics.step import EvaluatedNote, Transition, initial_notes, initial_timing
 
 COMPUTE = "compute"  # The verb of the effects that say where a time comes from.

@@ -6,7 +6,7 @@ from itertools import islice
 from dscheck.model.expressions import Expression
 from dscheck.model.temporal import Atom, Compound, Formula, range_test
 from dscheck.results.counterexample import Reason
-from dscheck.semantics.explain import explain_formula
+from dscheck.semantics.explaining.explain import explain_formula
 from dscheck.semantics.temporal import FinitePrefix, InfiniteRun
 
 _MAX_OPERANDS = 4  # The number of operands that are explained where all of them matter.

@@ -35,7 +35,7 @@ from dscheck.results.links import FORMAT_2, FORMAT_3, MAX_STEPS, Move, RunLink, 
 from dscheck.results.times_with_units import with_unit
 from dscheck.search.exploration import Loop
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
-from dscheck.semantics.explain import explain_formula
+from dscheck.semantics.explaining.explain import explain_formula
 from dscheck.semantics.fairness import is_fair_cycle, passed_over, starved_message
 from dscheck.semantics.moves import numbered_transitions
 from dscheck.semantics.replay import Run

@@ -10,8 +10,8 @@ from dscheck.model.analysis.traversal import conjuncts, parts_of
 from dscheck.model.expressions import Expression, Invoke, Read
 from dscheck.model.layout import State
 from dscheck.model.system import Rule, System, WrittenGuard
-from dscheck.semantics.comparisons import values_compared
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, evaluate, scope_of
+from dscheck.semantics.explaining.comparisons import values_compared
 from dscheck.semantics.step import Binding, Transition, parameter_bindings
 from dscheck.test_generation.labelled import Label, SpecRuns
 

@@ -22,7 +22,7 @@ from dscheck.results.counterexample import Counterexample, Reason
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration, Loop, Violation
 from dscheck.semantics.evaluate import evaluate, scope_of
-from dscheck.semantics.explain import explain_formula
+from dscheck.semantics.explaining.explain import explain_formula
 from dscheck.semantics.fairness import is_fair_cycle, passed_over, starved_message
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.replay import Run, Schedule, replay

@@ -15,7 +15,7 @@ from dscheck.language.order_of_ids import without_order
 from dscheck.model.plans import plans_of
 from dscheck.pipeline import check_text
 from dscheck.semantics.evaluate import scope_of
-from dscheck.semantics.explain import values_read
+from dscheck.semantics.explaining.explain import values_read
 from dscheck.semantics.step import initial_states
 from dscheck.verdicts.vacuity.unordered_values import unordered_iterations
 from tests.support.oracles.agreement import system_of

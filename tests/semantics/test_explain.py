@@ -9,9 +9,9 @@ from dscheck.model.expressions import Apply, Bound, Connective, Literal
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.results.counterexample import Reason
-from dscheck.semantics.display_names import entry_text
 from dscheck.semantics.evaluate import scope_of
-from dscheck.semantics.explain import explain_formula, values_read
+from dscheck.semantics.explaining.display_names import entry_text
+from dscheck.semantics.explaining.explain import explain_formula, values_read
 from dscheck.semantics.step import initial_states
 
 SPEC = """

@@ -8,16 +8,14 @@ from itertools import chain, islice, pairwise
 from typing import NamedTuple
 
 from dscheck.base.wording import listed
-from dscheck.conformance.causes import correspondence
 from dscheck.conformance.constraints import EventConstraint, SentMessage, ends_of
 from dscheck.conformance.endings.conjuncts import false_conjuncts
 from dscheck.conformance.endings.missing_steps import steps_to_final
 from dscheck.conformance.endings.settling import Settling
-from dscheck.conformance.explanation import joined, reason_lines, rejected
-from dscheck.conformance.grouping import GroupedSteps
-from dscheck.conformance.matched_run import MatchedRun
-from dscheck.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
-from dscheck.conformance.send_causes import (
+from dscheck.conformance.explaining.causes import correspondence
+from dscheck.conformance.explaining.explanation import joined, reason_lines, rejected
+from dscheck.conformance.explaining.matched_run import MatchedRun
+from dscheck.conformance.explaining.send_causes import (
     describe_step,
     describe_unsent,
     has_choice_of_receiver,
@@ -26,14 +24,16 @@ from dscheck.conformance.send_causes import (
     sends_made,
     step_behind_missing,
 )
+from dscheck.conformance.grouping import GroupedSteps
+from dscheck.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
 from dscheck.engines.recordable_steps import Process
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.expressions import Connective, Expression
 from dscheck.model.layout import State
 from dscheck.model.system import Rule
-from dscheck.semantics.comparisons import values_compared
 from dscheck.semantics.evaluate import scope_of
-from dscheck.semantics.explain import explain_formula
+from dscheck.semantics.explaining.comparisons import values_compared
+from dscheck.semantics.explaining.explain import explain_formula
 from dscheck.traces.events.event import Event, Place
 from dscheck.traces.finding import MATCHED_RUN, STUCK, TraceFinding, Witness
 from dscheck.traces.wording.event_descriptions import witness

@@ -24,8 +24,8 @@ from dscheck.engines.recordable_steps import Actor, Process
 from dscheck.model.analysis.read_sets import read_by, written_by
 from dscheck.model.layout import State
 from dscheck.model.system import Property
-from dscheck.semantics.distance import distance
 from dscheck.semantics.evaluate import EvaluationScope, scope_of
+from dscheck.semantics.explaining.distance import distance
 from dscheck.semantics.step import Transition
 
 

@@ -18,8 +18,8 @@ from typing import Any
 
 from dscheck.clocks.vector import VectorClock
 from dscheck.conformance.constraints import Ends, ends_of
+from dscheck.conformance.explaining.spec_text import SpecText, short_name
 from dscheck.conformance.simulation.message_ids import MessageIds
-from dscheck.conformance.spec_text import SpecText, short_name
 from dscheck.engines.recordable_steps import Actor
 from dscheck.model.domains import Domain, Message, Value
 from dscheck.model.layout import State, layout_of

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from dataclasses import replace
 
-from dscheck.conformance.explanation import NAME
+from dscheck.conformance.explaining.explanation import NAME
 from dscheck.conformance.search import TOO_MANY, SearchResult
 from dscheck.conformance.timed.coarse_times import with_coarse_warning
 from dscheck.conformance.timed.excuse_lengths import needed_lengths

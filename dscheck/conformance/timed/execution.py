@@ -10,7 +10,7 @@ from math import inf
 from typing import NamedTuple, cast
 
 from dscheck.base.time_units import time_text
-from dscheck.conformance.spec_text import node_text
+from dscheck.conformance.explaining.spec_text import node_text
 from dscheck.conformance.timed.intervals import NO_LINE, NOW, Interval, actor_of
 from dscheck.conformance.timed.search import TimedExplanation, TimedSearch
 from dscheck.conformance.timed.timestamps import ORIGIN

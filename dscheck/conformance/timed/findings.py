@@ -5,7 +5,7 @@ from dataclasses import replace
 from math import inf
 
 from dscheck.base.wording import counted, listed
-from dscheck.conformance.explanation import rejected
+from dscheck.conformance.explaining.explanation import rejected
 from dscheck.conformance.name_matching import rules_named
 from dscheck.conformance.timed.blame import Culprit
 from dscheck.conformance.timed.diagram import diagram_of

@@ -14,8 +14,8 @@ from typing import Any, Literal, NamedTuple
 
 from dscheck.base.time_units import UNITS
 from dscheck.conformance.constraints import Ends, ends_of
+from dscheck.conformance.explaining.spec_text import SpecText
 from dscheck.conformance.moves import Configuration
-from dscheck.conformance.spec_text import SpecText
 from dscheck.conformance.step_matcher import RECEIVED_KINDS, SENT_KINDS
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.recordable_steps import Actor, Process, channels_of

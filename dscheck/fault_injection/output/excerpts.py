@@ -19,7 +19,7 @@ from dscheck.fault_injection.output.run_log import Line, RunLog
 from dscheck.fault_injection.output.stack_traces import StackTrace, stack_traces
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.run_results import OutputLine
-from dscheck.verification.runner.excerpts.shapes import shape_of
+from dscheck.verification.runner.explaining.excerpts.shapes import shape_of
 
 _LINES_OF_CULPRIT = 12  # the process that has failed
 _LINES_BEFORE_TRACE = 8

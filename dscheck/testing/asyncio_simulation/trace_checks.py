@@ -27,7 +27,7 @@ from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.verdict import TraceReport, TraceResult
 from dscheck.traces.wording.outgrown import OUTGROWN, PROMISED
-from dscheck.verification.runner.notes import with_sorted_notes
+from dscheck.verification.runner.explaining.notes import with_sorted_notes
 
 _UNCONTESTED = "one node"
 # A fault can keep one run from electing a leader or completing an operation. Some other run must then do so.

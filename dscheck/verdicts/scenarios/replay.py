@@ -39,7 +39,7 @@ from dscheck.model.values import show
 from dscheck.results.counterexample import Reason, Step
 from dscheck.results.verdict import Caution, CheckResult, Outcome, Statistics
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
-from dscheck.semantics.explain import explain_formula
+from dscheck.semantics.explaining.explain import explain_formula
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, initial_states, rule_transitions, transitions
 from dscheck.timing.runs.history import continuing

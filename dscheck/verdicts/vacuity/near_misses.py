@@ -23,10 +23,10 @@ from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Property, Rule, System
 from dscheck.model.values import show
 from dscheck.results.counterexample import Counterexample, Reason
-from dscheck.semantics.data_flow import Decision, flow_of, slots_read
-from dscheck.semantics.distance import distance, unmet_parts
 from dscheck.semantics.evaluate import StepFailed, scope_of
-from dscheck.semantics.explain import explain_goal
+from dscheck.semantics.explaining.data_flow import Decision, flow_of, slots_read
+from dscheck.semantics.explaining.distance import distance, unmet_parts
+from dscheck.semantics.explaining.explain import explain_goal
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.replay import replay
 from dscheck.semantics.step import rule_transitions

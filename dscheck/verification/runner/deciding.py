@@ -37,7 +37,7 @@ from dscheck.traces.verdict import TraceResult, Unreadable
 from dscheck.traces.wording.facts import with_facts
 from dscheck.verification.runner import reviews
 from dscheck.verification.runner.cases import Case, LoggedLines, NodeLines
-from dscheck.verification.runner.diagrams import with_diagrams
+from dscheck.verification.runner.explaining.diagrams import with_diagrams
 from dscheck.verification.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.verification.runner.run_cases import RunCase
 from dscheck.verification.runner.stacks import options_for_companions, result_of_stack
@@ -129,7 +129,7 @@ class Decider:
         case = RunCase(trace, self._rules, declarations, file, self._options, partial(self._by_timestamps, trace, file))
         result = reviews.reviewed(result, reviews.OF_A_RUN, case)
         if result.outcome is TraceOutcome.REJECTED and self._options.context and trace.events:
-            from dscheck.verification.runner.excerpts.outline import with_outline
+            from dscheck.verification.runner.explaining.excerpts.outline import with_outline
 
             with explaining():
                 result = with_outline(result, trace)

@@ -76,8 +76,8 @@ def _doubt_about_events(trace: Trace) -> Doubt | None:
 
 
 def _doubt_about_honcho(result: TraceResult, trace: Trace, case: RunCase, head: str) -> Doubt | None:
+    from dscheck.verification.runner.explaining.quotations import formats_of
     from dscheck.verification.runner.honcho_times import HONCHO_PREFIX, largest_inversion
-    from dscheck.verification.runner.quotations import formats_of
 
     if not HONCHO_PREFIX.search(head):
         return None

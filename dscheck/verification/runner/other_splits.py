@@ -19,8 +19,8 @@ from dscheck.verification.runner.delimited_runs import (
     with_possible_runs,
     without_idle_checks,
 )
+from dscheck.verification.runner.explaining.notes import with_sorted_notes
 from dscheck.verification.runner.inputs import Inputs
-from dscheck.verification.runner.notes import with_sorted_notes
 from dscheck.verification.runner.pass_context import PassContext
 
 DecidedSplit = tuple[PossibleRun, TraceResult]

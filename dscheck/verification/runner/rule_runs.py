@@ -23,7 +23,7 @@ from dscheck.traces.rules.checker import RuleChecker
 from dscheck.traces.rules.levels import with_traceback_warning
 from dscheck.traces.verdict import TraceReport, TraceResult
 from dscheck.verification.declared.fields import read_rule_file
-from dscheck.verification.runner.notes import with_sorted_notes
+from dscheck.verification.runner.explaining.notes import with_sorted_notes
 
 if TYPE_CHECKING:
     from dscheck.verification.declared.translation import Translator

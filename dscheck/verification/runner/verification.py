@@ -52,7 +52,7 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport, Unreadable
 from dscheck.verification.runner import reviews
 from dscheck.verification.runner.cached_tests import needs_true_times, with_true_times
-from dscheck.verification.runner.diagrams import with_true_titles
+from dscheck.verification.runner.explaining.diagrams import with_true_titles
 from dscheck.verification.runner.one_pass import verify_in_one_pass
 from dscheck.verification.runner.python_models import with_python_model
 from dscheck.verification.runner.trial_merge import is_accepted
@@ -144,8 +144,8 @@ def _quoted(report: TraceReport, sources: Sequence[str | Trace], options: Verify
     """Add the user's own lines to the explanation of a failure."""
     if report.interrupted or report.outcome is TraceOutcome.ACCEPTED:
         return report
-    from dscheck.verification.runner.excerpts.rejections import with_excerpts
-    from dscheck.verification.runner.quotations import with_quotations
+    from dscheck.verification.runner.explaining.excerpts.rejections import with_excerpts
+    from dscheck.verification.runner.explaining.quotations import with_quotations
 
     files = [one for one in sources if isinstance(one, str)]
     try:

@@ -300,7 +300,9 @@ def test_export_is_parsed_once(form, verify, monkeypatch):
     documents = collectors.documents
     monkeypatch.setattr(collectors, "documents", lambda source: readings.append(source) or documents(source))
     steps = [(1, {"pod": "a"}, LEADS), *[(2, {"pod": "a"}, "idle")] * 1100, (3, {"pod": "b"}, LEADS)]
-    monkeypatch.setattr("dscheck.verification.runner.quotations.entries_at", lambda *_: {})  # It reads an excerpt.
+    monkeypatch.setattr(
+        "dscheck.verification.runner.explaining.quotations.entries_at", lambda *_: {}
+    )  # It reads an excerpt.
     assert (verify(form(steps)).outcome, len(readings)) == ("rejected", 1)
 
 

@@ -5,8 +5,8 @@ from typing import NamedTuple
 
 from dscheck.base.source import Span
 from dscheck.conformance.constraints import Mismatch
-from dscheck.conformance.enabling_steps import Condition
-from dscheck.conformance.spec_text import SpecText
+from dscheck.conformance.explaining.enabling_steps import Condition
+from dscheck.conformance.explaining.spec_text import SpecText
 from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.analysis.read_sets import written_by
 from dscheck.model.analysis.traversal import effects_in
@@ -14,9 +14,9 @@ from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note, Wri
 from dscheck.model.expressions import Expression, Read
 from dscheck.model.layout import State
 from dscheck.model.system import System
-from dscheck.semantics.comparisons import values_compared
-from dscheck.semantics.data_flow import Output, flow_of, slots_read
 from dscheck.semantics.evaluate import EvaluationScope, elements, evaluate, scope_of
+from dscheck.semantics.explaining.comparisons import values_compared
+from dscheck.semantics.explaining.data_flow import Output, flow_of, slots_read
 from dscheck.semantics.step import Transition
 
 _MAX_VALUES = 6  # for one condition

@@ -37,7 +37,7 @@ from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.rules.bounds import Column
 from dscheck.traces.run_results import RunResult
-from dscheck.verification.runner.excerpts.masking import masked
+from dscheck.verification.runner.explaining.excerpts.masking import masked
 from dscheck.verification.runner.rule_runs import rule_run_for
 
 MAX_LINES = 30_000

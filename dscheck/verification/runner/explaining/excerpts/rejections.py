@@ -21,7 +21,7 @@ from dscheck.traces.logs.go_tests.cache import has_replay_time
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport, TraceResult
 from dscheck.traces.wording.time_formatting import format_duration
-from dscheck.verification.runner.excerpts.lines import (
+from dscheck.verification.runner.explaining.excerpts.lines import (
     Line,
     ends_of,
     faults_before,
@@ -29,11 +29,11 @@ from dscheck.verification.runner.excerpts.lines import (
     last_lines_of,
     lines_around,
 )
-from dscheck.verification.runner.excerpts.masking import masked
-from dscheck.verification.runner.excerpts.outline import Outline
-from dscheck.verification.runner.excerpts.selection import MAX_LENGTH, Focus, repetitions, selected
-from dscheck.verification.runner.excerpts.writers import assign_writers, mark_faults
-from dscheck.verification.runner.quotations import VALUE, formats_of, logged_times
+from dscheck.verification.runner.explaining.excerpts.masking import masked
+from dscheck.verification.runner.explaining.excerpts.outline import Outline
+from dscheck.verification.runner.explaining.excerpts.selection import MAX_LENGTH, Focus, repetitions, selected
+from dscheck.verification.runner.explaining.excerpts.writers import assign_writers, mark_faults
+from dscheck.verification.runner.explaining.quotations import VALUE, formats_of, logged_times
 
 _MAX_FILES = 16
 _MAX_NODES = 5  # whose histories are followed

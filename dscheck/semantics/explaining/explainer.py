@@ -38,7 +38,7 @@ from dscheck.model.expressions import (
 )
 from dscheck.model.physical_time import LIVENESS_FLAG
 from dscheck.semantics.evaluate import EvaluationScope, evaluate
-from dscheck.semantics.explanation_elements import (
+from dscheck.semantics.explaining.explanation_elements import (
     Side,
     choice_line,
     deciding_choices,
@@ -47,7 +47,7 @@ from dscheck.semantics.explanation_elements import (
     non_witnesses,
     smaller_side,
 )
-from dscheck.semantics.explanation_lines import (
+from dscheck.semantics.explaining.explanation_lines import (
     expression_line,
     headed_by,
     is_generated,
@@ -58,7 +58,7 @@ from dscheck.semantics.explanation_lines import (
     value_of,
     variable_lines,
 )
-from dscheck.semantics.explanation_trees import Node, distinct_leaves, with_children
+from dscheck.semantics.explaining.explanation_trees import Node, distinct_leaves, with_children
 
 _COMPARISONS = frozenset({"==", "!=", "<", "<=", ">", ">="})
 _MONOTONE = frozenset({"length", "+", "*", "/", "union", "min", "max"})  # A small result is due to small operands.

@@ -18,9 +18,9 @@ from dscheck.model.expressions import (
     Quantified,
     Read,
 )
-from dscheck.semantics.display_names import written_binder
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate
-from dscheck.semantics.explain import values_read
+from dscheck.semantics.explaining.display_names import written_binder
+from dscheck.semantics.explaining.explain import values_read
 
 _ORDERINGS = frozenset({"<", "<=", ">", ">="})
 _OPERATORS = _ORDERINGS | {"==", "!=", "in"}

@@ -12,7 +12,7 @@ from dscheck.model.domains import Domain, Enum, Id, Optional, Record, Value
 from dscheck.model.expressions import Expression
 from dscheck.model.layout import layout_of
 from dscheck.model.system import System, Variable
-from dscheck.semantics.display_names import owned
+from dscheck.semantics.explaining.display_names import owned
 from dscheck.traces.events.event import EVERYWHERE, Event
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.wording.event_descriptions import shortened

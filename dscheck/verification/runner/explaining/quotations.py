@@ -23,7 +23,7 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import TEXT
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.rules.values import as_text
 from dscheck.traces.verdict import TraceReport, TraceResult
-from dscheck.verification.runner.diagrams import with_labels
+from dscheck.verification.runner.explaining.diagrams import with_labels
 
 _MAX_LENGTH = 160  # A longer message is shortened to its start and its values.
 _MAX_WHOLE_RECORD = 60  # A longer record is quoted only with the fields that matter.

@@ -12,9 +12,9 @@ from dscheck.traces.logs.syntax.service_logs.exact_order import declares_exact_o
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.logs.syntax.times.timestamps import parse_time
 from dscheck.traces.options import VerifyOptions
-from dscheck.verification.runner.excerpts.outline import Outline, OutlinedEvent
-from dscheck.verification.runner.excerpts.shapes import shape_of
-from dscheck.verification.runner.quotations import whole_message
+from dscheck.verification.runner.explaining.excerpts.outline import Outline, OutlinedEvent
+from dscheck.verification.runner.explaining.excerpts.shapes import shape_of
+from dscheck.verification.runner.explaining.quotations import whole_message
 
 _WIDE = 300  # lines on each side of the core, and before the end of the run
 _NARROW = 20  # lines on each side of a landmark

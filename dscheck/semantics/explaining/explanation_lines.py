@@ -12,10 +12,10 @@ from dscheck.base.source import on_one_line
 from dscheck.model.analysis.read_sets import reads_in
 from dscheck.model.domains import Bool, Domain, Id, Message, Optional, Value
 from dscheck.model.expressions import Expression, Literal, Read
-from dscheck.semantics.data_flow import slots_read
-from dscheck.semantics.display_names import entry_text, is_member_variable
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, evaluate
-from dscheck.semantics.explanation_trees import Node, Process, Subject, with_children
+from dscheck.semantics.explaining.data_flow import slots_read
+from dscheck.semantics.explaining.display_names import entry_text, is_member_variable
+from dscheck.semantics.explaining.explanation_trees import Node, Process, Subject, with_children
 
 _ASSIGNED_ROLES = frozenset({"variable", "shared", "timer", "up"})  # of the variables that a report can trace to a step
 _SUBJECT_BY_ROLE = {"channel": Subject.CHANNEL, "local": Subject.NAME}

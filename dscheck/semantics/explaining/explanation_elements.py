@@ -16,10 +16,10 @@ from enum import Enum, auto
 from dscheck.base.record import record
 from dscheck.model.domains import Domain, Id, Value, element_of
 from dscheck.model.expressions import Bound, Collected, Expression, Quantified
-from dscheck.semantics.display_names import written_binder
-from dscheck.semantics.distance import distance
 from dscheck.semantics.evaluate import EvaluationScope, elements
-from dscheck.semantics.explanation_lines import (
+from dscheck.semantics.explaining.display_names import written_binder
+from dscheck.semantics.explaining.distance import distance
+from dscheck.semantics.explaining.explanation_lines import (
     crashed_processes,
     expression_line,
     is_generated,
@@ -27,7 +27,7 @@ from dscheck.semantics.explanation_lines import (
     value_of,
     value_text,
 )
-from dscheck.semantics.explanation_trees import Node, Process, Subject
+from dscheck.semantics.explaining.explanation_trees import Node, Process, Subject
 
 _MAX_NON_WITNESSES = 4  # A false `exists` over at most this many elements explains each of them.
 _MAX_MEMBERS = 8  # The number of elements that a line lists.

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import chain, islice, takewhile, zip_longest
 from typing import NamedTuple
 
-from dscheck.verification.runner.excerpts.lines import Line
+from dscheck.verification.runner.explaining.excerpts.lines import Line
 
 _ALARM = re.compile(r"(?i)error|exception|\b(?:warn|fatal|panic|fail|refus|reject|ignor|drop|expir|timed? ?out)")
 _RECOVERY = re.compile(r"(?i)\b(?:ends|ended|(?:re)?start|recover|resum|thaw|heal|reconnect|sigcont|unpaus)")

@@ -5,16 +5,16 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from dscheck.conformance.constraints import RecordedStep
-from dscheck.conformance.enabling_steps import Condition
+from dscheck.conformance.explaining.enabling_steps import Condition
+from dscheck.conformance.explaining.spec_text import SpecText, short_name
 from dscheck.conformance.free_clocks import lamport_clocks, recorded_timestamps, timestamp_names
 from dscheck.conformance.moves import Moves
 from dscheck.conformance.search import ConformanceSearch, Explanation
-from dscheck.conformance.spec_text import SpecText, short_name
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import holds_stamps
 from dscheck.model.expressions import Apply
-from dscheck.semantics.comparisons import deciding_comparisons
-from dscheck.semantics.data_flow import slots_read
+from dscheck.semantics.explaining.comparisons import deciding_comparisons
+from dscheck.semantics.explaining.data_flow import slots_read
 from dscheck.traces.causality.happens_before import is_program_log
 from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.finding import DETAIL

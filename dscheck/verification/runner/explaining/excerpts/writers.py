@@ -12,8 +12,8 @@ from dscheck.traces.logs.meaning.detection.writers import FIRST_WORD
 from dscheck.traces.logs.syntax.files.file_names import node_of_file
 from dscheck.traces.logs.syntax.service_logs.log_lines import FILE, LOGGER
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
-from dscheck.verification.runner.excerpts.lines import Line
-from dscheck.verification.runner.excerpts.outline import STARTS
+from dscheck.verification.runner.explaining.excerpts.lines import Line
+from dscheck.verification.runner.explaining.excerpts.outline import STARTS
 
 _WORD = re.compile(r"\w+(?:[.:-]\w+)*")
 _FAULT = re.compile(

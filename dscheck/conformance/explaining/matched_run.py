@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 from dscheck.base.record import mutable
 from dscheck.conformance.constraints import EventConstraint, RecordedStep, SentMessage, ends_of
+from dscheck.conformance.explaining.spec_text import short_name
 from dscheck.conformance.grouping import GroupedSteps
 from dscheck.conformance.search import ConformanceSearch, Explanation
-from dscheck.conformance.spec_text import short_name
 from dscheck.conformance.step_matcher import RECEIVED_KINDS
 from dscheck.engines.recordable_steps import Actor
 from dscheck.model.layout import State

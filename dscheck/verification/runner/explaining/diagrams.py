@@ -22,10 +22,10 @@ from dscheck.traces.logs.readers.log_formats import LOG_FORMATS
 from dscheck.traces.verdict import TraceResult
 from dscheck.traces.wording.event_descriptions import applying, natural_order, shortened
 from dscheck.traces.wording.time_formatting import format_time_in
-from dscheck.verification.runner.source_lines import with_source_lines
+from dscheck.verification.runner.explaining.source_lines import with_source_lines
 
 if TYPE_CHECKING:
-    from dscheck.conformance.matched_run import MatchedMessage, MatchedRun
+    from dscheck.conformance.explaining.matched_run import MatchedMessage, MatchedRun
 
 MAX_EVENTS = 30
 MAX_OVERVIEW_EVENTS = 200  # keeps the diagram of a long accepted trace small

@@ -4,9 +4,9 @@ from collections.abc import Iterable, Iterator
 from itertools import islice, takewhile
 from typing import NamedTuple
 
-from dscheck.conformance.branches import Grounds, decisions
 from dscheck.conformance.candidates import kinds_sent
 from dscheck.conformance.constraints import RecordedStep, SentMessage
+from dscheck.conformance.explaining.branches import Grounds, decisions
 from dscheck.conformance.search import ConformanceSearch, Explanation
 from dscheck.engines.recordable_steps import Actor
 from dscheck.model.layout import State

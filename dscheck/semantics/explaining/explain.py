@@ -31,9 +31,9 @@ from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.evaluate import EvaluationScope, scope_of
-from dscheck.semantics.explainer import Explainer
-from dscheck.semantics.explanation_lines import crashed_processes, expression_line, source_text
-from dscheck.semantics.explanation_trees import Node, Subject, all_nodes, finished, innermost_values
+from dscheck.semantics.explaining.explainer import Explainer
+from dscheck.semantics.explaining.explanation_lines import crashed_processes, expression_line, source_text
+from dscheck.semantics.explaining.explanation_trees import Node, Subject, all_nodes, finished, innermost_values
 
 
 def explain_formula(system: System, expression: Expression, state: State, old: State) -> tuple[Reason, ...]:

@@ -12,14 +12,12 @@ from itertools import filterfalse, islice, pairwise
 from typing import Any
 
 from dscheck.base.property_kinds import Method
-from dscheck.conformance.causes import clock_advice, correspondence, last_changes, roles_of, slots_of
 from dscheck.conformance.constraints import RecordedStep
-from dscheck.conformance.grouping import GroupedSteps
-from dscheck.conformance.matched_run import MatchedRun
-from dscheck.conformance.near_misses import NearMisses
-from dscheck.conformance.refusals import Refusal, RefusedStep
-from dscheck.conformance.search import ConformanceSearch, Explanation, SearchResult
-from dscheck.conformance.send_causes import (
+from dscheck.conformance.explaining.causes import clock_advice, correspondence, last_changes, roles_of, slots_of
+from dscheck.conformance.explaining.matched_run import MatchedRun
+from dscheck.conformance.explaining.near_misses import NearMisses
+from dscheck.conformance.explaining.refusals import Refusal, RefusedStep
+from dscheck.conformance.explaining.send_causes import (
     describe_reading,
     describe_unsent,
     has_choice_of_receiver,
@@ -29,11 +27,13 @@ from dscheck.conformance.send_causes import (
     step_behind_missing,
     step_behind_surplus,
 )
+from dscheck.conformance.grouping import GroupedSteps
+from dscheck.conformance.search import ConformanceSearch, Explanation, SearchResult
 from dscheck.conformance.unprinted_steps import UnprintedSteps
 from dscheck.engines.recordable_steps import Process
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.evaluate import scope_of
-from dscheck.semantics.explain import explain_formula
+from dscheck.semantics.explaining.explain import explain_formula
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import column_of, sequence_numbers

@@ -8,23 +8,23 @@ from operator import attrgetter
 from typing import NamedTuple
 
 from dscheck.base.wording import listed
-from dscheck.conformance.branches import decisions
 from dscheck.conformance.broadcasts import is_torn
 from dscheck.conformance.candidates import Choices, kinds_sent, recorded_parameters
 from dscheck.conformance.constraints import STARTS, Link, MessagePattern, Mismatch, RecordedStep, SentMessage
-from dscheck.conformance.enabling_steps import Condition
+from dscheck.conformance.explaining.branches import decisions
+from dscheck.conformance.explaining.enabling_steps import Condition
+from dscheck.conformance.explaining.spec_text import MAX_VALUES, recorded_text
 from dscheck.conformance.free_clocks import FreeClockSteps
 from dscheck.conformance.moves import Configuration, Moves, delivery_of
 from dscheck.conformance.quorum_deliveries import is_bypassed
-from dscheck.conformance.spec_text import MAX_VALUES, recorded_text
 from dscheck.engines.recordable_steps import Process, process_set
 from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.analysis.traversal import conjuncts
 from dscheck.model.domains import Bool, Stamp, Value, clocks_in
 from dscheck.model.expressions import Expression, Read
 from dscheck.model.system import Rule
-from dscheck.semantics.comparisons import values_compared
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate, scope_of
+from dscheck.semantics.explaining.comparisons import values_compared
 from dscheck.semantics.step import Transition
 from dscheck.traces.wording.event_descriptions import counted_with, shortened
 

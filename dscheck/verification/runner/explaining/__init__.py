@@ -1,0 +1,1 @@
+"""Adds diagrams, quoted lines, notes and excerpts to the findings of `dscheck verify`."""
