@@ -20,8 +20,8 @@ if TYPE_CHECKING:
     from dscheck.api.sweeps import sweep
     from dscheck.api.traces import read_trace, read_traces, verify
     from dscheck.base.diagnostics import Diagnostic, SpecError
-    from dscheck.engines.errors import PlaceError
-    from dscheck.engines.registry import UnknownEngine
+    from dscheck.model_checking.engines.errors import PlaceError
+    from dscheck.model_checking.engines.registry import UnknownEngine
     from dscheck.results.counterexample import Counterexample
     from dscheck.results.graph import GraphTooLarge
     from dscheck.results.run_as_diagram import diagram_of
@@ -185,8 +185,8 @@ _EXPORT_MODULES = {
     "TraceReport": "dscheck.traces.verdict",
     "TraceResult": "dscheck.traces.verdict",
     "GraphTooLarge": "dscheck.results.graph",
-    "PlaceError": "dscheck.engines.errors",
-    "UnknownEngine": "dscheck.engines.registry",
+    "PlaceError": "dscheck.model_checking.engines.errors",
+    "UnknownEngine": "dscheck.model_checking.engines.registry",
     "WrongAdapter": "dscheck.testing.model_based.roles",
     "WrongQuestion": "dscheck.traces.checks.definition",
 }

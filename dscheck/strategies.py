@@ -10,7 +10,7 @@ from dscheck.clocks.vector import VectorClock
 from dscheck.conformance.simulation.run_events import recorded
 from dscheck.conformance.simulation.saved_runs import with_origin
 from dscheck.host.installers import installation_advice
-from dscheck.model.layout import State
+from dscheck.model_checking.model.layout import State
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
 from dscheck.test_generation.labelled import Label, SpecRuns
 from dscheck.testing.assumption_log import log_assumptions

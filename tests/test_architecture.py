@@ -20,14 +20,14 @@ FORBIDDEN_NAMES = {"utils", "helpers", "common", "misc", "base", "core"}
 SLOW_IMPORTS = {
     "difflib", "fractions", "hashlib", "hypothesis", "importlib.metadata", "lark", "msgspec", "networkx", "numpy",
     "pickle", "pytest", "random", "ray", "rich", "shutil", "subprocess", "tempfile", "tomllib", "traceback", "z3",
-    "dscheck.engines.checkpoints", "dscheck.engines.parameterized", "dscheck.engines.probabilistic",
-    "dscheck.engines.reductions.partial_order", "dscheck.report.diagrams", "dscheck.schedules", "dscheck.timing",
-    "dscheck.verdicts.counterexamples",
+    "dscheck.model_checking.engines.checkpoints", "dscheck.model_checking.engines.parameterized", "dscheck.model_checking.engines.probabilistic",
+    "dscheck.model_checking.engines.reductions.partial_order", "dscheck.report.diagrams", "dscheck.model_checking.schedules", "dscheck.model_checking.timing",
+    "dscheck.model_checking.verdicts.counterexamples",
 }  # fmt: skip
 
 
 def module_name(path: Path) -> str:
-    """`dscheck.model.lower` for dscheck/model/lower.py."""
+    """`dscheck.model_checking.model.lower` for dscheck/model_checking/model/lower.py."""
     parts = path.relative_to(ROOT).with_suffix("").parts
     return ".".join(parts[:-1] if parts[-1] == "__init__" else parts)
 
@@ -92,7 +92,7 @@ def test_no_test_imports_another_test() -> None:
 @pytest.mark.second_tier
 def test_the_import_graph_has_no_cycle() -> None:
     edges = {module_name(path): set(imports(ast.parse(path.read_text("utf-8")))) & NAMES for path in MODULES}
-    assert "dscheck.model.system" in edges["dscheck.model.lower"]
+    assert "dscheck.model_checking.model.system" in edges["dscheck.model_checking.model.lower"]
     TopologicalSorter({name: targets - {name} for name, targets in edges.items()}).prepare()  # raises CycleError
 
 

@@ -5,8 +5,8 @@ from dataclasses import replace
 from os import PathLike, fspath
 from pathlib import Path
 
-from dscheck import pipeline
 from dscheck.base.options import CheckOptions, Limits, NativeOptions, SearchMode, StoreKind, names_in, setting_texts
+from dscheck.model_checking import pipeline
 from dscheck.report.text.as_text import report_as_text
 from dscheck.results.verdict import Report
 

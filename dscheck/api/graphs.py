@@ -5,10 +5,10 @@ from os import PathLike, fspath
 from typing import TYPE_CHECKING
 
 from dscheck.base.options import CheckOptions, Limits, setting_texts
-from dscheck.pipeline.show import graph_of
+from dscheck.model_checking.pipeline.show import graph_of
+from dscheck.model_checking.verdicts.reachable_states import MAX_GRAPH_STATES
 from dscheck.results.graph import StateGraph
 from dscheck.results.spacetime import Diagram
-from dscheck.verdicts.reachable_states import MAX_GRAPH_STATES
 
 if TYPE_CHECKING:
     import networkx as nx

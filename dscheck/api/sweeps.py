@@ -10,7 +10,7 @@ from dscheck.base.diagnostics import Severity, SpecError
 from dscheck.base.options import CheckOptions, Limits, NativeOptions, SearchMode, StoreKind, setting_text, setting_texts
 from dscheck.base.source import SourceFile
 from dscheck.language.inputs import split_check_names
-from dscheck.pipeline.sweeps.running import DEFAULT_TIMEOUT, sweep_paths
+from dscheck.model_checking.pipeline.sweeps.running import DEFAULT_TIMEOUT, sweep_paths
 from dscheck.report.sweeps.as_text import sweep_as_text
 from dscheck.results.sweep import SweepReport
 

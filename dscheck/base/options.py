@@ -159,7 +159,7 @@ class CheckOptions:
         file_checks: by the path of a spec, names that it must declare. Only these and `checks` run in that spec.
         constants: overrides as on the command line (`{"N": "3", "network.loss": "1"}`), for every check that does not
             set the key itself.
-        engine: a name of `dscheck.engines.registry.ENGINES`, or `auto`.
+        engine: a name of `dscheck.model_checking.engines.registry.ENGINES`, or `auto`.
         limits: when to stop early.
         native: how the native engine works. Its `checkpoint` is a folder for all checks of one command: each gets a
             folder of its own in it.

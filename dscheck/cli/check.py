@@ -7,7 +7,6 @@ from typing import Any
 
 import click
 
-from dscheck import pipeline
 from dscheck.base.diagnostics import UserError
 from dscheck.base.options import CheckOptions, NativeOptions, SearchMode, StoreKind
 from dscheck.base.progress import Observer
@@ -25,6 +24,7 @@ from dscheck.cli.console import print_error, write_stderr
 from dscheck.cli.grouped_help import GroupedCommand
 from dscheck.cli.search_options import search_options, store_options
 from dscheck.language.inputs import sources, split_check_names
+from dscheck.model_checking import pipeline
 from dscheck.results.verdict import EXIT_INTERRUPTED, Report
 
 

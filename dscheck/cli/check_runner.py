@@ -253,9 +253,9 @@ def cross_checker(options: CheckOptions) -> Callable[[Report], Report]:
     """Locate TLC before the search starts, if it is needed, and return the function that adds its verdicts."""
     if options.cross_check is None:
         return lambda report: report
-    from dscheck.pipeline.tla import cross_check
+    from dscheck.model_checking.pipeline.tla import cross_check
+    from dscheck.model_checking.tla.tlc import Tlc
     from dscheck.report.serialization.reports import report_as_json
-    from dscheck.tla.tlc import Tlc
 
     tlc = Tlc.find()
     return lambda report: cross_check(report, options, tlc, report_as_json)

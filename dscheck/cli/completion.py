@@ -5,9 +5,9 @@ from pathlib import Path
 
 import click
 
-from dscheck import pipeline
 from dscheck.base.diagnostics import SpecError
 from dscheck.cli.console import write_stdout
+from dscheck.model_checking import pipeline
 from dscheck.results.verdict import EXIT_MET
 
 SHELLS = ("bash", "zsh", "fish")

@@ -19,7 +19,7 @@ from dscheck.explorer.position import Position
 from dscheck.explorer.server import ExplorerServer
 from dscheck.explorer.terminal import Terminal
 from dscheck.language.analysis import read_spec
-from dscheck.model.run_settings import override_notes
+from dscheck.model_checking.model.run_settings import override_notes
 from dscheck.results.links import RunLink, parse_link
 from dscheck.results.verdict import EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_MET, Outcome
 
@@ -101,8 +101,8 @@ def _failing_run(file: Path, check: str, constants: Mapping[str, str], name: str
     Raises:
         UserError: there is no such counterexample, or the explorer cannot open it.
     """
-    from dscheck.pipeline import check_paths
-    from dscheck.verdicts.next_command import link_in
+    from dscheck.model_checking.pipeline import check_paths
+    from dscheck.model_checking.verdicts.next_command import link_in
 
     options = CheckOptions(checks=(check,), constants=constants, limits=Limits(timeout=timeout))
     report = check_paths([str(file)], options)

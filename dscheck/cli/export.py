@@ -11,7 +11,7 @@ from dscheck.base.source import SourceFile
 from dscheck.cli.check_runner import SET_OPTION
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import os_error_text, reading, write_stderr, write_stdout
-from dscheck.pipeline.tla import export_spec
+from dscheck.model_checking.pipeline.tla import export_spec
 from dscheck.results.verdict import EXIT_MET
 
 

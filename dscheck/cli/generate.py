@@ -14,7 +14,7 @@ from dscheck.cli.output_file import open_output, write_output
 from dscheck.cli.output_options import output_option
 from dscheck.host.files import path_relative_to
 from dscheck.host.terminal import dscheck_command
-from dscheck.model.system import SPONTANEOUS_KINDS
+from dscheck.model_checking.model.system import SPONTANEOUS_KINDS
 from dscheck.results.verdict import EXIT_MET, EXIT_UNKNOWN
 from dscheck.test_generation.covering import (
     MAX_STATES,

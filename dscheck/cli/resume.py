@@ -7,7 +7,6 @@ from typing import Any
 import click
 from click.core import ParameterSource
 
-from dscheck import pipeline
 from dscheck.base.options import CheckOptions, NativeOptions
 from dscheck.base.progress import Observer
 from dscheck.cli.check_runner import (
@@ -20,6 +19,7 @@ from dscheck.cli.check_runner import (
     shared_options,
 )
 from dscheck.cli.grouped_help import GroupedCommand
+from dscheck.model_checking import pipeline
 from dscheck.results.verdict import Report
 
 

@@ -5,7 +5,6 @@ from typing import Any
 
 import click
 
-from dscheck import pipeline
 from dscheck.base.diagnostics import UserError
 from dscheck.base.options import CheckOptions, Limits
 from dscheck.base.progress import Observer
@@ -20,6 +19,7 @@ from dscheck.cli.check_runner import (
 )
 from dscheck.cli.completion import block_names
 from dscheck.language.inputs import split_check_names
+from dscheck.model_checking import pipeline
 from dscheck.results.verdict import Report
 
 _EXAMPLE = """\

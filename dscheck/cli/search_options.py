@@ -4,7 +4,7 @@ import click
 
 from dscheck.base.options import SEARCHES, STORES
 from dscheck.cli.check_runner import CLUSTER_OPTION, DISK_OPTION, with_options
-from dscheck.engines.registry import ENGINES, UnknownEngine, engine_named
+from dscheck.model_checking.engines.registry import ENGINES, UnknownEngine, engine_named
 
 
 def _validate_engine(_context: click.Context, _option: click.Parameter, name: str) -> str:

@@ -13,7 +13,7 @@ from dscheck.cli.completion import check_names
 from dscheck.cli.console import reading, write_stderr, write_stdout
 from dscheck.language.analysis import read_spec
 from dscheck.language.inputs import split_check_names
-from dscheck.pipeline.show import show_generated, show_ir, show_reductions, show_syntax
+from dscheck.model_checking.pipeline.show import show_generated, show_ir, show_reductions, show_syntax
 from dscheck.results.verdict import EXIT_MET
 
 
@@ -68,7 +68,7 @@ def show(file: str, stage: str, constants: Mapping[str, str], name: str | None) 
 
 
 def _print_override_notes(file: str, check: str | None, constants: Mapping[str, str]) -> None:
-    from dscheck.model.run_settings import override_notes
+    from dscheck.model_checking.model.run_settings import override_notes
 
     for note in override_notes(read_spec(SourceFile.read(Path(file))), check, constants):
         write_stderr(f"note: {note}")

@@ -6,7 +6,6 @@ from pathlib import Path
 import click
 from click.core import ParameterSource
 
-from dscheck import pipeline
 from dscheck.base.options import CheckOptions, Limits, RandomRuns
 from dscheck.base.source import SourceFile
 from dscheck.base.wording import counted
@@ -27,8 +26,9 @@ from dscheck.conformance.simulation.random_runs import simulate as walks
 from dscheck.conformance.simulation.saved_runs import as_json_lines
 from dscheck.host.files import path_relative_to
 from dscheck.language.analysis import read_spec
-from dscheck.model.durations import refuse_physical_clocks
-from dscheck.model.run_settings import run_notes, system_of
+from dscheck.model_checking import pipeline
+from dscheck.model_checking.model.durations import refuse_physical_clocks
+from dscheck.model_checking.model.run_settings import run_notes, system_of
 from dscheck.results.verdict import EXIT_MET
 
 _MAX_CHECKED_STEPS = 100_000  # With --judge, all states of a run stay in memory until it ends.

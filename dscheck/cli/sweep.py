@@ -24,7 +24,7 @@ from dscheck.cli.output_options import SWEEP_FORMATS, format_options
 from dscheck.cli.progress import progress_display
 from dscheck.cli.search_options import search_options, store_options
 from dscheck.language.inputs import split_check_names
-from dscheck.pipeline.sweeps.running import DEFAULT_TIMEOUT, sweep_paths
+from dscheck.model_checking.pipeline.sweeps.running import DEFAULT_TIMEOUT, sweep_paths
 from dscheck.report.sweeps.as_text import row_as_text, sweep_as_text, sweep_summary
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.results.sweep import SweepReport, SweepRow, SweepTable

@@ -6,8 +6,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dscheck.conformance.constraints import RecordedStep
 from dscheck.conformance.event_classes import EventClasses
 from dscheck.conformance.name_matching import rules_named
-from dscheck.engines.recordable_steps import Process
-from dscheck.model.system import System
+from dscheck.model_checking.engines.recordable_steps import Process
+from dscheck.model_checking.model.system import System
 from dscheck.traces.causality.late_sends import max_lag
 from dscheck.traces.causality.time_intervals import truncations
 from dscheck.traces.events.event import Event, Trace

@@ -4,8 +4,8 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from dscheck.conformance.constraints import START, TORN_START, SentMessage
-from dscheck.model.domains import Record
-from dscheck.model.system import System
+from dscheck.model_checking.model.domains import Record
+from dscheck.model_checking.model.system import System
 
 
 class Multicasts(NamedTuple):

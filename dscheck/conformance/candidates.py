@@ -9,14 +9,14 @@ from dataclasses import replace
 from dscheck.conformance.broadcasts import Multicasts
 from dscheck.conformance.constraints import MessagePattern, RecordedStep
 from dscheck.conformance.step_matcher import StepMatcher
-from dscheck.engines.recordable_steps import process_set
-from dscheck.model.analysis.read_sets import read_by, written_by
-from dscheck.model.analysis.traversal import effects_in, parts_of
-from dscheck.model.domains import Id, Value, element_of
-from dscheck.model.effects import Choose, ForEach, LetIn
-from dscheck.model.expressions import Apply, Bound, Expression, Literal, Narrow, Read
-from dscheck.model.layout import State
-from dscheck.model.system import UNOBSERVED_KINDS, Rule, System
+from dscheck.model_checking.engines.recordable_steps import process_set
+from dscheck.model_checking.model.analysis.read_sets import read_by, written_by
+from dscheck.model_checking.model.analysis.traversal import effects_in, parts_of
+from dscheck.model_checking.model.domains import Id, Value, element_of
+from dscheck.model_checking.model.effects import Choose, ForEach, LetIn
+from dscheck.model_checking.model.expressions import Apply, Bound, Expression, Literal, Narrow, Read
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import UNOBSERVED_KINDS, Rule, System
 
 Choices = Mapping[int, frozenset[Value]]  # candidate values by parameter position
 

@@ -56,13 +56,13 @@ from dscheck.conformance.step_matcher import StepMatcher
 from dscheck.conformance.timed.observability import is_time_observable
 from dscheck.conformance.timed.settings import TimeSettings
 from dscheck.conformance.validation import Validation
-from dscheck.engines.recordable_steps import Actor, Steps, channels_of, messages_between
 from dscheck.host.interpreter import gc_paused
 from dscheck.language.rules.templates import Template
-from dscheck.model.analysis.read_sets import read_by
-from dscheck.model.layout import State
-from dscheck.model.system import UNOBSERVED_KINDS, System
-from dscheck.semantics.step import Transition, initial_states
+from dscheck.model_checking.engines.recordable_steps import Actor, Steps, channels_of, messages_between
+from dscheck.model_checking.model.analysis.read_sets import read_by
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import UNOBSERVED_KINDS, System
+from dscheck.model_checking.semantics.step import Transition, initial_states
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.happens_before import is_program_log, matching_of
 from dscheck.traces.causality.known_order import is_declared_total

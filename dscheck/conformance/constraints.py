@@ -5,10 +5,10 @@ from dataclasses import field
 from typing import Any, NamedTuple
 
 from dscheck.base.record import mutable, record
-from dscheck.engines.recordable_steps import Actor, Process, process_set
-from dscheck.model.domains import Bool, Domain, Enum, Id, Int, Set, Stamp, Value
-from dscheck.model.layout import State
-from dscheck.semantics.step import Binding, EvaluatedNote
+from dscheck.model_checking.engines.recordable_steps import Actor, Process, process_set
+from dscheck.model_checking.model.domains import Bool, Domain, Enum, Id, Int, Set, Stamp, Value
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.semantics.step import Binding, EvaluatedNote
 from dscheck.traces.events.event import EVERYWHERE, Event
 
 START = -1  # in place of a rule, for the messages that `on start` sends

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Iterator
 from dscheck.base.wording import counted
 from dscheck.conformance.event_classes import EventClasses, flat_value
 from dscheck.conformance.grouping import GroupedSteps
-from dscheck.model.system import System
+from dscheck.model_checking.model.system import System
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.logs.syntax.fields import FIELDS

@@ -13,11 +13,11 @@ from typing import TypeVar
 from dscheck.base.record import record
 from dscheck.conformance.constraints import RecordedStep, SentMessage, ends_of
 from dscheck.conformance.step_matcher import SENT_KINDS, StepMatcher
-from dscheck.engines.recordable_steps import Process, Steps
-from dscheck.model.domains import Value
-from dscheck.model.layout import State
-from dscheck.semantics.evaluate import evaluate, scope_of
-from dscheck.semantics.step import Transition, initial_notes
+from dscheck.model_checking.engines.recordable_steps import Process, Steps
+from dscheck.model_checking.model.domains import Value
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.semantics.evaluate import evaluate, scope_of
+from dscheck.model_checking.semantics.step import Transition, initial_notes
 
 Message = tuple[Process, Process, Value]  # sender, receiver, content without ghost fields
 _Item = TypeVar("_Item")

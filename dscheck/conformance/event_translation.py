@@ -10,7 +10,7 @@ from dscheck.conformance.event_classes import flat_value
 from dscheck.conformance.explaining.spec_text import recorded_text
 from dscheck.conformance.name_matching import UnknownName, messages_named, rules_named, without_module
 from dscheck.conformance.step_matcher import StepMatcher
-from dscheck.model.domains import Optional
+from dscheck.model_checking.model.domains import Optional
 from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.events.event import Event
 

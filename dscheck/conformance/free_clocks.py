@@ -11,16 +11,16 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
 from dscheck.conformance.constraints import ends_of
-from dscheck.engines.recordable_steps import Actor, Process, Steps, messages_between
-from dscheck.model.analysis.read_sets import read_by
-from dscheck.model.analysis.rewriting import map_effects, rewritten_in
-from dscheck.model.domains import Domain, Message, Stamp, Value, clocks_in
-from dscheck.model.effects import Effect, Effects, Write
-from dscheck.model.expressions import Apply, Expression, Literal
-from dscheck.model.layout import State, layout_of
-from dscheck.model.system import System
-from dscheck.semantics.normalise import stamps_in
-from dscheck.semantics.step import Binding, Transition
+from dscheck.model_checking.engines.recordable_steps import Actor, Process, Steps, messages_between
+from dscheck.model_checking.model.analysis.read_sets import read_by
+from dscheck.model_checking.model.analysis.rewriting import map_effects, rewritten_in
+from dscheck.model_checking.model.domains import Domain, Message, Stamp, Value, clocks_in
+from dscheck.model_checking.model.effects import Effect, Effects, Write
+from dscheck.model_checking.model.expressions import Apply, Expression, Literal
+from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.semantics.normalise import stamps_in
+from dscheck.model_checking.semantics.step import Binding, Transition
 from dscheck.traces.events.event import Event
 
 _NOW = "now!"

@@ -7,11 +7,22 @@ value of the range can pass between them. In doubt they are merged, which only m
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from dscheck.model.analysis.traversal import children_of, effects_in, parts_of
-from dscheck.model.domains import Bag, Bool, Domain, Int, List, Map, Message, Optional, Set, inner_domains
-from dscheck.model.effects import Choose, Effect, Write
-from dscheck.model.expressions import Apply, Bound, Collected, Expression, Invoke, Literal, Read
-from dscheck.model.system import System
+from dscheck.model_checking.model.analysis.traversal import children_of, effects_in, parts_of
+from dscheck.model_checking.model.domains import (
+    Bag,
+    Bool,
+    Domain,
+    Int,
+    List,
+    Map,
+    Message,
+    Optional,
+    Set,
+    inner_domains,
+)
+from dscheck.model_checking.model.effects import Choose, Effect, Write
+from dscheck.model_checking.model.expressions import Apply, Bound, Collected, Expression, Invoke, Literal, Read
+from dscheck.model_checking.model.system import System
 
 _SELECTORS = ("item", "lookup", "field", "payload")  # The result comes from the first argument.
 _NUMERIC = ("<", "<=", ">", ">=", "+", "-", "*", "/", "%", "negate", "min", "max")

@@ -15,14 +15,14 @@ from functools import cached_property
 from typing import Any
 
 from dscheck.conformance.constraints import RecordedStep
-from dscheck.model.analysis.folding import constant_truth
-from dscheck.model.analysis.read_sets import read_by, written_by
-from dscheck.model.analysis.traversal import inner_fields
-from dscheck.model.domains import Id
-from dscheck.model.effects import Choose, ForEach, If, LetIn, Note, Write
-from dscheck.model.expressions import Apply, Connective, Expression, Invoke, Let, Literal, Read
-from dscheck.model.layout import layout_of
-from dscheck.model.system import Rule, System, Variable
+from dscheck.model_checking.model.analysis.folding import constant_truth
+from dscheck.model_checking.model.analysis.read_sets import read_by, written_by
+from dscheck.model_checking.model.analysis.traversal import inner_fields
+from dscheck.model_checking.model.domains import Id
+from dscheck.model_checking.model.effects import Choose, ForEach, If, LetIn, Note, Write
+from dscheck.model_checking.model.expressions import Apply, Connective, Expression, Invoke, Let, Literal, Read
+from dscheck.model_checking.model.layout import layout_of
+from dscheck.model_checking.model.system import Rule, System, Variable
 
 _COMMUTING_ROLES = {"budget", "knowledge", "honest"}  # only decremented, private, and constant, respectively
 _CONSUMING_KINDS = {"arrival", "quorum", "discard"}

@@ -11,7 +11,7 @@ from itertools import count
 
 from dscheck.conformance.constraints import Link, Ticket
 from dscheck.conformance.event_classes import EventClasses
-from dscheck.engines.recordable_steps import Actor
+from dscheck.model_checking.engines.recordable_steps import Actor
 from dscheck.traces.causality.messages import SendOf
 
 # The index of a send, or the id if it does not single out one; and the receiver.

@@ -30,13 +30,13 @@ from operator import attrgetter
 from typing import NamedTuple
 
 from dscheck.conformance.constraints import Ends, Link, SentMessage, Ticket, ends_of
-from dscheck.engines.recordable_steps import Actor, Channel, Process, channels_of, persistent_kinds
-from dscheck.model.domains import Value
-from dscheck.model.expressions import Apply, Read
-from dscheck.model.layout import State
-from dscheck.model.system import Rule, System
-from dscheck.semantics.fault_targets import queue_position
-from dscheck.semantics.step import EvaluatedNote, Transition
+from dscheck.model_checking.engines.recordable_steps import Actor, Channel, Process, channels_of, persistent_kinds
+from dscheck.model_checking.model.domains import Value
+from dscheck.model_checking.model.expressions import Apply, Read
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import Rule, System
+from dscheck.model_checking.semantics.fault_targets import queue_position
+from dscheck.model_checking.semantics.step import EvaluatedNote, Transition
 
 
 class Mark(NamedTuple):

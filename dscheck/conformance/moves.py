@@ -20,9 +20,9 @@ from dscheck.conformance.pending_sends import PendingSends, renumbered
 from dscheck.conformance.quorum_deliveries import NO_VOTES, RecordedDeliveries, Votes, is_bypassed
 from dscheck.conformance.sending_rules import SendingRules
 from dscheck.conformance.step_matcher import RECEIVED_KINDS, SENT_KINDS, StepMatcher
-from dscheck.engines.recordable_steps import Actor, Steps
-from dscheck.model.layout import State
-from dscheck.semantics.step import EvaluatedNote, Transition, initial_notes
+from dscheck.model_checking.engines.recordable_steps import Actor, Steps
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.semantics.step import EvaluatedNote, Transition, initial_notes
 
 _Sent = tuple[SentMessage, ...]
 # A successor, and the transitions that lead there. An observation or a lone send takes none.

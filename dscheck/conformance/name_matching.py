@@ -12,10 +12,10 @@ from typing import Any
 
 from dscheck.base.record import record
 from dscheck.base.wording import listed
-from dscheck.engines.recordable_steps import Actor
-from dscheck.model.analysis.traversal import effects_in
-from dscheck.model.effects import Choose
-from dscheck.model.system import Rule, System
+from dscheck.model_checking.engines.recordable_steps import Actor
+from dscheck.model_checking.model.analysis.traversal import effects_in
+from dscheck.model_checking.model.effects import Choose
+from dscheck.model_checking.model.system import Rule, System
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.event import NETWORK, Place
 

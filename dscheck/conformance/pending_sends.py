@@ -16,10 +16,10 @@ from itertools import count
 from dscheck.conformance.absences import fault_of
 from dscheck.conformance.candidates import kinds_sent
 from dscheck.conformance.constraints import RecordedStep, SentMessage
-from dscheck.engines.recordable_steps import Actor, Process, channels_of
-from dscheck.model.analysis.read_sets import written_by
-from dscheck.model.layout import State
-from dscheck.model.system import System
+from dscheck.model_checking.engines.recordable_steps import Actor, Process, channels_of
+from dscheck.model_checking.model.analysis.read_sets import written_by
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import System
 from dscheck.traces.causality.late_sends import max_lag
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of, times_of

@@ -6,12 +6,12 @@ from operator import itemgetter
 
 from dscheck.base.property_kinds import KINDS, Method
 from dscheck.base.record import record
-from dscheck.engines.generated.stepper import GeneratedStepper
-from dscheck.model.analysis.read_sets import read_by
-from dscheck.model.layout import State, layout_of
-from dscheck.model.system import Property, System
-from dscheck.search.stepper import Formulas
-from dscheck.semantics.evaluate import StepFailed
+from dscheck.model_checking.engines.generated.stepper import GeneratedStepper
+from dscheck.model_checking.model.analysis.read_sets import read_by
+from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.system import Property, System
+from dscheck.model_checking.search.stepper import Formulas
+from dscheck.model_checking.semantics.evaluate import StepFailed
 
 
 @record

@@ -15,12 +15,12 @@ from itertools import combinations
 
 from dscheck.conformance.constraints import RecordedStep, ends_of
 from dscheck.conformance.grouping import GroupedSteps
-from dscheck.engines.recordable_steps import Process, Steps, process_set
-from dscheck.model.domains import Value
-from dscheck.model.layout import State, layout_of
-from dscheck.model.system import TALLY
-from dscheck.semantics.evaluate import evaluate, scope_of
-from dscheck.semantics.step import EvaluatedNote, Transition
+from dscheck.model_checking.engines.recordable_steps import Process, Steps, process_set
+from dscheck.model_checking.model.domains import Value
+from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.system import TALLY
+from dscheck.model_checking.semantics.evaluate import evaluate, scope_of
+from dscheck.model_checking.semantics.step import EvaluatedNote, Transition
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.header_fields import has_settings
 

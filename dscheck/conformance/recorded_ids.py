@@ -13,11 +13,23 @@ from typing import Any
 from dscheck.conformance.event_classes import flat_value
 from dscheck.conformance.id_uses import IdUses
 from dscheck.conformance.typed_values import TypedValues, is_id
-from dscheck.engines.recordable_steps import messages_between
-from dscheck.model.analysis.traversal import effects_in
-from dscheck.model.domains import Bag, Domain, Enum, Id, Int, List, Map, Optional, Record, Set, element_of
-from dscheck.model.effects import Choose
-from dscheck.model.system import System
+from dscheck.model_checking.engines.recordable_steps import messages_between
+from dscheck.model_checking.model.analysis.traversal import effects_in
+from dscheck.model_checking.model.domains import (
+    Bag,
+    Domain,
+    Enum,
+    Id,
+    Int,
+    List,
+    Map,
+    Optional,
+    Record,
+    Set,
+    element_of,
+)
+from dscheck.model_checking.model.effects import Choose
+from dscheck.model_checking.model.system import System
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.event import Event
 

@@ -8,9 +8,9 @@ from dscheck.conformance.constraints import ObservedValue
 from dscheck.conformance.event_classes import fingerprint
 from dscheck.conformance.explaining.spec_text import SpecText
 from dscheck.conformance.name_matching import Naming, without_module
-from dscheck.engines.recordable_steps import Actor
-from dscheck.model.layout import layout_of
-from dscheck.model.system import System
+from dscheck.model_checking.engines.recordable_steps import Actor
+from dscheck.model_checking.model.layout import layout_of
+from dscheck.model_checking.model.system import System
 from dscheck.traces.events.recorded_values import SCALAR_TYPES
 
 

@@ -22,9 +22,9 @@ from dscheck.conformance.constraints import RecordedStep
 from dscheck.conformance.moves import Configuration, Move, Moves, StepFilter
 from dscheck.conformance.properties import Properties, PropertyViolation
 from dscheck.conformance.step_order import Cut, StepOrder
-from dscheck.engines.recordable_steps import Actor
-from dscheck.model.layout import State
-from dscheck.semantics.step import Transition
+from dscheck.model_checking.engines.recordable_steps import Actor
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.semantics.step import Transition
 from dscheck.traces.events.progress import report_progress
 
 TOO_MANY = "too many"  # a kind of unknown finding

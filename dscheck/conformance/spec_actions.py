@@ -1,16 +1,16 @@
 """Executes the actions of a single-process spec with recorded arguments and results."""
 
 from dscheck.base.record import record
-from dscheck.model.analysis.traversal import parts_of
-from dscheck.model.domains import Value
-from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Write
-from dscheck.model.expressions import Bound, Expression, Invoke, Read
-from dscheck.model.known_parameters import with_known
-from dscheck.model.layout import State
-from dscheck.model.system import Rule, System
-from dscheck.search.stepper import Formulas, Stepper, StepperFactory
-from dscheck.semantics.evaluate import Failed, StepFailed, evaluate, scope_of
-from dscheck.semantics.step import initial_states
+from dscheck.model_checking.model.analysis.traversal import parts_of
+from dscheck.model_checking.model.domains import Value
+from dscheck.model_checking.model.effects import Choose, Effects, ForEach, If, LetIn, Write
+from dscheck.model_checking.model.expressions import Bound, Expression, Invoke, Read
+from dscheck.model_checking.model.known_parameters import with_known
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import Rule, System
+from dscheck.model_checking.search.stepper import Formulas, Stepper, StepperFactory
+from dscheck.model_checking.semantics.evaluate import Failed, StepFailed, evaluate, scope_of
+from dscheck.model_checking.semantics.step import initial_states
 
 RESULT = "result"
 _BOUNDS = ("range", "capacity")

@@ -12,12 +12,12 @@ from typing import Any
 from dscheck.base.record import record
 from dscheck.conformance.spec_actions import SpecAction, actions_of, initial_states_of
 from dscheck.conformance.typed_values import TypedValues
-from dscheck.model.domains import Bag, Bool, Domain, Id, Int, List, Map, Optional, Record, Set, Value
-from dscheck.model.layout import layout_of
-from dscheck.model.system import Parameter, System
-from dscheck.model.values import show
-from dscheck.search.stepper import StepperFactory
-from dscheck.semantics.evaluate import Failed
+from dscheck.model_checking.model.domains import Bag, Bool, Domain, Id, Int, List, Map, Optional, Record, Set, Value
+from dscheck.model_checking.model.layout import layout_of
+from dscheck.model_checking.model.system import Parameter, System
+from dscheck.model_checking.model.values import show
+from dscheck.model_checking.search.stepper import StepperFactory
+from dscheck.model_checking.semantics.evaluate import Failed
 from dscheck.traces.events.history import Operation
 from dscheck.traces.events.recorded_values import Truth, frozen, text_of
 from dscheck.traces.histories.models.object_type import (

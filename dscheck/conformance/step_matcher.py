@@ -28,11 +28,11 @@ from dscheck.conformance.name_matching import Naming, aliases, argument_names
 from dscheck.conformance.recorded_ids import RecordedIds
 from dscheck.conformance.recorded_variables import RecordedVariables
 from dscheck.conformance.typed_values import TypedValues
-from dscheck.engines.recordable_steps import channels_of, messages_between
-from dscheck.model.domains import Domain, Map, Value
-from dscheck.model.layout import State, layout_of
-from dscheck.model.system import System
-from dscheck.semantics.step import Binding, EvaluatedNote, Transition
+from dscheck.model_checking.engines.recordable_steps import channels_of, messages_between
+from dscheck.model_checking.model.domains import Domain, Map, Value
+from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.semantics.step import Binding, EvaluatedNote, Transition
 from dscheck.traces.events.event import EVERYWHERE, Event
 from dscheck.traces.events.pairing import first_unpaired
 

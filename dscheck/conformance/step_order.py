@@ -7,7 +7,7 @@ from operator import ge, itemgetter
 from dscheck.base.record import record
 from dscheck.conformance.constraints import Link, RecordedStep
 from dscheck.conformance.grouping import GroupedSteps
-from dscheck.engines.recordable_steps import Actor
+from dscheck.model_checking.engines.recordable_steps import Actor
 from dscheck.traces.causality.known_order import KnownOrder
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event

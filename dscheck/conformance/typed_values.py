@@ -29,9 +29,9 @@ from math import prod
 from typing import Any, Protocol, assert_never
 
 from dscheck.base.record import record
-from dscheck.model import domains
-from dscheck.model.domains import Domain, Value, contains, members, order_key
-from dscheck.model.values import show
+from dscheck.model_checking.model import domains
+from dscheck.model_checking.model.domains import Domain, Value, contains, members, order_key
+from dscheck.model_checking.model.values import show
 from dscheck.traces.events.pairing import first_unpaired
 from dscheck.traces.events.recorded_values import plain
 

@@ -12,9 +12,9 @@ from dscheck.conformance.candidates import kinds_sent
 from dscheck.conformance.constraints import RecordedStep
 from dscheck.conformance.moves import Configuration
 from dscheck.conformance.search import ConformanceSearch, Explanation
-from dscheck.engines.recordable_steps import Actor
-from dscheck.model.analysis.read_sets import read_by, written_by
-from dscheck.model.system import Rule
+from dscheck.model_checking.engines.recordable_steps import Actor
+from dscheck.model_checking.model.analysis.read_sets import read_by, written_by
+from dscheck.model_checking.model.system import Rule
 
 _MAX_STATES = 100
 _MAX_SOURCES = 20

@@ -35,8 +35,8 @@ from dscheck.conformance.search import (
 )
 from dscheck.conformance.step_order import StepOrder, all_interleavings, one_interleaving
 from dscheck.conformance.timed.settings import TimeSettings
-from dscheck.model.domains import Stamp
-from dscheck.model.layout import State
+from dscheck.model_checking.model.domains import Stamp
+from dscheck.model_checking.model.layout import State
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.columns import TableTooLarge, columns_of
 from dscheck.traces.causality.delivery_order import fifo_fault, first_deliveries

@@ -5,17 +5,17 @@ from functools import lru_cache
 
 from dscheck.base.diagnostics import SpecError, UserError
 from dscheck.base.source import SourceFile
-from dscheck.explanations.descriptions import failure_text
 from dscheck.explorer.position import Position
 from dscheck.language.analysis import read_spec
 from dscheck.language.inputs import overrides_of
-from dscheck.model.expressions import Apply
-from dscheck.model.layout import layout_of
-from dscheck.model.lower import lower
-from dscheck.model.plans import plans_of
-from dscheck.model.system import System
-from dscheck.model.values import show
-from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
+from dscheck.model_checking.explanations.descriptions import failure_text
+from dscheck.model_checking.model.expressions import Apply
+from dscheck.model_checking.model.layout import layout_of
+from dscheck.model_checking.model.lower import lower
+from dscheck.model_checking.model.plans import plans_of
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.model.values import show
+from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
 
 FORMULA = "the_nearest_state"  # The name of the added property.
 

@@ -7,20 +7,20 @@ from dscheck.base.diagnostics import UserError
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
 from dscheck.base.property_kinds import Method
-from dscheck.engines.strategy import explore_system
-from dscheck.explanations.descriptions import failure_text
 from dscheck.explorer.formulas import FORMULA, with_formula
 from dscheck.explorer.position import Position
-from dscheck.model.expressions import Literal
-from dscheck.model.lowering.context import disjunction, enabled_somewhere, negation
-from dscheck.model.system import Property, Refinement, Rule, System
+from dscheck.model_checking.engines.strategy import explore_system
+from dscheck.model_checking.explanations.descriptions import failure_text
+from dscheck.model_checking.model.expressions import Literal
+from dscheck.model_checking.model.lowering.context import disjunction, enabled_somewhere, negation
+from dscheck.model_checking.model.system import Property, Refinement, Rule, System
+from dscheck.model_checking.search.exploration import Exploration
+from dscheck.model_checking.semantics.replay import Run, replay
+from dscheck.model_checking.timing.runs.history import continuing
+from dscheck.model_checking.verdicts.clock_searches import with_confirmed_runs
+from dscheck.model_checking.verdicts.expectations import end_text, stop_text
+from dscheck.model_checking.verdicts.next_command import moves_of
 from dscheck.results.links import RunLink
-from dscheck.search.exploration import Exploration
-from dscheck.semantics.replay import Run, replay
-from dscheck.timing.runs.history import continuing
-from dscheck.verdicts.clock_searches import with_confirmed_runs
-from dscheck.verdicts.expectations import end_text, stop_text
-from dscheck.verdicts.next_command import moves_of
 
 
 def nearest(position: Position, goal: str, limits: Limits) -> tuple[RunLink, str]:

@@ -17,35 +17,35 @@ from dscheck.base.diagnostics import UserError
 from dscheck.base.internal_errors import NotConfirmed
 from dscheck.base.property_kinds import Claim, Method
 from dscheck.base.source import SourceFile
-from dscheck.explanations.descriptions import Describer, describe_run, describe_step, failure_text
-from dscheck.explanations.disabled_actions import NOT_DUE, DisabledStep, disabled_steps
-from dscheck.explanations.histories import explain_history
-from dscheck.explanations.lasso import LassoExplanation, explain_lasso
-from dscheck.explanations.real_time import gap_text
-from dscheck.explanations.refinement import explain_refinement
 from dscheck.language.analysis import read_spec
-from dscheck.model.domains import Value
-from dscheck.model.layout import State, layout_of
-from dscheck.model.lower import lower
-from dscheck.model.run_settings import plan_of
-from dscheck.model.system import Instance, Monitor, Property, Refinement, System, TimeLimit
+from dscheck.model_checking.explanations.descriptions import Describer, describe_run, describe_step, failure_text
+from dscheck.model_checking.explanations.disabled_actions import NOT_DUE, DisabledStep, disabled_steps
+from dscheck.model_checking.explanations.histories import explain_history
+from dscheck.model_checking.explanations.lasso import LassoExplanation, explain_lasso
+from dscheck.model_checking.explanations.real_time import gap_text
+from dscheck.model_checking.explanations.refinement import explain_refinement
+from dscheck.model_checking.model.domains import Value
+from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.lower import lower
+from dscheck.model_checking.model.run_settings import plan_of
+from dscheck.model_checking.model.system import Instance, Monitor, Property, Refinement, System, TimeLimit
+from dscheck.model_checking.search.exploration import Loop
+from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
+from dscheck.model_checking.semantics.explaining.explain import explain_formula
+from dscheck.model_checking.semantics.fairness import is_fair_cycle, passed_over, starved_message
+from dscheck.model_checking.semantics.moves import numbered_transitions
+from dscheck.model_checking.semantics.replay import Run
+from dscheck.model_checking.semantics.step import Transition, initial_states
+from dscheck.model_checking.timing.runs.history import extended, timed_run
+from dscheck.model_checking.timing.runs.times import can_repeat, last_gap
+from dscheck.model_checking.verdicts.counterexamples import explain_bound
+from dscheck.model_checking.verdicts.link_formats import LinkFormats
+from dscheck.model_checking.verdicts.scenarios.replay import runs_before
+from dscheck.model_checking.verdicts.timed_runs import shows_in_real_time, with_real_times
 from dscheck.report.text.counterexample_as_text import effects_text
 from dscheck.results.counterexample import Counterexample, Reason, Step
 from dscheck.results.links import FORMAT_2, FORMAT_3, MAX_STEPS, Move, RunLink, spec_checksum
 from dscheck.results.times_with_units import with_unit
-from dscheck.search.exploration import Loop
-from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
-from dscheck.semantics.explaining.explain import explain_formula
-from dscheck.semantics.fairness import is_fair_cycle, passed_over, starved_message
-from dscheck.semantics.moves import numbered_transitions
-from dscheck.semantics.replay import Run
-from dscheck.semantics.step import Transition, initial_states
-from dscheck.timing.runs.history import extended, timed_run
-from dscheck.timing.runs.times import can_repeat, last_gap
-from dscheck.verdicts.counterexamples import explain_bound
-from dscheck.verdicts.link_formats import LinkFormats
-from dscheck.verdicts.scenarios.replay import runs_before
-from dscheck.verdicts.timed_runs import shows_in_real_time, with_real_times
 
 MAX_LISTED_STEPS = 200  # Maximum number of transitions listed per rule.
 

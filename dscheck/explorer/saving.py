@@ -6,20 +6,20 @@ from pathlib import Path
 from dscheck.base.diagnostics import UserError
 from dscheck.conformance.simulation.run_events import recorded
 from dscheck.conformance.simulation.saved_runs import as_json_lines
-from dscheck.explanations.descriptions import describe_run
 from dscheck.explorer.position import Position
 from dscheck.host.files import path_relative_to
 from dscheck.host.terminal import dscheck_command
+from dscheck.model_checking.explanations.descriptions import describe_run
+from dscheck.model_checking.semantics.replay import Run
+from dscheck.model_checking.verdicts.scenarios.replay import violated_at_end
 from dscheck.report.diagrams.picture import Figure
 from dscheck.report.diagrams.svg import svg_document
 from dscheck.report.exports.scenario import scenario_text
 from dscheck.report.text.run_ending import violation_text
 from dscheck.results.run_as_diagram import diagram_of
-from dscheck.semantics.replay import Run
 from dscheck.test_generation.covering import Case
 from dscheck.test_generation.labelled import SpecRuns
 from dscheck.test_generation.pytest_text import tests_as_text
-from dscheck.verdicts.scenarios.replay import violated_at_end
 
 SUFFIXES = (".jsonl", ".py", ".scenario", ".svg")
 

@@ -6,12 +6,12 @@ from pathlib import Path
 
 from dscheck.base.diagnostics import UserError
 from dscheck.base.options import Limits
-from dscheck.explanations.descriptions import Describer
 from dscheck.explorer.formulas import values_along
 from dscheck.explorer.nearest import nearest
 from dscheck.explorer.position import Position
 from dscheck.explorer.saving import command_of, export_run
-from dscheck.model.layout import layout_of
+from dscheck.model_checking.explanations.descriptions import Describer
+from dscheck.model_checking.model.layout import layout_of
 from dscheck.report.text.columns import WIDTH, flow, printable
 from dscheck.report.text.counterexample_as_text import counterexample_as_text
 from dscheck.report.text.reasons import reason_text

@@ -3,13 +3,13 @@
 from typing import Any
 
 from dscheck.base.diagnostics import UserError
-from dscheck.explanations.descriptions import Describer
 from dscheck.explorer.formulas import values_along
 from dscheck.explorer.position import Position
 from dscheck.explorer.saving import command_of
 from dscheck.language.analysis import read_spec
-from dscheck.model.layout import layout_of
-from dscheck.model.plans import plans_of
+from dscheck.model_checking.explanations.descriptions import Describer
+from dscheck.model_checking.model.layout import layout_of
+from dscheck.model_checking.model.plans import plans_of
 from dscheck.report.diagrams.layout import layout_of as laid_out
 from dscheck.report.diagrams.picture import figure_of_run
 from dscheck.report.diagrams.svg import drawing

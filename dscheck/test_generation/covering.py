@@ -17,10 +17,10 @@ from typing import NamedTuple
 from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.host.interpreter import gc_paused
-from dscheck.model.analysis.folding import constant_truth
-from dscheck.model.layout import State
-from dscheck.model.system import Rule, System
-from dscheck.search.small_searches import reachable
+from dscheck.model_checking.model.analysis.folding import constant_truth
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import Rule, System
+from dscheck.model_checking.search.small_searches import reachable
 from dscheck.test_generation.labelled import SpecRuns
 from dscheck.test_generation.moves import Move, Moves
 

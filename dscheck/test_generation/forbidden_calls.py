@@ -6,13 +6,13 @@ from itertools import chain, zip_longest
 from random import Random
 
 from dscheck.base.record import record
-from dscheck.model.analysis.traversal import conjuncts, parts_of
-from dscheck.model.expressions import Expression, Invoke, Read
-from dscheck.model.layout import State
-from dscheck.model.system import Rule, System, WrittenGuard
-from dscheck.semantics.evaluate import EvaluationScope, StepFailed, evaluate, scope_of
-from dscheck.semantics.explaining.comparisons import values_compared
-from dscheck.semantics.step import Binding, Transition, parameter_bindings
+from dscheck.model_checking.model.analysis.traversal import conjuncts, parts_of
+from dscheck.model_checking.model.expressions import Expression, Invoke, Read
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import Rule, System, WrittenGuard
+from dscheck.model_checking.semantics.evaluate import EvaluationScope, StepFailed, evaluate, scope_of
+from dscheck.model_checking.semantics.explaining.comparisons import values_compared
+from dscheck.model_checking.semantics.step import Binding, Transition, parameter_bindings
 from dscheck.test_generation.labelled import Label, SpecRuns
 
 MAX_CALLS = 100  # of one action in one state

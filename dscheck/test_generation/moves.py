@@ -6,10 +6,10 @@ Describing a transition costs far more than finding it, and generated cases take
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from dscheck.engines.recordable_steps import Steps
-from dscheck.explanations.descriptions import describe_step
-from dscheck.model.domains import Value
-from dscheck.model.layout import State, layout_of
+from dscheck.model_checking.engines.recordable_steps import Steps
+from dscheck.model_checking.explanations.descriptions import describe_step
+from dscheck.model_checking.model.domains import Value
+from dscheck.model_checking.model.layout import State, layout_of
 
 
 class Move(NamedTuple):

@@ -8,14 +8,14 @@ from os import PathLike, fspath
 from pathlib import Path
 from typing import Any, NoReturn
 
-from dscheck import pipeline
 from dscheck.api.traces import verify
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import CheckOptions, Limits, SearchMode, setting_text, setting_texts
 from dscheck.base.source import SourceFile, contents_with_references
 from dscheck.language.analysis import read_spec
 from dscheck.language.inputs import find_specs
-from dscheck.model.timing_parameters import declared_parameters
+from dscheck.model_checking import pipeline
+from dscheck.model_checking.model.timing_parameters import declared_parameters
 from dscheck.report.text.as_text import report_as_text, result_as_text
 from dscheck.report.text.assumptions import caveats_in_file, caveats_of_passes
 from dscheck.report.text.status import TextOptions

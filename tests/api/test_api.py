@@ -16,8 +16,8 @@ def recorded_calls(monkeypatch, samples):
         calls.append((what, options))
         return samples["broken"]
 
-    monkeypatch.setattr("dscheck.pipeline.check_paths", fake_check)
-    monkeypatch.setattr("dscheck.pipeline.check_text", fake_check)
+    monkeypatch.setattr("dscheck.model_checking.pipeline.check_paths", fake_check)
+    monkeypatch.setattr("dscheck.model_checking.pipeline.check_text", fake_check)
     return calls
 
 

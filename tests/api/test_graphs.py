@@ -8,9 +8,9 @@ import pytest
 from dscheck.api import graphs as module
 from dscheck.api.graphs import dependency_graph
 from dscheck.language.blocks.all_schedules import Extent
-from dscheck.schedules.drawing import diagram_of
-from dscheck.schedules.enumeration import schedules_within
-from dscheck.schedules.execution import causality, pasts
+from dscheck.model_checking.schedules.drawing import diagram_of
+from dscheck.model_checking.schedules.enumeration import schedules_within
+from dscheck.model_checking.schedules.execution import causality, pasts
 
 
 @pytest.mark.second_tier

@@ -6,9 +6,9 @@ import pytest
 
 from dscheck.base.fault_kinds import FAULTS, NETWORK_FAULTS, PROCESS_FAULTS
 from dscheck.language.block_options import OPTIONS, option_meant
-from dscheck.model.added_faults import budget_of
-from dscheck.model.settings import Configuration
-from dscheck.model.system import RuleKind
+from dscheck.model_checking.model.added_faults import budget_of
+from dscheck.model_checking.model.settings import Configuration
+from dscheck.model_checking.model.system import RuleKind
 
 
 @pytest.mark.parametrize("name", FAULTS)

@@ -6,7 +6,7 @@ import pytest
 
 from dscheck.base.options import REDUCTIONS, ZONE_REDUCTIONS, CheckOptions
 from dscheck.base.property_kinds import KINDS, PropertyKind
-from dscheck.pipeline import check_text
+from dscheck.model_checking.pipeline import check_text
 
 SPEC = """protocol Count
 process Node[2]:

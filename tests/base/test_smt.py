@@ -9,8 +9,8 @@ import z3
 from dscheck.base import smt
 from dscheck.base.limits import Deadline, DeadlineExceeded, LimitReached, guarded
 from dscheck.base.options import Limits
-from dscheck.timing.quantities import Undecided
-from dscheck.timing.solver import QueryDeadline, Solver
+from dscheck.model_checking.timing.quantities import Undecided
+from dscheck.model_checking.timing.solver import QueryDeadline, Solver
 
 
 def pigeonhole(pigeons=14):

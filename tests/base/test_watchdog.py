@@ -8,10 +8,10 @@ import time
 import pytest
 import z3
 
-from dscheck import pipeline
 from dscheck.base import limits, smt
 from dscheck.base.options import CheckOptions, Limits
-from dscheck.pipeline import spec_file
+from dscheck.model_checking import pipeline
+from dscheck.model_checking.pipeline import spec_file
 from dscheck.results.verdict import EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_UNKNOWN, check_exit_code
 
 SPEC = """protocol P
@@ -101,7 +101,7 @@ def test_a_timeout_while_parsing_is_reported(tmp_path, monkeypatch):
         while True:
             pass
 
-    monkeypatch.setattr("dscheck.pipeline.spec_file.read_spec", read)
+    monkeypatch.setattr("dscheck.model_checking.pipeline.spec_file.read_spec", read)
     report = check_texts(tmp_path, SPEC, timeout=0.05)
     assert report.files[0].diagnostics[0].message == "stopped after 0.05 seconds while the file was read"
     assert report.exit_code() == EXIT_INVALID_INPUT

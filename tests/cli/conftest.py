@@ -43,7 +43,7 @@ def stub_check(monkeypatch):
                 raise report
             return report
 
-        monkeypatch.setattr("dscheck.pipeline.check_paths", check_paths)
+        monkeypatch.setattr("dscheck.model_checking.pipeline.check_paths", check_paths)
         return stub
 
     return install

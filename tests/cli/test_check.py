@@ -128,7 +128,7 @@ def test_sizes(text, size, samples, stub_check, dscheck):
 def test_an_unknown_check_gets_a_suggestion(samples, stub_check, dscheck, monkeypatch):
     empty = dataclasses.replace(samples["green"].files[0], checks=())
     stub_check(dataclasses.replace(samples["green"], files=(empty,)))
-    monkeypatch.setattr("dscheck.pipeline.check_names", lambda path: (("two", 3), ("known_bug", 4)))
+    monkeypatch.setattr("dscheck.model_checking.pipeline.check_names", lambda path: (("two", 3), ("known_bug", 4)))
     code, out, err = dscheck("check", "x.dsc", "--check", "know_bug")
     assert (code, out) == (2, "")
     assert "there is no check `know_bug`" in err
@@ -273,7 +273,7 @@ def test_an_internal_error(stub_check, dscheck):
 @pytest.mark.second_tier
 def test_an_internal_error_leaves_the_other_results(dscheck, tmp_path, monkeypatch):
     """Covers an error in one check, in a whole file, and when no error log can be written."""
-    from dscheck.pipeline import spec_file
+    from dscheck.model_checking.pipeline import spec_file
 
     def fails(checked, plan, *rest):
         if plan.name == "bad":
@@ -317,5 +317,5 @@ def test_failure_to_list_check_names_is_tolerated(samples, stub_check, dscheck, 
         diagnostic = samples["wrong"].files[0].diagnostics[0]
         raise SpecError(samples["wrong"].files[0].source, (diagnostic,))
 
-    monkeypatch.setattr("dscheck.pipeline.check_names", fails)
+    monkeypatch.setattr("dscheck.model_checking.pipeline.check_names", fails)
     assert dscheck("check", "x.dsc", "--check", "two")[0] == 2

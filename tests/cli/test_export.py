@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.tla.tlc import Output, Tlc
+from dscheck.model_checking.tla.tlc import Output, Tlc
 from tests.support.oracles.tlc import needs_tlc
 
 pytestmark = pytest.mark.second_tier
@@ -91,7 +91,9 @@ def test_agreement_is_shown_per_property(dscheck):
 
 @needs_tlc
 def test_a_disagreement_keeps_both_outputs(dscheck, monkeypatch):
-    monkeypatch.setattr("dscheck.tla.expressions._ordered", lambda _sign, left, right, _type: f"{left} > {right}")
+    monkeypatch.setattr(
+        "dscheck.model_checking.tla.expressions._ordered", lambda _sign, left, right, _type: f"{left} > {right}"
+    )
     code, out, _ = dscheck(*CROSS_CHECK)
     assert code == 4
     assert "TLC DISAGREES: low (dscheck: holds; TLC: violated in 0 steps)" in out

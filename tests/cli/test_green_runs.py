@@ -16,10 +16,10 @@ import dscheck as api
 from dscheck.base.limits import OutOfTime
 from dscheck.base.source import examples_folder
 from dscheck.host.terminal import split_command
+from dscheck.model_checking.verdicts.running_check import RunningCheck
 from dscheck.report.exports.junit import report_as_junit
 from dscheck.testing.assumption_log import collecting
 from dscheck.traces.checks.definition import WrongQuestion
-from dscheck.verdicts.running_check import RunningCheck
 
 pytestmark = pytest.mark.second_tier
 
@@ -892,8 +892,10 @@ def test_resume_names_a_shipped_example_only_if_the_checkpoint_holds_one(dscheck
 
 def test_resume_cross_checks_the_saved_copy_of_a_refined_spec(dscheck, write, monkeypatch):
     exported = []
-    monkeypatch.setattr("dscheck.tla.tlc.Tlc.find", lambda: None)
-    monkeypatch.setattr("dscheck.pipeline.tla.compare_check", lambda _, spec, *__: exported.append(spec.source) or [])
+    monkeypatch.setattr("dscheck.model_checking.tla.tlc.Tlc.find", lambda: None)
+    monkeypatch.setattr(
+        "dscheck.model_checking.pipeline.tla.compare_check", lambda _, spec, *__: exported.append(spec.source) or []
+    )
     write("consensus.dsc", (examples_folder() / "consensus.dsc").read_text("utf-8"))
     dscheck("check", write("idle.dsc", REFINING), "--checkpoint", "saved", "--cross-check", "tlc")
     write("consensus.dsc", "protocol Changed\n")

@@ -16,9 +16,9 @@ import dscheck
 from dscheck.base.interruption import is_interrupted
 from dscheck.base.limits import SearchEnd
 from dscheck.cli.interrupts import interrupts
-from dscheck.engines.native import supervisor
-from dscheck.engines.native.ffi import Status
-from dscheck.engines.native.library import NativeSearch
+from dscheck.model_checking.engines.native import supervisor
+from dscheck.model_checking.engines.native.ffi import Status
+from dscheck.model_checking.engines.native.library import NativeSearch
 
 
 class Freed:

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.second_tier
 SAMPLES = Path(__file__).parents[1] / "support" / "fixtures" / "sample_reports.py"
 DRIVER = """
 import dataclasses, runpy, sys, time
-import dscheck.pipeline
+import dscheck.model_checking.pipeline
 from dscheck.cli.main import main
 from dscheck.base.progress import Progress
 
@@ -31,7 +31,7 @@ def interrupted(report):
 def check_paths(paths, options, *, observer, **rest):
 {body}
 
-dscheck.pipeline.check_paths = check_paths
+dscheck.model_checking.pipeline.check_paths = check_paths
 sys.argv = ["dscheck", "check", "x.dsc"]
 main()
 """

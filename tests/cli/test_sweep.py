@@ -13,7 +13,7 @@ import pytest
 
 import dscheck as package
 from dscheck.host.terminal import split_command
-from dscheck.pipeline.sweeps import row_tasks
+from dscheck.model_checking.pipeline.sweeps import row_tasks
 from dscheck.report.sweeps.as_text import sweep_as_text
 from tests.support.fixtures.schemas import validate
 from tests.support.fixtures.sweep_specs import ADD, BEHIND_AN_ERROR, BUSY_HANDOVER, COIN, HANDOVER

@@ -11,9 +11,9 @@ import pytest
 import dscheck as package
 from dscheck.language.analysis import read_spec
 from dscheck.language.inputs import sources
-from dscheck.pipeline.sweeps import row_tasks, running
-from dscheck.pipeline.sweeps.bisection import find_boundaries, plan_bisection
-from dscheck.pipeline.sweeps.rows import Origin
+from dscheck.model_checking.pipeline.sweeps import row_tasks, running
+from dscheck.model_checking.pipeline.sweeps.bisection import find_boundaries, plan_bisection
+from dscheck.model_checking.pipeline.sweeps.rows import Origin
 from dscheck.report.sweeps.boundaries import boundary_sentences
 from dscheck.results.sweep import SweepBoundary, SweepCell, SweepRow, SweepTable
 from dscheck.results.verdict import Outcome

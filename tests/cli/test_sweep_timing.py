@@ -62,7 +62,7 @@ def test_an_interrupted_block_is_unknown(monkeypatch):
     def interrupt(*_):
         raise KeyboardInterrupt
 
-    monkeypatch.setattr("dscheck.verdicts.block_results._evaluate", interrupt)
+    monkeypatch.setattr("dscheck.model_checking.verdicts.block_results._evaluate", interrupt)
     report = package.sweep("trip.dsc::trip", vary={"least": [0, 8]}, workers=1)
     assert report.exit_code() == 130
     assert [cell.outcome for row in report.rows for cell in row.properties] == ["unknown"] * 6

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from dscheck.conformance.checker import conforms
-from dscheck.engines.recordable_steps import Steps
+from dscheck.model_checking.engines.recordable_steps import Steps
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
 from tests.support.fixtures.conformance_inputs import (

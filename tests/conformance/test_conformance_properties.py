@@ -9,7 +9,7 @@ import pytest
 
 from dscheck.conformance.checker import conforms
 from dscheck.conformance.simulation.random_runs import simulate
-from dscheck.engines.recordable_steps import Steps
+from dscheck.model_checking.engines.recordable_steps import Steps
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import TraceOutcome
 from tests.support.fixtures.conformance_inputs import SPECS, TRACEABLE, system_of, systems_of

@@ -15,8 +15,8 @@ from dscheck.conformance.simulation import simulated_times
 from dscheck.conformance.simulation.random_runs import simulate
 from dscheck.conformance.timed import strategy
 from dscheck.language.analysis import read_spec
-from dscheck.model.run_settings import system_as_declared
-from dscheck.timing.runs.times import times_of
+from dscheck.model_checking.model.run_settings import system_as_declared
+from dscheck.model_checking.timing.runs.times import times_of
 from tests.support.generators.lease_logs import log_line
 from tests.support.generators.protocols.timed import random_timed_spec, with_indexed_timers
 from tests.support.generators.timed_tables import NETWORK, PEER, random_table

@@ -15,8 +15,8 @@ from dscheck.conformance.endings.ending import Ending, final_of
 from dscheck.conformance.endings.local_runs import LocalRuns
 from dscheck.conformance.simulation.random_runs import simulate
 from dscheck.conformance.simulation.run_events import recorded
-from dscheck.engines.recordable_steps import Steps
-from dscheck.semantics.step import initial_states, transitions
+from dscheck.model_checking.engines.recordable_steps import Steps
+from dscheck.model_checking.semantics.step import initial_states, transitions
 from tests.support.fixtures.conformance_inputs import SPECS, system_of, systems_of
 from tests.support.fixtures.conformance_specs import BALLOT, STREAM
 from tests.support.fixtures.sweeps import one_in, seed_blocks

@@ -9,7 +9,7 @@ import pytest
 from dscheck.conformance.checker import conforms
 from dscheck.conformance.endings.ending import Ending
 from dscheck.conformance.moves import Habits
-from dscheck.engines.recordable_steps import Steps
+from dscheck.model_checking.engines.recordable_steps import Steps
 from dscheck.traces.finding import PRESUMED_DOWN
 from dscheck.traces.logs.readers import json_lines
 from dscheck.traces.logs.syntax.files.sources import Source

@@ -13,8 +13,8 @@ from dscheck.conformance.endings.settling import Settling
 from dscheck.conformance.moves import Habits
 from dscheck.conformance.pending_sends import PendingSends
 from dscheck.conformance.quorum_deliveries import NO_VOTES, RecordedDeliveries
-from dscheck.engines.recordable_steps import Steps
-from dscheck.semantics.step import initial_states
+from dscheck.model_checking.engines.recordable_steps import Steps
+from dscheck.model_checking.semantics.step import initial_states
 from dscheck.traces.events.event import Fact
 from dscheck.traces.wording.facts import with_facts
 from tests.support.fixtures.conformance_inputs import systems_of

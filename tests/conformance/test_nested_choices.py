@@ -6,8 +6,8 @@ from types import SimpleNamespace
 import pytest
 
 import dscheck
-from dscheck.engines.recordable_steps import Steps
-from dscheck.semantics.step import initial_states, transitions
+from dscheck.model_checking.engines.recordable_steps import Steps
+from dscheck.model_checking.semantics.step import initial_states, transitions
 from dscheck.testing.assumption_log import collecting
 from dscheck.traces.finding import TraceOutcome
 from tests.support.fixtures.conformance_inputs import systems_of

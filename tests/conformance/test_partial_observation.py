@@ -11,7 +11,7 @@ import pytest
 
 from dscheck.conformance.checker import conforms
 from dscheck.conformance.simulation.random_runs import simulate
-from dscheck.engines.recordable_steps import Steps
+from dscheck.model_checking.engines.recordable_steps import Steps
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from tests.support.fixtures.conformance_inputs import delivers_before_sending, ordered_by_lines, systems_of

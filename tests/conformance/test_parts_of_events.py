@@ -7,8 +7,8 @@ import pytest
 from dscheck.conformance.checker import conforms
 from dscheck.conformance.constraints import is_whole
 from dscheck.conformance.name_matching import match_nodes, match_silent_nodes, numbered_nodes
-from dscheck.engines.recordable_steps import Steps
-from dscheck.model.domains import Bool, Optional, Set
+from dscheck.model_checking.engines.recordable_steps import Steps
+from dscheck.model_checking.model.domains import Bool, Optional, Set
 from tests.support.fixtures.conformance_inputs import systems_of
 from tests.support.fixtures.timed_conformance import PING, of_log
 from tests.support.short_traces import trace_in

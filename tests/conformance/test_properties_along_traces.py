@@ -8,7 +8,7 @@ import pytest
 
 from dscheck.conformance.checker import conforms
 from dscheck.conformance.simulation.random_runs import simulate
-from dscheck.engines.recordable_steps import Steps
+from dscheck.model_checking.engines.recordable_steps import Steps
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from tests.support.fixtures.conformance_inputs import system_of, systems_of

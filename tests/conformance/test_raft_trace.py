@@ -17,10 +17,10 @@ import pytest
 from dscheck.base.source import SourceFile
 from dscheck.conformance.checker import conforms
 from dscheck.conformance.simulation.random_runs import simulate
-from dscheck.engines.recordable_steps import Steps
 from dscheck.language.analysis import read_spec
-from dscheck.model.run_settings import system_as_declared
-from dscheck.model.system import System
+from dscheck.model_checking.engines.recordable_steps import Steps
+from dscheck.model_checking.model.run_settings import system_as_declared
+from dscheck.model_checking.model.system import System
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
 from dscheck.traces.logs.readers import read_traces

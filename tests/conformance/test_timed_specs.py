@@ -7,7 +7,7 @@ from dscheck.base.source import SourceFile
 from dscheck.conformance.simulation.random_runs import simulate
 from dscheck.conformance.simulation.saved_runs import as_json_lines
 from dscheck.language.analysis import read_spec
-from dscheck.model.run_settings import system_of
+from dscheck.model_checking.model.run_settings import system_of
 from tests.support.fixtures.native import ROOT
 from tests.support.fixtures.tiered_cases import default, tiered
 

@@ -9,7 +9,7 @@ from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import CheckOptions
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.pipeline import check_text
+from dscheck.model_checking.pipeline import check_text
 from tests.support.oracles.agreement import agrees_with_oracle, system_of
 from tests.support.oracles.tlc import assert_confirmed, cross_checked, needs_tlc
 

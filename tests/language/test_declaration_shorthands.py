@@ -5,10 +5,10 @@ import pytest
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import Limits
 from dscheck.base.source import SourceFile
-from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.language.parser import parse
+from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.oracles.agreement import system_of
 
 FRAME = """protocol P

@@ -3,7 +3,7 @@
 import pytest
 
 from dscheck.base.diagnostics import SpecError
-from dscheck.engines.strategy import explore_system
+from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.oracles.unreduced_search import compared, systems
 
 NAMED = """protocol Named

@@ -15,9 +15,9 @@ from dscheck.editors.lsp.references import references
 from dscheck.language.analysis import read_spec
 from dscheck.language.formatting.formatter import format_syntax
 from dscheck.language.inputs import overrides_of
-from dscheck.model.lower import lower
-from dscheck.model.plans import plans_of
-from dscheck.pipeline import check_text
+from dscheck.model_checking.model.lower import lower
+from dscheck.model_checking.model.plans import plans_of
+from dscheck.model_checking.pipeline import check_text
 from dscheck.report.text.as_text import report_as_text
 from tests.support.fixtures.parsing import parse_text
 from tests.support.oracles.agreement import agrees_with_oracle

@@ -10,7 +10,7 @@ from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import CheckOptions
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.pipeline import check_text
+from dscheck.model_checking.pipeline import check_text
 from tests.support.oracles.agreement import system_of
 
 FRAME = """protocol P

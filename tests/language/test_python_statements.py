@@ -10,9 +10,9 @@ from dscheck.base.source import SourceFile
 from dscheck.editors.lsp.document import analyse_document
 from dscheck.editors.lsp.names import name_at
 from dscheck.editors.lsp.references import rename_spans
-from dscheck.engines.strategy import explore_system
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.language.parser import parse
+from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.oracles.agreement import agrees_with_oracle, system_of
 
 FRAME = """protocol P

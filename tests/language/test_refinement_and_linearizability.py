@@ -10,7 +10,7 @@ from dscheck.base.options import CheckOptions
 from dscheck.base.source import examples_folder
 from dscheck.cli.commands import run
 from dscheck.language.formatting.formatter import format_syntax
-from dscheck.pipeline import check_text
+from dscheck.model_checking.pipeline import check_text
 from dscheck.report.text.as_text import report_as_text
 from dscheck.report.text.status import TextOptions
 from tests.support.fixtures.parsing import parse_text

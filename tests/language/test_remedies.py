@@ -5,7 +5,7 @@ import pytest
 from dscheck.base.options import CheckOptions
 from dscheck.language.block_options import OPTIONS
 from dscheck.language.findings import nearest
-from dscheck.pipeline import check_text
+from dscheck.model_checking.pipeline import check_text
 
 SPEC = """protocol Acks
 message Ack{kept}

@@ -7,8 +7,8 @@ import pytest
 import dscheck
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import Limits
-from dscheck.engines.strategy import explore_system
 from dscheck.language.shorthands.python_forms import MAX_JUMPS
+from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.generators.loops import random_body_with_jumps
 from tests.support.oracles.agreement import agrees_with_oracle, system_of

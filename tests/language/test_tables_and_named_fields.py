@@ -9,7 +9,7 @@ from dscheck.base.source import SourceFile
 from dscheck.editors.lsp.document import analyse_document
 from dscheck.editors.lsp.names import name_at
 from dscheck.editors.lsp.references import rename_spans
-from dscheck.pipeline import check_text
+from dscheck.model_checking.pipeline import check_text
 
 pytestmark = pytest.mark.second_tier
 

@@ -8,7 +8,7 @@ from dscheck.base.options import CheckOptions
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.language.formatting.expressions import format_expression
-from dscheck.pipeline import check_text
+from dscheck.model_checking.pipeline import check_text
 from dscheck.report.formats import render_report
 from dscheck.report.serialization.reports import report_from_json
 from dscheck.report.text.as_text import report_as_text

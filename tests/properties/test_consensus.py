@@ -4,9 +4,9 @@ import pytest
 
 from dscheck.conformance.checker import conforms
 from dscheck.conformance.simulation.random_runs import simulate
-from dscheck.engines.recordable_steps import Steps
-from dscheck.engines.strategy import explore_system
-from dscheck.model.lowering import persistent_messages
+from dscheck.model_checking.engines.recordable_steps import Steps
+from dscheck.model_checking.engines.strategy import explore_system
+from dscheck.model_checking.model.lowering import persistent_messages
 from dscheck.traces.finding import TraceOutcome
 from tests.support.oracles.explicit_encodings import (
     BYZANTINE,

@@ -8,8 +8,8 @@ import pytest
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.model.lower import lower
-from dscheck.model.plans import plans_of
+from dscheck.model_checking.model.lower import lower
+from dscheck.model_checking.model.plans import plans_of
 from tests.support.fixtures.sweeps import seed_blocks
 
 pytestmark = pytest.mark.second_tier

@@ -9,7 +9,7 @@ import dscheck
 from dscheck import Outcome
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
-from dscheck.engines.strategy import explore_system
+from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.fixtures.sweeps import assert_exercised, seed_blocks, slow_blocks
 from tests.support.generators.protocols import random_enrolment_spec, random_voting_spec
 from tests.support.oracles import interpreter as oracle

@@ -14,12 +14,12 @@ import pytest
 
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.model.layout import State, layout_of
-from dscheck.model.lower import lower
-from dscheck.model.plans import plans_of
-from dscheck.model.system import System
-from dscheck.semantics.evaluate import evaluate, scope_of
-from dscheck.semantics.step import Transition, initial_states, rule_transitions
+from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.lower import lower
+from dscheck.model_checking.model.plans import plans_of
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.semantics.evaluate import evaluate, scope_of
+from dscheck.model_checking.semantics.step import Transition, initial_states, rule_transitions
 
 pytestmark = pytest.mark.second_tier
 

@@ -6,11 +6,11 @@ import pytest
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
-from dscheck.engines.strategy import explore_system
-from dscheck.model.layout import layout_of
+from dscheck.model_checking.engines.strategy import explore_system
+from dscheck.model_checking.model.layout import layout_of
+from dscheck.model_checking.semantics.normalise import normalise
+from dscheck.model_checking.semantics.step import initial_states, transitions
 from dscheck.results.verdict import Outcome
-from dscheck.semantics.normalise import normalise
-from dscheck.semantics.step import initial_states, transitions
 from tests.support.fixtures.manual import ROOT
 from tests.support.generators.protocols.partitions import with_dropping_cuts
 from tests.support.generators.protocols.tallies import random_tally_spec

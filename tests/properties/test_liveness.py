@@ -7,9 +7,9 @@ import pytest
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
 from dscheck.base.property_kinds import Claim
-from dscheck.engines.strategy import explore_system
+from dscheck.model_checking.engines.strategy import explore_system
+from dscheck.model_checking.verdicts.counterexamples import counterexample_of
 from dscheck.results.verdict import Outcome
-from dscheck.verdicts.counterexamples import counterexample_of
 from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.generators.protocols import Features, random_liveness_spec
 from tests.support.oracles.agreement import ENGINES, system_of

@@ -11,9 +11,9 @@ from random import Random
 import pytest
 
 from dscheck.base.source import SourceFile
-from dscheck.engines.strategy import explore_system
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.language.keywords import HARD_KEYWORDS, VALUES
+from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.fixtures.parsing import parse_text
 from tests.support.fixtures.sweeps import seed_blocks
 from tests.support.generators.protocols import EVERYTHING, random_formulas, random_spec

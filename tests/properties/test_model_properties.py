@@ -7,7 +7,7 @@ import pytest
 import dscheck
 from dscheck.base.options import Limits
 from dscheck.base.source import examples_folder
-from dscheck.engines.strategy import explore_system
+from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.fixtures.history_traces import history_trace
 from tests.support.generators.protocols.properties import (
     OPERATIONS,

@@ -75,7 +75,7 @@ def test_imports_are_restricted(package, allowed):
 
 def test_the_oracle_runs_without_the_model_package():
     script = (
-        "import sys; sys.modules['dscheck.model'] = None\n"
+        "import sys; sys.modules['dscheck.model_checking.model'] = None\n"
         "from tests.support.oracles.interpreter import explore\n"
         "assert explore(sys.stdin.read(), 1000).is_complete"
     )

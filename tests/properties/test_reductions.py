@@ -5,13 +5,13 @@ from itertools import permutations
 
 import pytest
 
-from dscheck.model.analysis.rewriting import without_old
-from dscheck.model.layout import State, layout_of
-from dscheck.model.system import System
-from dscheck.search.queries import queries_of
-from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
-from dscheck.semantics.normalise import normalise
-from dscheck.semantics.step import Transition, initial_states, transitions
+from dscheck.model_checking.model.analysis.rewriting import without_old
+from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.search.queries import queries_of
+from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
+from dscheck.model_checking.semantics.normalise import normalise
+from dscheck.model_checking.semantics.step import Transition, initial_states, transitions
 from tests.support.fixtures.sweeps import seed_blocks
 from tests.support.generators.protocols import Features, random_formulas, random_spec
 from tests.support.oracles.agreement import system_of

@@ -30,7 +30,7 @@ PROOFS = (
     "test_fairness_and_quiescence.py::test_parameterized_proof_accepts_no_spec_that_fails_with_up_to_five_processes"
 )
 
-# The module relative to `dscheck/model`, its correct text, the wrong text, and the test that must fail.
+# The module relative to `dscheck/model_checking/model`, its correct text, the wrong text, and the test that must fail.
 BUGS = {
     "no run stutters at the depth limit": (
         "../search/breadth_first",
@@ -188,7 +188,9 @@ def test_each_bug_can_still_be_restored():
 @pytest.mark.parametrize("bug", BUGS)
 def test_a_restored_bug_is_detected(bug, tmp_path):
     module, correct, wrong, test = BUGS[bug]
-    assert_detected(tmp_path, [(f"dscheck/model/{module}.py", correct, wrong)], f"tests/properties/{test}")
+    assert_detected(
+        tmp_path, [(f"dscheck/model_checking/model/{module}.py", correct, wrong)], f"tests/properties/{test}"
+    )
 
 
 @pytest.mark.slow

@@ -10,7 +10,7 @@ import pytest
 import dscheck
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
-from dscheck.engines.strategy import explore_system
+from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec
 from tests.support.oracles.agreement import system_of
 
@@ -95,7 +95,7 @@ final: true
 @pytest.fixture(autouse=True)
 def without_growth_diagnosis(monkeypatch):
     """It only adds a note to an unknown result, and would take most of the time."""
-    monkeypatch.setattr("dscheck.verdicts.unfinished.advice.growth_of", lambda *_, **__: None)
+    monkeypatch.setattr("dscheck.model_checking.verdicts.unfinished.advice.growth_of", lambda *_, **__: None)
 
 
 def verdicts(model, checks, **options):

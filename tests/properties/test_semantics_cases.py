@@ -11,7 +11,7 @@ import pytest
 
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.source import SourceFile
-from dscheck.engines.strategy import explore_system
+from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.fixtures.semantics_cases import CASES, systems_of
 from tests.support.oracles.agreement import ENGINES
 

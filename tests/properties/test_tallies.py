@@ -8,11 +8,11 @@ import pytest
 from dscheck import Outcome
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits, NativeOptions
-from dscheck.engines.reductions.message_removal import added_invariants
-from dscheck.engines.reductions.timed_pruning import Pruning
-from dscheck.engines.registry import coverage_of_walks
-from dscheck.engines.strategy import explore_system
-from dscheck.search.exploration import Coverage
+from dscheck.model_checking.engines.reductions.message_removal import added_invariants
+from dscheck.model_checking.engines.reductions.timed_pruning import Pruning
+from dscheck.model_checking.engines.registry import coverage_of_walks
+from dscheck.model_checking.engines.strategy import explore_system
+from dscheck.model_checking.search.exploration import Coverage
 from tests.support.fixtures.sweeps import seed_blocks
 from tests.support.generators.protocols.tallies import random_peer_tally_spec, random_tally_spec
 from tests.support.oracles import interpreter as oracle

@@ -6,7 +6,7 @@ from random import Random
 import pytest
 
 from dscheck.base.options import CheckOptions, Limits, NativeOptions
-from dscheck.pipeline import check_text
+from dscheck.model_checking.pipeline import check_text
 from tests.support.fixtures.sweeps import seed_blocks
 from tests.support.generators.protocols import FEATURE_SETS
 from tests.support.generators.protocols.temporal import random_cyclic_spec, random_formula, random_temporal_spec

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 import dscheck
 from dscheck.base.options import CheckOptions
 from dscheck.base.source import examples_folder
-from dscheck.pipeline import check_paths
+from dscheck.model_checking.pipeline import check_paths
 from dscheck.report.text.as_text import report_as_text
 from dscheck.report.text.columns import WIDTH, display_width
 from dscheck.report.text.status import TextOptions

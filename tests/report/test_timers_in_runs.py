@@ -3,7 +3,7 @@
 import pytest
 
 from dscheck.base.options import CheckOptions
-from dscheck.pipeline import check_text
+from dscheck.model_checking.pipeline import check_text
 from dscheck.report.diagrams.svg import report_as_svg
 from dscheck.report.text.counterexample_as_text import effects_text
 from dscheck.results.run_as_diagram import diagram_of

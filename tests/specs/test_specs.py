@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 import dscheck
-from dscheck import pipeline
+from dscheck.model_checking import pipeline
 from dscheck.report.serialization.reports import report_as_json, report_from_json
 from dscheck.results.verdict import FileResult, Outcome, Report
 from tests.support.fixtures.spec_counts import COUNTS, SPECS, row, rows, run_check

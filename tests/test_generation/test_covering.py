@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.semantics.step import initial_states, transitions
+from dscheck.model_checking.semantics.step import initial_states, transitions
 from dscheck.test_generation.covering import TooLarge, cover_actions, cover_transitions
 from dscheck.test_generation.labelled import SpecRuns
 

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from dscheck.semantics.step import transitions
+from dscheck.model_checking.semantics.step import transitions
 from dscheck.test_generation.labelled import SpecRuns, UnknownVariable
 
 SPECS = Path(__file__).resolve().parents[2] / "specs"

@@ -5,7 +5,7 @@ from enum import Enum, IntEnum
 import pytest
 
 from dscheck.conformance.typed_values import TypedValues
-from dscheck.model import domains
+from dscheck.model_checking.model import domains
 
 STATUS = domains.Enum(("sold", "Nil", "some", "ok", "OK"))
 

@@ -19,8 +19,8 @@ from dscheck.conformance.endings.settling import Settling
 from dscheck.conformance.endings.unseen_waits import unlogged_waits, unseen_waits
 from dscheck.conformance.grouping import GroupedSteps
 from dscheck.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
-from dscheck.engines.recordable_steps import Process
-from dscheck.model.layout import State
+from dscheck.model_checking.engines.recordable_steps import Process
+from dscheck.model_checking.model.layout import State
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.events.event import Place
 from dscheck.traces.finding import PRESUMED_DOWN, STUCK, TraceFinding, TraceOutcome, assuming, unconfirmed, warned

@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from dscheck.model.expressions import Apply, Conditional, Connective, Expression, Let, Quantified
-from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate
-from dscheck.semantics.explaining.data_flow import slots_read
+from dscheck.model_checking.model.expressions import Apply, Conditional, Connective, Expression, Let, Quantified
+from dscheck.model_checking.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate
+from dscheck.model_checking.semantics.explaining.data_flow import slots_read
 
 
 class Conjunct(NamedTuple):

@@ -13,9 +13,9 @@ from typing import NamedTuple
 from dscheck.conformance.candidates import kinds_sent
 from dscheck.conformance.name_matching import messages_named, rules_named
 from dscheck.conformance.step_matcher import StepMatcher
-from dscheck.engines.recordable_steps import Process
 from dscheck.language.rules.event_fields import DeclaredField
 from dscheck.language.rules.templates import Template
+from dscheck.model_checking.engines.recordable_steps import Process
 
 KindAt = tuple[str | None, str]  # a process set, and a kind of message that it sends or receives
 _Fields = Mapping[str, DeclaredField]

@@ -1,8 +1,8 @@
 """What is known about the end of a run, and what its spec requires there."""
 
 from dscheck.base.record import record
-from dscheck.model.analysis.folding import constant_truth
-from dscheck.model.system import Property, System
+from dscheck.model_checking.model.analysis.folding import constant_truth
+from dscheck.model_checking.model.system import Property, System
 
 FINAL = "final"  # in the data of an acceptance: true if the end was checked
 

@@ -26,14 +26,14 @@ from dscheck.conformance.explaining.send_causes import (
 )
 from dscheck.conformance.grouping import GroupedSteps
 from dscheck.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
-from dscheck.engines.recordable_steps import Process
-from dscheck.model.analysis.read_sets import read_by
-from dscheck.model.expressions import Connective, Expression
-from dscheck.model.layout import State
-from dscheck.model.system import Rule
-from dscheck.semantics.evaluate import scope_of
-from dscheck.semantics.explaining.comparisons import values_compared
-from dscheck.semantics.explaining.explain import explain_formula
+from dscheck.model_checking.engines.recordable_steps import Process
+from dscheck.model_checking.model.analysis.read_sets import read_by
+from dscheck.model_checking.model.expressions import Connective, Expression
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import Rule
+from dscheck.model_checking.semantics.evaluate import scope_of
+from dscheck.model_checking.semantics.explaining.comparisons import values_compared
+from dscheck.model_checking.semantics.explaining.explain import explain_formula
 from dscheck.traces.events.event import Event, Place
 from dscheck.traces.finding import MATCHED_RUN, STUCK, TraceFinding, Witness
 from dscheck.traces.wording.event_descriptions import witness

@@ -13,8 +13,8 @@ from dscheck.conformance.endings.settling import Settling
 from dscheck.conformance.moves import Moves, StepFilter
 from dscheck.conformance.search import Explanation
 from dscheck.conformance.step_order import Cut, StepOrder
-from dscheck.engines.recordable_steps import Actor, Process
-from dscheck.semantics.step import Transition
+from dscheck.model_checking.engines.recordable_steps import Actor, Process
+from dscheck.model_checking.semantics.step import Transition
 
 
 class FinalGoal:

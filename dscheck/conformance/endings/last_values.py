@@ -5,8 +5,8 @@ from collections.abc import Collection, Iterator, Sequence
 from dscheck.conformance.constraints import RecordedStep, is_whole
 from dscheck.conformance.endings.recordable import Recordable
 from dscheck.conformance.moves import Moves
-from dscheck.model.domains import Optional
-from dscheck.model.layout import State
+from dscheck.model_checking.model.domains import Optional
+from dscheck.model_checking.model.layout import State
 
 
 def fixed_slots(

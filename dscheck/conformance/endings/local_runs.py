@@ -22,12 +22,12 @@ from dscheck.conformance.endings.settling import Settling
 from dscheck.conformance.independence import detects_crashes, shared_variables
 from dscheck.conformance.moves import Configuration
 from dscheck.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
-from dscheck.engines.recordable_steps import Actor, Process, persistent_kinds
-from dscheck.model.analysis.read_sets import read_by
-from dscheck.model.domains import Value
-from dscheck.model.layout import State
-from dscheck.model.system import Rule
-from dscheck.semantics.step import Transition
+from dscheck.model_checking.engines.recordable_steps import Actor, Process, persistent_kinds
+from dscheck.model_checking.model.analysis.read_sets import read_by
+from dscheck.model_checking.model.domains import Value
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import Rule
+from dscheck.model_checking.semantics.step import Transition
 
 _OWN_ROLES = ("variable", "timer", "up")
 _PLAIN_ROLES = (*_OWN_ROLES, "budget", "channel")  # With logical clocks, the sendable messages would be infinite.

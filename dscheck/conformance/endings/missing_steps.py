@@ -5,8 +5,8 @@ from heapq import heappop, heappush
 
 from dscheck.conformance.endings.conjuncts import false_conjuncts
 from dscheck.conformance.endings.settling import Settling
-from dscheck.engines.recordable_steps import Process, Steps
-from dscheck.model.layout import State
+from dscheck.model_checking.engines.recordable_steps import Process, Steps
+from dscheck.model_checking.model.layout import State
 
 _MAX_STATES = 60  # that are expanded for each process
 _MAX_STEPS = 3

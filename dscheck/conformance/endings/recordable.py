@@ -27,12 +27,12 @@ from dscheck.conformance.candidates import kinds_sent
 from dscheck.conformance.constraints import RecordedStep, SentMessage, ends_of
 from dscheck.conformance.endings.declarations import DeclarationReader, KindAt, PrintedVariable, Traffic
 from dscheck.conformance.step_matcher import StepMatcher
-from dscheck.engines.recordable_steps import Actor
 from dscheck.language.rules.templates import Template
-from dscheck.model.layout import State
-from dscheck.model.system import Rule
-from dscheck.model.values import as_json
-from dscheck.semantics.step import Transition
+from dscheck.model_checking.engines.recordable_steps import Actor
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import Rule
+from dscheck.model_checking.model.values import as_json
+from dscheck.model_checking.semantics.step import Transition
 
 
 class Recordable:

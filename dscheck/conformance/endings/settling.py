@@ -20,13 +20,13 @@ from dscheck.conformance.moves import Configuration, Move, Moves
 from dscheck.conformance.properties import Properties
 from dscheck.conformance.search import SearchLimitExceeded
 from dscheck.conformance.step_matcher import RECEIVED_KINDS
-from dscheck.engines.recordable_steps import Actor, Process
-from dscheck.model.analysis.read_sets import read_by, written_by
-from dscheck.model.layout import State
-from dscheck.model.system import Property
-from dscheck.semantics.evaluate import EvaluationScope, scope_of
-from dscheck.semantics.explaining.distance import distance
-from dscheck.semantics.step import Transition
+from dscheck.model_checking.engines.recordable_steps import Actor, Process
+from dscheck.model_checking.model.analysis.read_sets import read_by, written_by
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import Property
+from dscheck.model_checking.semantics.evaluate import EvaluationScope, scope_of
+from dscheck.model_checking.semantics.explaining.distance import distance
+from dscheck.model_checking.semantics.step import Transition
 
 
 class Settling:

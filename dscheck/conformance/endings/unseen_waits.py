@@ -10,9 +10,9 @@ from dscheck.conformance.candidates import kinds_sent
 from dscheck.conformance.endings.conjuncts import false_conjuncts
 from dscheck.conformance.endings.settling import Settling
 from dscheck.conformance.explaining.spec_text import SpecText
-from dscheck.engines.recordable_steps import Steps
-from dscheck.model.analysis.read_sets import read_by
-from dscheck.model.layout import State
+from dscheck.model_checking.engines.recordable_steps import Steps
+from dscheck.model_checking.model.analysis.read_sets import read_by
+from dscheck.model_checking.model.layout import State
 from dscheck.traces.finding import Omission
 
 

@@ -4,8 +4,8 @@ from collections.abc import Callable
 
 from dscheck.conformance.endings.ending import FINAL
 from dscheck.conformance.endings.explanation import crash_advice
-from dscheck.model.domains import Bool, Enum
-from dscheck.model.system import System
+from dscheck.model_checking.model.domains import Bool, Enum
+from dscheck.model_checking.model.system import System
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import (

@@ -7,17 +7,17 @@ from dscheck.base.source import Span
 from dscheck.conformance.constraints import Mismatch
 from dscheck.conformance.explaining.enabling_steps import Condition
 from dscheck.conformance.explaining.spec_text import SpecText
-from dscheck.model.analysis.folding import constant_truth
-from dscheck.model.analysis.read_sets import written_by
-from dscheck.model.analysis.traversal import effects_in
-from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note, Write
-from dscheck.model.expressions import Expression, Read
-from dscheck.model.layout import State
-from dscheck.model.system import System
-from dscheck.semantics.evaluate import EvaluationScope, elements, evaluate, scope_of
-from dscheck.semantics.explaining.comparisons import values_compared
-from dscheck.semantics.explaining.data_flow import Output, flow_of, slots_read
-from dscheck.semantics.step import Transition
+from dscheck.model_checking.model.analysis.folding import constant_truth
+from dscheck.model_checking.model.analysis.read_sets import written_by
+from dscheck.model_checking.model.analysis.traversal import effects_in
+from dscheck.model_checking.model.effects import Choose, Effects, ForEach, If, LetIn, Note, Write
+from dscheck.model_checking.model.expressions import Expression, Read
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.semantics.evaluate import EvaluationScope, elements, evaluate, scope_of
+from dscheck.model_checking.semantics.explaining.comparisons import values_compared
+from dscheck.model_checking.semantics.explaining.data_flow import Output, flow_of, slots_read
+from dscheck.model_checking.semantics.step import Transition
 
 _MAX_VALUES = 6  # for one condition
 

@@ -10,11 +10,11 @@ from dscheck.conformance.explaining.spec_text import SpecText, short_name
 from dscheck.conformance.free_clocks import lamport_clocks, recorded_timestamps, timestamp_names
 from dscheck.conformance.moves import Moves
 from dscheck.conformance.search import ConformanceSearch, Explanation
-from dscheck.model.analysis.traversal import parts_of
-from dscheck.model.domains import holds_stamps
-from dscheck.model.expressions import Apply
-from dscheck.semantics.explaining.comparisons import deciding_comparisons
-from dscheck.semantics.explaining.data_flow import slots_read
+from dscheck.model_checking.model.analysis.traversal import parts_of
+from dscheck.model_checking.model.domains import holds_stamps
+from dscheck.model_checking.model.expressions import Apply
+from dscheck.model_checking.semantics.explaining.comparisons import deciding_comparisons
+from dscheck.model_checking.semantics.explaining.data_flow import slots_read
 from dscheck.traces.causality.happens_before import is_program_log
 from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.finding import DETAIL

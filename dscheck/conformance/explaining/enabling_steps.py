@@ -5,14 +5,14 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 
-from dscheck.engines.recordable_steps import Process
-from dscheck.model.analysis.read_sets import read_by, written_by
-from dscheck.model.analysis.traversal import conjuncts
-from dscheck.model.expressions import Expression
-from dscheck.model.lowering.context import TRUE
-from dscheck.model.system import Rule
-from dscheck.semantics.evaluate import EvaluationScope, StepFailed, evaluate
-from dscheck.semantics.step import rule_transitions
+from dscheck.model_checking.engines.recordable_steps import Process
+from dscheck.model_checking.model.analysis.read_sets import read_by, written_by
+from dscheck.model_checking.model.analysis.traversal import conjuncts
+from dscheck.model_checking.model.expressions import Expression
+from dscheck.model_checking.model.lowering.context import TRUE
+from dscheck.model_checking.model.system import Rule
+from dscheck.model_checking.semantics.evaluate import EvaluationScope, StepFailed, evaluate
+from dscheck.model_checking.semantics.step import rule_transitions
 
 _MAX_BINDINGS = 100
 

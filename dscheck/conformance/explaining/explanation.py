@@ -30,10 +30,10 @@ from dscheck.conformance.explaining.send_causes import (
 from dscheck.conformance.grouping import GroupedSteps
 from dscheck.conformance.search import ConformanceSearch, Explanation, SearchResult
 from dscheck.conformance.unprinted_steps import UnprintedSteps
-from dscheck.engines.recordable_steps import Process
+from dscheck.model_checking.engines.recordable_steps import Process
+from dscheck.model_checking.semantics.evaluate import scope_of
+from dscheck.model_checking.semantics.explaining.explain import explain_formula
 from dscheck.results.counterexample import Reason
-from dscheck.semantics.evaluate import scope_of
-from dscheck.semantics.explaining.explain import explain_formula
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import column_of, sequence_numbers

@@ -11,9 +11,9 @@ from dscheck.conformance.explaining.spec_text import short_name
 from dscheck.conformance.grouping import GroupedSteps
 from dscheck.conformance.search import ConformanceSearch, Explanation
 from dscheck.conformance.step_matcher import RECEIVED_KINDS
-from dscheck.engines.recordable_steps import Actor
-from dscheck.model.layout import State
-from dscheck.semantics.step import Transition
+from dscheck.model_checking.engines.recordable_steps import Actor
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.semantics.step import Transition
 
 _MAX_UNRECORDED = 100  # of one sender: the latest messages that a send event may still record
 

@@ -17,15 +17,15 @@ from dscheck.conformance.explaining.spec_text import MAX_VALUES, recorded_text
 from dscheck.conformance.free_clocks import FreeClockSteps
 from dscheck.conformance.moves import Configuration, Moves, delivery_of
 from dscheck.conformance.quorum_deliveries import is_bypassed
-from dscheck.engines.recordable_steps import Process, process_set
-from dscheck.model.analysis.folding import constant_truth
-from dscheck.model.analysis.traversal import conjuncts
-from dscheck.model.domains import Bool, Stamp, Value, clocks_in
-from dscheck.model.expressions import Expression, Read
-from dscheck.model.system import Rule
-from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate, scope_of
-from dscheck.semantics.explaining.comparisons import values_compared
-from dscheck.semantics.step import Transition
+from dscheck.model_checking.engines.recordable_steps import Process, process_set
+from dscheck.model_checking.model.analysis.folding import constant_truth
+from dscheck.model_checking.model.analysis.traversal import conjuncts
+from dscheck.model_checking.model.domains import Bool, Stamp, Value, clocks_in
+from dscheck.model_checking.model.expressions import Expression, Read
+from dscheck.model_checking.model.system import Rule
+from dscheck.model_checking.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate, scope_of
+from dscheck.model_checking.semantics.explaining.comparisons import values_compared
+from dscheck.model_checking.semantics.step import Transition
 from dscheck.traces.wording.event_descriptions import counted_with, shortened
 
 _OUT_OF_ORDER = "the sends are recorded in another order than the spec puts them in the FIFO channel"

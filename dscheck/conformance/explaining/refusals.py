@@ -44,7 +44,7 @@ from dscheck.conformance.explaining.spec_text import MAX_VALUES
 from dscheck.conformance.free_clocks import FreeClockSteps
 from dscheck.conformance.search import ConformanceSearch, Explanation
 from dscheck.conformance.unprinted_steps import UnprintedSteps
-from dscheck.semantics.explaining.comparisons import values_compared
+from dscheck.model_checking.semantics.explaining.comparisons import values_compared
 
 _MAX_ALTERNATIVES = 3
 _MAX_SENDS = 3  # that are cited

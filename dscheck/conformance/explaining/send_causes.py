@@ -8,9 +8,9 @@ from dscheck.conformance.candidates import kinds_sent
 from dscheck.conformance.constraints import RecordedStep, SentMessage
 from dscheck.conformance.explaining.branches import Grounds, decisions
 from dscheck.conformance.search import ConformanceSearch, Explanation
-from dscheck.engines.recordable_steps import Actor
-from dscheck.model.layout import State
-from dscheck.semantics.step import Transition
+from dscheck.model_checking.engines.recordable_steps import Actor
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.semantics.step import Transition
 
 _MAX_STEPS_BACK = 20
 _MAX_DISTANCE = 200  # in steps, of a search for related sends

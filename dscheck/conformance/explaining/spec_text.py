@@ -7,12 +7,12 @@ from typing import Any
 from dscheck.base.wording import listed
 from dscheck.conformance.constraints import EventConstraint, Mismatch, RecordedStep, SentMessage
 from dscheck.conformance.name_matching import Naming
-from dscheck.engines.recordable_steps import Process
-from dscheck.model.domains import Domain, Enum, Id, Optional, Record, Value
-from dscheck.model.expressions import Expression
-from dscheck.model.layout import layout_of
-from dscheck.model.system import System, Variable
-from dscheck.semantics.explaining.display_names import owned
+from dscheck.model_checking.engines.recordable_steps import Process
+from dscheck.model_checking.model.domains import Domain, Enum, Id, Optional, Record, Value
+from dscheck.model_checking.model.expressions import Expression
+from dscheck.model_checking.model.layout import layout_of
+from dscheck.model_checking.model.system import System, Variable
+from dscheck.model_checking.semantics.explaining.display_names import owned
 from dscheck.traces.events.event import EVERYWHERE, Event
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.wording.event_descriptions import shortened

@@ -15,12 +15,12 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from dscheck.conformance.constraints import Ends, ends_of
-from dscheck.engines.recordable_steps import channels_of, messages_of, persistent_kinds, process_set
-from dscheck.model.domains import Value
-from dscheck.model.layout import State
-from dscheck.model.system import System
-from dscheck.semantics.fault_targets import chosen_copy, queue_position
-from dscheck.semantics.step import EvaluatedNote, Transition
+from dscheck.model_checking.engines.recordable_steps import channels_of, messages_of, persistent_kinds, process_set
+from dscheck.model_checking.model.domains import Value
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.semantics.fault_targets import chosen_copy, queue_position
+from dscheck.model_checking.semantics.step import EvaluatedNote, Transition
 
 
 class _InFlight(NamedTuple):

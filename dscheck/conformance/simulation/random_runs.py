@@ -5,12 +5,12 @@ from itertools import islice
 from random import Random
 
 from dscheck.conformance.simulation.run_events import RunRecorder
-from dscheck.engines.recordable_steps import Actor, Steps
-from dscheck.model.analysis.traversal import has_probabilistic_choice
-from dscheck.model.layout import State
-from dscheck.model.system import System
-from dscheck.search.stepper import Edge
-from dscheck.semantics.step import Transition, initial_states, rule_transitions
+from dscheck.model_checking.engines.recordable_steps import Actor, Steps
+from dscheck.model_checking.model.analysis.traversal import has_probabilistic_choice
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.search.stepper import Edge
+from dscheck.model_checking.semantics.step import Transition, initial_states, rule_transitions
 from dscheck.traces.events.event import Trace
 
 

@@ -20,12 +20,12 @@ from dscheck.clocks.vector import VectorClock
 from dscheck.conformance.constraints import Ends, ends_of
 from dscheck.conformance.explaining.spec_text import SpecText, short_name
 from dscheck.conformance.simulation.message_ids import MessageIds
-from dscheck.engines.recordable_steps import Actor
-from dscheck.model.domains import Domain, Message, Value
-from dscheck.model.layout import State, layout_of
-from dscheck.model.system import UNOBSERVED_KINDS, System, VariableRole
-from dscheck.model.values import as_json
-from dscheck.semantics.step import EvaluatedNote, Transition, message_events
+from dscheck.model_checking.engines.recordable_steps import Actor
+from dscheck.model_checking.model.domains import Domain, Message, Value
+from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.system import UNOBSERVED_KINDS, System, VariableRole
+from dscheck.model_checking.model.values import as_json
+from dscheck.model_checking.semantics.step import EvaluatedNote, Transition, message_events
 from dscheck.traces.events.event import NETWORK, Event, EventKind, Place, Trace, TraceHeader
 
 _LOGGED_ROLES: frozenset[VariableRole] = frozenset({"variable", "timer", "clock", "up", "honest"})  # of one process

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from dscheck.model.system import System
+from dscheck.model_checking.model.system import System
 from dscheck.traces.events.event import Trace
 from dscheck.traces.logs.readers.writers.json_lines import event_record, header_record
 

@@ -7,13 +7,13 @@ from math import floor
 from typing import cast
 
 from dscheck.base.time_units import RESOLUTIONS, UNITS
-from dscheck.model.layout import State
-from dscheck.model.system import System
-from dscheck.semantics.replay import Run
-from dscheck.semantics.step import Transition, rule_transitions
-from dscheck.timing.runs.constraints import RunConstraints
-from dscheck.timing.runs.history import TimedRun, timed_run
-from dscheck.timing.runs.times import MAX_ROUNDED_STEPS, times_of
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.semantics.replay import Run
+from dscheck.model_checking.semantics.step import Transition, rule_transitions
+from dscheck.model_checking.timing.runs.constraints import RunConstraints
+from dscheck.model_checking.timing.runs.history import TimedRun, timed_run
+from dscheck.model_checking.timing.runs.times import MAX_ROUNDED_STEPS, times_of
 from dscheck.traces.logs.syntax.times.timestamps import TimeUnit
 
 _START = 1_767_225_600 * UNITS["s"]  # 2026-01-01 in Unix time. A date shows its unit, whereas a small number does not.

@@ -22,7 +22,7 @@ from collections.abc import Collection, Sequence
 from itertools import product
 from math import inf
 
-from dscheck.semantics.zones import Rows
+from dscheck.model_checking.semantics.zones import Rows
 
 
 def repeated(first: Rows, second: Rows, fixed: Collection[int]) -> Rows | None:

@@ -12,12 +12,12 @@ from math import inf
 from dscheck.base.time_units import UNITS
 from dscheck.conformance.timed.execution import Execution, Span
 from dscheck.conformance.timed.intervals import NOW, drift_of
-from dscheck.engines.recordable_steps import Process
-from dscheck.timing.formulas import Formula, compare
-from dscheck.timing.polynomial import Polynomial, number, scale, subtract, unknown
-from dscheck.timing.runs.constraints import elapsed
-from dscheck.timing.runs.history import reading_name
-from dscheck.timing.runs.times import solver_of
+from dscheck.model_checking.engines.recordable_steps import Process
+from dscheck.model_checking.timing.formulas import Formula, compare
+from dscheck.model_checking.timing.polynomial import Polynomial, number, scale, subtract, unknown
+from dscheck.model_checking.timing.runs.constraints import elapsed
+from dscheck.model_checking.timing.runs.history import reading_name
+from dscheck.model_checking.timing.runs.times import solver_of
 
 _ROUNDING = 2  # nanoseconds by which rounded bounds and timestamps may be off
 

@@ -14,9 +14,9 @@ from dscheck.conformance.explaining.spec_text import node_text
 from dscheck.conformance.timed.intervals import NO_LINE, NOW, Interval, actor_of
 from dscheck.conformance.timed.search import TimedExplanation, TimedSearch
 from dscheck.conformance.timed.timestamps import ORIGIN
-from dscheck.engines.recordable_steps import Actor
-from dscheck.model.system import Rule
-from dscheck.semantics.zones import Rows
+from dscheck.model_checking.engines.recordable_steps import Actor
+from dscheck.model_checking.model.system import Rule
+from dscheck.model_checking.semantics.zones import Rows
 from dscheck.traces.finding import Witness
 from dscheck.traces.wording.event_descriptions import witness
 

@@ -13,10 +13,10 @@ from dscheck.conformance.timed.execution import Execution, Span, length_text
 from dscheck.conformance.timed.intervals import Interval, Subject, drift_of
 from dscheck.conformance.timed.search import TimedExplanation, TimedSearch
 from dscheck.conformance.timed.timestamps import Outage
-from dscheck.engines.recordable_steps import Actor
-from dscheck.model.analysis.read_sets import read_by, written_by
-from dscheck.model.durations import Duration
-from dscheck.model.system import Rule, System
+from dscheck.model_checking.engines.recordable_steps import Actor
+from dscheck.model_checking.model.analysis.read_sets import read_by, written_by
+from dscheck.model_checking.model.durations import Duration
+from dscheck.model_checking.model.system import Rule, System
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.finding import DURATIONS, TraceFinding, Witness, assuming, doubted, limitations
 from dscheck.traces.wording.event_descriptions import witness

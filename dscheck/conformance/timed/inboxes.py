@@ -12,9 +12,9 @@ from dscheck.conformance.independence import shared_variables
 from dscheck.conformance.moves import Configuration
 from dscheck.conformance.search import ConformanceSearch
 from dscheck.conformance.step_order import Cut
-from dscheck.engines.recordable_steps import Actor, Process
-from dscheck.model.analysis.read_sets import read_by
-from dscheck.model.layout import State
+from dscheck.model_checking.engines.recordable_steps import Actor, Process
+from dscheck.model_checking.model.analysis.read_sets import read_by
+from dscheck.model_checking.model.layout import State
 
 
 class Inboxes:

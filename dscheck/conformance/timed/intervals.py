@@ -17,22 +17,22 @@ from dscheck.conformance.constraints import Ends, ends_of
 from dscheck.conformance.explaining.spec_text import SpecText
 from dscheck.conformance.moves import Configuration
 from dscheck.conformance.step_matcher import RECEIVED_KINDS, SENT_KINDS
-from dscheck.engines.generated.stepper import GeneratedStepper
-from dscheck.engines.recordable_steps import Actor, Process, channels_of
-from dscheck.model.analysis.rewriting import map_effects
-from dscheck.model.analysis.step_log import LOG, append_to_log
-from dscheck.model.domains import Value, element_of
-from dscheck.model.durations import ANY_TIME, Duration, Durations
-from dscheck.model.effects import Effect, Effects, Write
-from dscheck.model.expressions import Literal as Constant
-from dscheck.model.expressions import tuple_of
-from dscheck.model.layout import State, layout_of
-from dscheck.model.lowering.calls import paused_name
-from dscheck.model.lowering.starts import noted_start
-from dscheck.model.system import QUEUE_POSITION, System
-from dscheck.search.stepper import Formulas
-from dscheck.semantics.evaluate import StepFailed
-from dscheck.semantics.step import EvaluatedNote, Transition, initial_states
+from dscheck.model_checking.engines.generated.stepper import GeneratedStepper
+from dscheck.model_checking.engines.recordable_steps import Actor, Process, channels_of
+from dscheck.model_checking.model.analysis.rewriting import map_effects
+from dscheck.model_checking.model.analysis.step_log import LOG, append_to_log
+from dscheck.model_checking.model.domains import Value, element_of
+from dscheck.model_checking.model.durations import ANY_TIME, Duration, Durations
+from dscheck.model_checking.model.effects import Effect, Effects, Write
+from dscheck.model_checking.model.expressions import Literal as Constant
+from dscheck.model_checking.model.expressions import tuple_of
+from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.lowering.calls import paused_name
+from dscheck.model_checking.model.lowering.starts import noted_start
+from dscheck.model_checking.model.system import QUEUE_POSITION, System
+from dscheck.model_checking.search.stepper import Formulas
+from dscheck.model_checking.semantics.evaluate import StepFailed
+from dscheck.model_checking.semantics.step import EvaluatedNote, Transition, initial_states
 
 Kind = Literal["timer", "within", "delay", "send", "pause"]
 Side = Literal["", "low", "high"]

@@ -9,9 +9,9 @@ from dscheck.conformance.candidates import kinds_sent
 from dscheck.conformance.constraints import RecordedStep
 from dscheck.conformance.endings.recordable import Recordable
 from dscheck.conformance.moves import Moves
-from dscheck.model.analysis.read_sets import read_by, written_by
-from dscheck.model.durations import Durations
-from dscheck.model.system import Rule, System
+from dscheck.model_checking.model.analysis.read_sets import read_by, written_by
+from dscheck.model_checking.model.durations import Durations
+from dscheck.model_checking.model.system import Rule, System
 
 _TIMED_KINDS = ("timeout", "arrival", "quorum")
 

@@ -45,13 +45,13 @@ from dscheck.conformance.timed.intervals import (
 from dscheck.conformance.timed.settings import TimeSettings
 from dscheck.conformance.timed.timestamps import Timestamps, Window
 from dscheck.conformance.timed.writers import writers_of
-from dscheck.engines.recordable_steps import Actor
-from dscheck.model.analysis.traversal import effects_in
-from dscheck.model.layout import State, layout_of
-from dscheck.model.lowering.starts import noted_start
-from dscheck.model.system import System
-from dscheck.semantics.step import Transition
-from dscheck.semantics.zones import Rows, limited
+from dscheck.model_checking.engines.recordable_steps import Actor
+from dscheck.model_checking.model.analysis.traversal import effects_in
+from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.lowering.starts import noted_start
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.semantics.step import Transition
+from dscheck.model_checking.semantics.zones import Rows, limited
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.events.event import Trace
 

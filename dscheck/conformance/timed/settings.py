@@ -12,9 +12,9 @@ from dscheck.base.record import record
 from dscheck.language.certificates import builtins_called
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.rules.templates import Template
-from dscheck.model.durations import Durations, refuse_physical_clocks
-from dscheck.model.lowering.context import Lowering
-from dscheck.model.settings import Configuration
+from dscheck.model_checking.model.durations import Durations, refuse_physical_clocks
+from dscheck.model_checking.model.lowering.context import Lowering
+from dscheck.model_checking.model.settings import Configuration
 from dscheck.traces.events.durations import NANOSECONDS, in_unit
 from dscheck.traces.events.event import LogSpan, LogSpans, Place, Trace
 from dscheck.traces.events.packed_events import column_of

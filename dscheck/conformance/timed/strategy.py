@@ -24,7 +24,7 @@ from dscheck.conformance.properties import PropertyViolation
 from dscheck.conformance.search import SearchLimitExceeded, SearchResult, best_first
 from dscheck.conformance.timed.ending import TimedSettling
 from dscheck.conformance.timed.search import TimedExplanation, TimedSearch, VisitedZones
-from dscheck.engines.recordable_steps import Process
+from dscheck.model_checking.engines.recordable_steps import Process
 from dscheck.traces.events.progress import report_progress
 
 # The exact search stalls after this many states without progress. Before it assumes a pause, it revisits every line.

@@ -17,8 +17,8 @@ from dscheck.conformance.step_order import Cut, StepOrder
 from dscheck.conformance.timed.intervals import NOW
 from dscheck.conformance.timed.settings import TimeSettings
 from dscheck.conformance.timed.writers import Writers
-from dscheck.engines.recordable_steps import Actor
-from dscheck.semantics.zones import Rows, limited
+from dscheck.model_checking.engines.recordable_steps import Actor
+from dscheck.model_checking.semantics.zones import Rows, limited
 from dscheck.traces.account import Cause, Doubt, TimeRemedy
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.time_intervals import has_known_unit, truncations

@@ -5,8 +5,8 @@ from dataclasses import replace
 
 from dscheck.base.record import record
 from dscheck.conformance.name_matching import Naming, match_silent_nodes
-from dscheck.engines.recordable_steps import Actor, Process
-from dscheck.model.system import System
+from dscheck.model_checking.engines.recordable_steps import Actor, Process
+from dscheck.model_checking.model.system import System
 from dscheck.traces.events.event import LogSpans, Trace
 from dscheck.traces.events.packed_events import nodes_in
 

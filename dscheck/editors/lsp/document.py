@@ -12,10 +12,10 @@ from dscheck.language.analysis import read_spec
 from dscheck.language.checked import CheckedSpec, Expansion, Tables
 from dscheck.language.grammar.layout import comments, is_rule_file
 from dscheck.language.parser import parse
-from dscheck.model.domains import Domain
-from dscheck.model.lower import lower
-from dscheck.model.plans import plans_of
-from dscheck.model.system import System
+from dscheck.model_checking.model.domains import Domain
+from dscheck.model_checking.model.lower import lower
+from dscheck.model_checking.model.plans import plans_of
+from dscheck.model_checking.model.system import System
 from dscheck.verification.declared.fields import read_rule_file
 
 

@@ -8,8 +8,8 @@ from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS, METHODS
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.types import describe
-from dscheck.model import domains
-from dscheck.model.analysis.intervals import domain_size
+from dscheck.model_checking.model import domains
+from dscheck.model_checking.model.analysis.intervals import domain_size
 
 MAX_LINES = 12
 MAX_DIGITS = 12

@@ -161,7 +161,7 @@ def assert_explored(
         timeout=timeout,
     )
     if crash and spec is not None:
-        from dscheck.model.run_settings import crash_settings
+        from dscheck.model_checking.model.run_settings import crash_settings
 
         budgets = crash_settings(Path(options.spec or ""), options.spec_check, options.constants, crash)
         options = replace(options, constants={**budgets, **options.constants})

@@ -8,8 +8,8 @@ from collections import Counter, deque
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cache
 
-from dscheck.model.layout import State
-from dscheck.model.system import WAITING_KINDS
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import WAITING_KINDS
 from dscheck.results.counterexample import is_same_label
 from dscheck.test_generation.labelled import SpecRuns
 from dscheck.testing.assumption_log import log_assumptions

@@ -22,8 +22,8 @@ from dscheck.base.wording import listed
 from dscheck.conformance.checker import conforms
 from dscheck.conformance.constraints import ObservedValue
 from dscheck.host.terminal import dscheck_command
-from dscheck.model.layout import State
-from dscheck.model.system import UNOBSERVED_KINDS, WAITING_KINDS
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import UNOBSERVED_KINDS, WAITING_KINDS
 from dscheck.results.counterexample import Counterexample, is_same_label, upgrade_label
 from dscheck.test_generation.forbidden_calls import describe_guard
 from dscheck.test_generation.labelled import Label, SpecRuns

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from enum import Enum
 from typing import Any
 
-from dscheck.model import domains
+from dscheck.model_checking.model import domains
 from dscheck.traces.events.recorded_values import ATOMIC_TYPES, parts_of, plain
 
 

@@ -14,7 +14,7 @@ from inspect import getattr_static, signature
 from types import UnionType
 from typing import Any, Union, get_args, get_origin
 
-from dscheck.model.layout import State
+from dscheck.model_checking.model.layout import State
 from dscheck.test_generation.forbidden_calls import MAX_CALLS, forbidden_calls, guarded_rules, varying_parameters
 from dscheck.test_generation.labelled import Label, SpecRuns
 from dscheck.testing.assumption_log import log_assumptions, retract_assumption

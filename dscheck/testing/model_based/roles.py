@@ -11,8 +11,8 @@ from inspect import isasyncgenfunction, isgeneratorfunction, signature
 from typing import Any
 
 from dscheck.base.record import record
-from dscheck.model.analysis.folding import constant_truth
-from dscheck.model.system import SPONTANEOUS_KINDS, WAITING_KINDS, System
+from dscheck.model_checking.model.analysis.folding import constant_truth
+from dscheck.model_checking.model.system import SPONTANEOUS_KINDS, WAITING_KINDS, System
 
 TORN = "torn"
 _OWN_METHODS = ("observe", "stop")  # These are also called without a process.

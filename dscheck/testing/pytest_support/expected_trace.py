@@ -322,7 +322,7 @@ def _refuse_renamed_check(table: Mapping[str, Any], specs_of_headers: set[str], 
     """Refuse a `check` below `[words]` whose value is a check of the spec. Any other value may be an action."""
     if "check" in table or "check" not in table.get("words", {}):
         return
-    from dscheck.pipeline import check_names
+    from dscheck.model_checking.pipeline import check_names
 
     for spec in [shown.parent / table["spec"]] if "spec" in table else specs_of_headers:
         with suppress(OSError, UnicodeDecodeError, SpecError):  # The check reports these.

@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from dscheck import pipeline
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.source import contents_with_references
-from dscheck.engines.registry import UnknownEngine
 from dscheck.language.inputs import sources
+from dscheck.model_checking import pipeline
+from dscheck.model_checking.engines.registry import UnknownEngine
 from dscheck.report.text.as_text import result_as_text
 from dscheck.report.text.assumptions import caveats_in_file
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text

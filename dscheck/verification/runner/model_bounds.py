@@ -15,7 +15,7 @@ from dscheck.base.limits import LimitReached
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec, ConstantMeaning, walk_with_callees
 from dscheck.language.syntax.traversal import walk
-from dscheck.model.system import System
+from dscheck.model_checking.model.system import System
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.wording.outgrown import OUTGROWN, PROMISED, as_options
 

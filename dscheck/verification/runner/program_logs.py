@@ -22,8 +22,8 @@ from dscheck.conformance.free_clocks import lamport_clocks, recorded_timestamps,
 from dscheck.conformance.moves import NO_HABITS, Habits
 from dscheck.conformance.search import TOO_MANY
 from dscheck.language.checked import CheckedSpec
-from dscheck.model.settings import full_key
-from dscheck.model.system import System
+from dscheck.model_checking.model.settings import full_key
+from dscheck.model_checking.model.system import System
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.happens_before import is_program_log, may_log_sends_late
 from dscheck.traces.events.event import EVERYWHERE, Fact, Trace

@@ -23,18 +23,24 @@ from dscheck.conformance.name_matching import rules_named
 from dscheck.conformance.spec_actions import NotAnObject
 from dscheck.conformance.spec_object import SpecObjects
 from dscheck.conformance.timed.settings import require_durations, time_settings
-from dscheck.engines.recordable_steps import Steps
-from dscheck.engines.registry import engine_named, stepper_of
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.rules.event_fields import INVALID_FIELD
 from dscheck.language.rules.templates import Template
-from dscheck.model.plans import plans_of
-from dscheck.model.run_settings import instance_notes, overridden_settings, plan_or_declared, search_notes, time_notes
-from dscheck.model.settings import Configuration
-from dscheck.model.system import System
-from dscheck.model.untimed import lower_without_time
-from dscheck.search.stepper import StepperFactory
+from dscheck.model_checking.engines.recordable_steps import Steps
+from dscheck.model_checking.engines.registry import engine_named, stepper_of
+from dscheck.model_checking.model.plans import plans_of
+from dscheck.model_checking.model.run_settings import (
+    instance_notes,
+    overridden_settings,
+    plan_or_declared,
+    search_notes,
+    time_notes,
+)
+from dscheck.model_checking.model.settings import Configuration
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.model.untimed import lower_without_time
+from dscheck.model_checking.search.stepper import StepperFactory
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.happens_before import is_program_log
 from dscheck.traces.events.event import LogSpans, Trace

@@ -6,10 +6,10 @@ import pytest
 
 from dscheck.conformance.checker import conforms
 from dscheck.conformance.simulation.random_runs import simulate
-from dscheck.engines.recordable_steps import Steps
-from dscheck.model.analysis.traversal import effects_in
-from dscheck.model.effects import Choose
-from dscheck.model.system import CHOSEN_COPY
+from dscheck.model_checking.engines.recordable_steps import Steps
+from dscheck.model_checking.model.analysis.traversal import effects_in
+from dscheck.model_checking.model.effects import Choose
+from dscheck.model_checking.model.system import CHOSEN_COPY
 from dscheck.traces.checks import causality, delivery
 from dscheck.traces.events.event import NETWORK, Trace
 from dscheck.traces.finding import TraceOutcome

@@ -15,9 +15,9 @@ from dscheck.language import syntax
 from dscheck.language.block_options import NETWORK_OPTIONS
 from dscheck.language.keywords import WORDS
 from dscheck.language.syntax.traversal import walk
-from dscheck.model import domains
-from dscheck.model.analysis.intervals import domain_size
-from dscheck.model.domains import members
+from dscheck.model_checking.model import domains
+from dscheck.model_checking.model.analysis.intervals import domain_size
+from dscheck.model_checking.model.domains import members
 
 # Words that are keywords only as the value of a setting.
 SETTING_VALUES = {"inf", "every", "unlimited", *(word for option in NETWORK_OPTIONS.values() for word in option.words)}

@@ -6,15 +6,15 @@ from typing import NamedTuple
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
 from dscheck.base.source import SourceFile
-from dscheck.engines.strategy import explore_system
 from dscheck.language import syntax
 from dscheck.language.analysis import read_spec
-from dscheck.model.layout import layout_of
-from dscheck.model.lower import lower
-from dscheck.model.plans import plans_of
-from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
-from dscheck.semantics.normalise import normalise
-from dscheck.semantics.step import initial_states, transitions
+from dscheck.model_checking.engines.strategy import explore_system
+from dscheck.model_checking.model.layout import layout_of
+from dscheck.model_checking.model.lower import lower
+from dscheck.model_checking.model.plans import plans_of
+from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
+from dscheck.model_checking.semantics.normalise import normalise
+from dscheck.model_checking.semantics.step import initial_states, transitions
 from tests.support.oracles import interpreter as oracle
 from tests.support.oracles.interpreter import tallies
 from tests.support.oracles.interpreter.search import MAX_BOUND_STEPS

@@ -9,10 +9,10 @@ from itertools import count
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
-from dscheck.engines.strategy import explore_system
-from dscheck.model.clock_variants import more_precise
+from dscheck.model_checking.engines.strategy import explore_system
+from dscheck.model_checking.model.clock_variants import more_precise
+from dscheck.model_checking.verdicts.clock_searches import with_confirmed_runs
 from dscheck.results.verdict import Outcome
-from dscheck.verdicts.clock_searches import with_confirmed_runs
 from tests.support.generators.protocols.clock_cycles import cyclic_protocol, protocol_comparing_stored_times, spec_with
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.interpreter.clock_cycles import violated_claims

@@ -12,11 +12,11 @@ from dataclasses import replace
 from itertools import combinations, pairwise, product
 from typing import Any, NamedTuple
 
-from dscheck.model.domains import List
-from dscheck.model.layout import layout_of
-from dscheck.model.values import as_json
-from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
-from dscheck.semantics.step import initial_states, transitions
+from dscheck.model_checking.model.domains import List
+from dscheck.model_checking.model.layout import layout_of
+from dscheck.model_checking.model.values import as_json
+from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
+from dscheck.model_checking.semantics.step import initial_states, transitions
 
 UNSEEN = {"loss", "duplicate", "discard"}
 

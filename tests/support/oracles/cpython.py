@@ -13,8 +13,8 @@ from dscheck.base.diagnostics import SpecError
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
 from dscheck.base.source import SourceFile
-from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
+from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.generators.python_bodies import VARIABLES, in_every_insertion_order
 from tests.support.oracles.agreement import system_of
 

@@ -1,7 +1,7 @@
 """The engines that are compared with the definition, and the parts of a result on which they must agree."""
 
-from dscheck.engines.registry import ENGINES
-from dscheck.search.exploration import Exploration
+from dscheck.model_checking.engines.registry import ENGINES
+from dscheck.model_checking.search.exploration import Exploration
 
 OTHERS = [entry for entry in ENGINES if entry.stepper and entry.name != "definition"]
 

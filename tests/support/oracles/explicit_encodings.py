@@ -3,7 +3,7 @@
 import pytest
 
 from dscheck import Outcome
-from dscheck.engines.strategy import explore_system
+from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.oracles.unreduced_search import systems
 from tests.support.oracles.voting import (
     by_dscheck,

@@ -12,17 +12,17 @@ from functools import cache
 from random import Random
 
 from dscheck.base.diagnostics import Refused, SpecError
-from dscheck.engines.sat_proofs.applicability import problem_of
-from dscheck.engines.sat_proofs.circuit import TRUE, Circuit
-from dscheck.engines.sat_proofs.encoding import Slot, atoms_of
-from dscheck.engines.sat_proofs.formula import Formula
-from dscheck.engines.sat_proofs.lemmas import Lemmas
-from dscheck.engines.sat_proofs.sat import Solver
-from dscheck.engines.sat_proofs.start import CRASHED, Start, crash_of
-from dscheck.engines.sat_proofs.steps import steps_of
-from dscheck.engines.sat_proofs.values import Values
-from dscheck.model.layout import layout_of
-from dscheck.semantics.step import initial_states, rule_transitions
+from dscheck.model_checking.engines.sat_proofs.applicability import problem_of
+from dscheck.model_checking.engines.sat_proofs.circuit import TRUE, Circuit
+from dscheck.model_checking.engines.sat_proofs.encoding import Slot, atoms_of
+from dscheck.model_checking.engines.sat_proofs.formula import Formula
+from dscheck.model_checking.engines.sat_proofs.lemmas import Lemmas
+from dscheck.model_checking.engines.sat_proofs.sat import Solver
+from dscheck.model_checking.engines.sat_proofs.start import CRASHED, Start, crash_of
+from dscheck.model_checking.engines.sat_proofs.steps import steps_of
+from dscheck.model_checking.engines.sat_proofs.values import Values
+from dscheck.model_checking.model.layout import layout_of
+from dscheck.model_checking.semantics.step import initial_states, rule_transitions
 from tests.support.generators.history_protocols import certified_protocol
 from tests.support.oracles.history_proofs import system_of
 

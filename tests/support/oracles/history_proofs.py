@@ -11,21 +11,21 @@ from dscheck.base.diagnostics import Refused, SpecError
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits, NativeOptions
 from dscheck.base.source import SourceFile
-from dscheck.engines.merging import not_searched
-from dscheck.engines.sat_proofs.applicability import problem_of
-from dscheck.engines.sat_proofs.outcomes import settled_by, with_proof
-from dscheck.engines.sat_proofs.proof import Refuted, prove
-from dscheck.engines.strategy import explore_system
 from dscheck.language import syntax
 from dscheck.language.analysis import read_spec
-from dscheck.model.constraints import constrained
-from dscheck.model.plans import plans_of
-from dscheck.pipeline.lowering import lower_plan
+from dscheck.model_checking.engines.merging import not_searched
+from dscheck.model_checking.engines.sat_proofs.applicability import problem_of
+from dscheck.model_checking.engines.sat_proofs.outcomes import settled_by, with_proof
+from dscheck.model_checking.engines.sat_proofs.proof import Refuted, prove
+from dscheck.model_checking.engines.strategy import explore_system
+from dscheck.model_checking.model.constraints import constrained
+from dscheck.model_checking.model.plans import plans_of
+from dscheck.model_checking.pipeline.lowering import lower_plan
+from dscheck.model_checking.semantics.evaluate import evaluate, scope_of
+from dscheck.model_checking.semantics.replay import replay
+from dscheck.model_checking.verdicts.expectations import after_pruning
+from dscheck.model_checking.verdicts.vacuity.detection import cautions
 from dscheck.results.verdict import Outcome
-from dscheck.semantics.evaluate import evaluate, scope_of
-from dscheck.semantics.replay import replay
-from dscheck.verdicts.expectations import after_pruning
-from dscheck.verdicts.vacuity.detection import cautions
 from tests.support.generators.history_protocols import any_protocol
 
 DECIDED = ("proved", "refuted")

@@ -9,10 +9,10 @@ from dataclasses import dataclass, field
 from itertools import combinations
 from typing import Any
 
-from dscheck.model.layout import State, layout_of
-from dscheck.model.system import Instance, System
-from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
-from dscheck.semantics.step import Transition, initial_states, transitions
+from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.system import Instance, System
+from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
+from dscheck.model_checking.semantics.step import Transition, initial_states, transitions
 
 Obligation = tuple[Any, ...]
 

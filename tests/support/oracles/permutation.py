@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from dscheck.model.domains import (
+from dscheck.model_checking.model.domains import (
     Bag,
     Domain,
     Id,
@@ -16,9 +16,9 @@ from dscheck.model.domains import (
     Vector,
     order_key,
 )
-from dscheck.model.layout import Layout, State
-from dscheck.model.real_time import is_zone
-from dscheck.semantics.zones import reordered
+from dscheck.model_checking.model.layout import Layout, State
+from dscheck.model_checking.model.real_time import is_zone
+from dscheck.model_checking.semantics.zones import reordered
 
 
 def permuted(layout: Layout, state: State, process: str, order: tuple[int, ...]) -> State:

@@ -3,9 +3,9 @@
 from collections.abc import Callable
 from typing import Any
 
-from dscheck.model.layout import State
-from dscheck.model.system import System
-from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
+from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
 
 
 def keeps_all(system: System) -> Callable[[State | None, State], bool]:

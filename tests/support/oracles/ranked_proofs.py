@@ -14,12 +14,12 @@ from unittest.mock import patch
 from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits, NativeOptions
-from dscheck.engines.reductions import delivery_conditions, progress_proofs, ranked_abstractions
-from dscheck.engines.reductions.permutations import Symmetry
-from dscheck.engines.reductions.ranked_assumptions import GUESSES
-from dscheck.engines.reductions.symmetry import with_strict_failures
-from dscheck.engines.registry import run_search
-from dscheck.engines.request import Request
+from dscheck.model_checking.engines.reductions import delivery_conditions, progress_proofs, ranked_abstractions
+from dscheck.model_checking.engines.reductions.permutations import Symmetry
+from dscheck.model_checking.engines.reductions.ranked_assumptions import GUESSES
+from dscheck.model_checking.engines.reductions.symmetry import with_strict_failures
+from dscheck.model_checking.engines.registry import run_search
+from dscheck.model_checking.engines.request import Request
 from tests.support.generators.protocols.tie_breaks import random_tie_break_spec
 from tests.support.oracles.agreement import system_of
 

@@ -11,11 +11,11 @@ from unittest.mock import patch
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits, NativeOptions
-from dscheck.engines.generated import stepper
-from dscheck.engines.reductions import dead_guesses, dead_variables, partial_order, progress_proofs
-from dscheck.engines.reductions.interface import AnalysisCache
-from dscheck.engines.strategy import explore_system, reduced
-from dscheck.search.queries import queries_of
+from dscheck.model_checking.engines.generated import stepper
+from dscheck.model_checking.engines.reductions import dead_guesses, dead_variables, partial_order, progress_proofs
+from dscheck.model_checking.engines.reductions.interface import AnalysisCache
+from dscheck.model_checking.engines.strategy import explore_system, reduced
+from dscheck.model_checking.search.queries import queries_of
 from tests.support.generators.stale_protocols import stale_protocol
 from tests.support.oracles.unreduced_search import assert_agreement, systems, unfiltered_guesses
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import dscheck
 from dscheck.cli.commands import run
 from dscheck.host.terminal import split_command
-from dscheck.verdicts.hidden_runs import NEVER_DELAYED
+from dscheck.model_checking.verdicts.hidden_runs import NEVER_DELAYED
 
 PASSES = {"holds", "holds_within"}
 

@@ -11,8 +11,8 @@ from unittest.mock import patch
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits, NativeOptions
-from dscheck.engines.reductions import proofs
-from dscheck.engines.strategy import explore_system
+from dscheck.model_checking.engines.reductions import proofs
+from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.generators.protocols.stale_messages import random_stale_messages_spec
 from tests.support.oracles.unreduced_search import lengths, systems, written_branches
 

@@ -10,10 +10,10 @@ import pytest
 from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.model.plans import plans_of
-from dscheck.pipeline import check_text
-from dscheck.pipeline.tla import compare_check
-from dscheck.tla.tlc import JAR_VARIABLE, Tlc
+from dscheck.model_checking.model.plans import plans_of
+from dscheck.model_checking.pipeline import check_text
+from dscheck.model_checking.pipeline.tla import compare_check
+from dscheck.model_checking.tla.tlc import JAR_VARIABLE, Tlc
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec
 from tests.support.generators.protocols.partitions import with_dropping_cuts
 from tests.support.generators.protocols.timed import goals_for_all_values, random_timed_spec

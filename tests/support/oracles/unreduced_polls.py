@@ -10,12 +10,12 @@ from unittest.mock import patch
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.options import NativeOptions
-from dscheck.engines.reductions import progress_proofs
-from dscheck.engines.strategy import explore_system
-from dscheck.explanations.lasso import explain_lasso
-from dscheck.model.lowering import liveness
+from dscheck.model_checking.engines.reductions import progress_proofs
+from dscheck.model_checking.engines.strategy import explore_system
+from dscheck.model_checking.explanations.lasso import explain_lasso
+from dscheck.model_checking.model.lowering import liveness
+from dscheck.model_checking.semantics.replay import replay
 from dscheck.results.verdict import Outcome
-from dscheck.semantics.replay import replay
 from tests.support.generators.ballot_polls import random_poll
 from tests.support.oracles.interpreter import Undecided, verdicts
 from tests.support.oracles.unreduced_search import assert_agreement, systems, unfiltered_guesses

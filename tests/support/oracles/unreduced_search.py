@@ -8,14 +8,14 @@ from unittest.mock import patch
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits, reductions_in
 from dscheck.base.source import SourceFile
-from dscheck.engines.reductions import dead_guesses, progress_proofs
-from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
-from dscheck.model.lower import lower
-from dscheck.model.plans import plans_of
+from dscheck.model_checking.engines.reductions import dead_guesses, progress_proofs
+from dscheck.model_checking.engines.strategy import explore_system
+from dscheck.model_checking.model.lower import lower
+from dscheck.model_checking.model.plans import plans_of
+from dscheck.model_checking.semantics.evaluate import evaluate, scope_of
+from dscheck.model_checking.semantics.replay import replay
 from dscheck.results.verdict import Outcome
-from dscheck.semantics.evaluate import evaluate, scope_of
-from dscheck.semantics.replay import replay
 
 
 def systems(text):

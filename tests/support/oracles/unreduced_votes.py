@@ -12,8 +12,8 @@ from unittest.mock import patch
 
 import dscheck
 from dscheck.base.options import NativeOptions
-from dscheck.engines.reductions import dead_guesses
-from dscheck.model.constraints import constrained
+from dscheck.model_checking.engines.reductions import dead_guesses
+from dscheck.model_checking.model.constraints import constrained
 from tests.support.generators.voting_rounds import voting_rounds
 from tests.support.oracles.unreduced_search import compared, systems, unfiltered_guesses
 

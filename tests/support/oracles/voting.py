@@ -8,9 +8,9 @@ from itertools import combinations, product
 from random import Random
 from typing import NamedTuple
 
-from dscheck.engines.generated.stepper import GeneratedStepper
-from dscheck.model.layout import layout_of
-from dscheck.search.stepper import Formulas
+from dscheck.model_checking.engines.generated.stepper import GeneratedStepper
+from dscheck.model_checking.model.layout import layout_of
+from dscheck.model_checking.search.stepper import Formulas
 
 
 class Handler(NamedTuple):

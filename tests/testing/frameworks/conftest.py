@@ -5,12 +5,12 @@ import numpy  # noqa: F401
 import pytest
 import z3  # noqa: F401
 
-import dscheck.schedules
+import dscheck.model_checking.schedules
+import dscheck.model_checking.timing
 
 # An in-process run unloads what it imported. Reloading would duplicate classes, and numpy cannot be reloaded.
 import dscheck.testing.pytest_support.spec_items
 import dscheck.testing.pytest_support.trace_items
-import dscheck.timing
 import dscheck.verification.runner.specs  # noqa: F401
 
 

@@ -7,11 +7,11 @@ from xml.etree import ElementTree
 import pytest
 
 import dscheck
-from dscheck import pipeline
 from dscheck.base.diagnostics import Diagnostic, SpecError
 from dscheck.base.options import NativeOptions
 from dscheck.base.source import SourceFile, Span
 from dscheck.language.inputs import is_spec_file
+from dscheck.model_checking import pipeline
 from dscheck.report.exports.junit import report_as_junit
 from dscheck.report.text.as_text import result_as_text
 from dscheck.report.text.status import TextOptions
@@ -37,8 +37,10 @@ def specs(pytester, samples, monkeypatch):
         file = dataclasses.replace(report.files[0], checks=checks)
         return dataclasses.replace(report, files=(file,))
 
-    monkeypatch.setattr("dscheck.pipeline.check_names", lambda path: tuple((name, 40) for name in CHECKS))
-    monkeypatch.setattr("dscheck.pipeline.check_paths", check_paths)
+    monkeypatch.setattr(
+        "dscheck.model_checking.pipeline.check_names", lambda path: tuple((name, 40) for name in CHECKS)
+    )
+    monkeypatch.setattr("dscheck.model_checking.pipeline.check_paths", check_paths)
     return calls
 
 
@@ -159,7 +161,7 @@ def test_a_spec_with_an_error_is_a_collection_error(specs, run, monkeypatch):
         text = "protocol X\nconst = 3\n"
         raise SpecError(SourceFile(str(path), text), (Diagnostic("DS0101", "no name", Span(17, 18), "a name here"),))
 
-    monkeypatch.setattr("dscheck.pipeline.check_names", fails)
+    monkeypatch.setattr("dscheck.model_checking.pipeline.check_names", fails)
     result = run()
     result.assert_outcomes(errors=1)
     result.stdout.fnmatch_lines(["error[[]DS0101]: no name", "*^ a name here"])
@@ -172,7 +174,7 @@ def test_an_internal_error_shows_its_traceback(specs, run, monkeypatch):
     def fails(paths, options, **rest):
         raise ZeroDivisionError("ours")
 
-    monkeypatch.setattr("dscheck.pipeline.check_paths", fails)
+    monkeypatch.setattr("dscheck.model_checking.pipeline.check_paths", fails)
     run("-k", "two").stdout.fnmatch_lines(["*ZeroDivisionError: ours"])
 
 
@@ -182,7 +184,7 @@ def test_an_internal_error_during_collection_does_not_stop_pytest(specs, run, mo
         raise ZeroDivisionError("ours")
 
     pytester.makepyfile("def test_other(): pass")
-    monkeypatch.setattr("dscheck.pipeline.check_names", fails)
+    monkeypatch.setattr("dscheck.model_checking.pipeline.check_names", fails)
     result = run()
     result.assert_outcomes(passed=1, failed=1)
     result.stdout.fnmatch_lines(["*ZeroDivisionError: ours", "FAILED specs/mutex.dsc::fault*"])
@@ -193,7 +195,7 @@ def test_an_interrupted_check_stops_the_run(specs, run, monkeypatch, samples):
     report = samples["unknown"]
     check = dataclasses.replace(report.checks[1], interrupted=True)
     report = dataclasses.replace(report, files=(dataclasses.replace(report.files[0], checks=(check,)),))
-    monkeypatch.setattr("dscheck.pipeline.check_paths", lambda paths, options, **rest: report)
+    monkeypatch.setattr("dscheck.model_checking.pipeline.check_paths", lambda paths, options, **rest: report)
     with pytest.raises(KeyboardInterrupt):
         run()
 
@@ -346,7 +348,9 @@ def test_passing_assertions_show_their_warnings_in_the_summary(pytester):
 @pytest.mark.second_tier
 def test_only_a_failing_check_is_compared_with_a_partner(pytester, run, monkeypatch):
     compared = []
-    monkeypatch.setattr("dscheck.verdicts.partner_checks._contrast", lambda check, _: compared.append(check.plan.name))
+    monkeypatch.setattr(
+        "dscheck.model_checking.verdicts.partner_checks._contrast", lambda check, _: compared.append(check.plan.name)
+    )
     spec = "protocol A\nprocess P:\n    var ok: bool = false\ninvariant fine: P.ok\n"
     path = pytester.makefile(".dsc", spec + "check met: expect violates fine\ncheck failing: expect holds\n")
     run(path).assert_outcomes(passed=1, failed=1)
@@ -356,7 +360,9 @@ def test_only_a_failing_check_is_compared_with_a_partner(pytester, run, monkeypa
 @pytest.mark.second_tier
 @pytest.mark.parametrize(("option", "passed"), [("--lf", 0), ("--sw", 0), ("--ff", 1)])
 def test_a_rerun_begins_with_the_failed_member_of_a_sweep(specs, pytester, monkeypatch, option, passed):
-    monkeypatch.setattr("dscheck.pipeline.check_names", lambda path: (("sweep[N=2]", 40), ("sweep[N=3]", 40)))
+    monkeypatch.setattr(
+        "dscheck.model_checking.pipeline.check_names", lambda path: (("sweep[N=2]", 40), ("sweep[N=3]", 40))
+    )
     ran = []
 
     def runtest(item):

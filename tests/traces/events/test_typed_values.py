@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from dscheck.conformance.name_matching import match_nodes
 from dscheck.conformance.typed_values import TypedValues
-from dscheck.model.domains import (
+from dscheck.model_checking.model.domains import (
     Bag,
     Bool,
     Domain,
@@ -29,7 +29,7 @@ from dscheck.model.domains import (
     Vector,
     members,
 )
-from dscheck.model.values import as_json
+from dscheck.model_checking.model.values import as_json
 from dscheck.traces.events.recorded_values import Map as RecordedMap
 from dscheck.traces.events.recorded_values import Tuple as RecordedTuple
 from dscheck.traces.events.recorded_values import frozen, text_of

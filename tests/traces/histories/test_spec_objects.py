@@ -17,7 +17,7 @@ from dscheck.base.source import SourceFile
 from dscheck.conformance.spec_actions import NotAnObject
 from dscheck.conformance.spec_object import SpecObjects
 from dscheck.language.analysis import read_spec
-from dscheck.model.run_settings import system_as_declared
+from dscheck.model_checking.model.run_settings import system_as_declared
 from dscheck.traces.checks import sequential
 from dscheck.traces.checks.linearizability import by_search
 from dscheck.traces.events.event import Trace

@@ -4,7 +4,7 @@
  * shorter run. Other runs cannot be the first to break the bound. A node is a position, plus, for tightness, a flag that
  * says whether a counter was incremented on the way.
  *
- * The reference implementation is `dscheck/search/bounds.py`; verdicts and run lengths are the same. */
+ * The reference implementation is `dscheck/model_checking/search/bounds.py`; verdicts and run lengths are the same. */
 #include "graph/longest_paths.h"
 
 #include <stdlib.h>

@@ -10,8 +10,8 @@ import dscheck
 from dscheck.base.source import SourceFile
 from dscheck.conformance.simulation.random_runs import simulate
 from dscheck.language.analysis import read_spec
-from dscheck.model.plans import plans_of
-from dscheck.model.run_settings import system_of
+from dscheck.model_checking.model.plans import plans_of
+from dscheck.model_checking.model.run_settings import system_of
 from dscheck.traces.events.event import Trace
 from dscheck.traces.logs.readers import read_source
 from dscheck.traces.logs.readers.writers import WRITERS

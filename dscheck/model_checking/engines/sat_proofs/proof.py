@@ -1,0 +1,222 @@
+"""The queries of a proof, and their results.
+
+1. Can the start fail? It then has no history, so the formula would not show that.
+2. At the end of the histories, can an invariant be false, a formula or a step fail, or a process take a further step?
+   In the last case its history becomes longer, and the query is repeated.
+3. If not, the invariants hold and nothing fails. `evidence` then looks for witnesses and for vacuity.
+"""
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import field, replace
+
+from dscheck.base.diagnostics import Refused
+from dscheck.base.record import record
+from dscheck.model_checking.engines.sat_proofs.applicability import Problem
+from dscheck.model_checking.engines.sat_proofs.circuit import TRUE, Bit, Circuit
+from dscheck.model_checking.engines.sat_proofs.encoding import Atom
+from dscheck.model_checking.engines.sat_proofs.evidence import Evidence, Walks
+from dscheck.model_checking.engines.sat_proofs.formula import Formula, History
+from dscheck.model_checking.engines.sat_proofs.replaying import replayed, schedule_of, transitions_of
+from dscheck.model_checking.engines.sat_proofs.sat import Solver
+from dscheck.model_checking.engines.sat_proofs.solutions import Solution, Solutions
+from dscheck.model_checking.engines.sat_proofs.start import Start
+from dscheck.model_checking.engines.sat_proofs.steps import Step, steps_of
+from dscheck.model_checking.model.expressions import FAILURES
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.search.exploration import Coverage, PartialResults, Violation
+from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
+from dscheck.model_checking.semantics.replay import Run, Schedule
+from dscheck.model_checking.semantics.step import initial_states
+
+MAX_STEPS = 16  # of one history. The solver seldom finishes with more.
+_GROWTH = 2  # The steps that are added to a history that was too short.
+_NOT_REPLAYED = "the solver found a possible violation that is no run of the protocol"
+
+
+@record
+class Proved:
+    """No run violates an invariant or has a run-time error, and no process takes more than `steps` steps with effect.
+
+    Attributes:
+        covered: What runs of the real system have exercised so far.
+        refuted: What no run exercises.
+        is_unconfirmed: Whether anything that matters is in neither.
+        is_final: Whether no further result follows.
+    """
+
+    steps: int
+    covered: Coverage = Coverage()
+    refuted: Coverage = Coverage()
+    witnesses: Mapping[str, Schedule] = field(default_factory=dict)
+    is_unconfirmed: bool = True
+    is_final: bool = False
+
+
+@record
+class Refuted:
+    """Counterexamples that the reference semantics has produced."""
+
+    violations: Mapping[str, Violation]
+
+
+def prove(problem: Problem, awaited: Collection[str], walks: Walks = lambda *_: ()) -> Iterator[Proved | Refuted]:
+    """Yield ever more complete results. A counterexample to one of the `awaited` properties is preferred.
+
+    Raises:
+        Refused: There is neither a proof nor a counterexample.
+    """
+    circuit = Circuit()
+    start = Start(problem, circuit)
+    steps = steps_of(problem, start)
+    if Solver(circuit).solve(start.fails) is not None:
+        yield _failing_start(problem.real)
+        return
+    _require_unpruned_start(problem, steps)
+    lengths = _estimated_lengths(problem, steps)
+    while True:
+        solutions = Solutions(Formula(problem, steps, lengths))
+        formula = solutions.formula
+        conditions = _conditions_of_violations(formula)
+        is_violated = formula.circuit.any(conditions.values())
+        can_continue = [history.can_continue() for history in formula.histories]
+        solution = solutions.find(is_violated, excuse=formula.circuit.any(can_continue))
+        if solution is None:
+            yield from _with_evidence(Proved(max(lengths, default=0)), Evidence(solutions), walks)
+            return
+        if is_violated not in solution.true:
+            too_short = [bit in solution.true for bit in can_continue]
+            longer = _longer(lengths, too_short)
+            if longer is not None:
+                lengths = longer
+                continue
+            solution = solutions.find(is_violated)
+            if solution is None:
+                raise Refused(f"a process can take over {MAX_STEPS} steps that have an effect")
+        yield _refutation(solutions, solution, conditions, awaited)
+        return
+
+
+def _failing_start(real: System) -> Refuted:
+    results = PartialResults()
+    for failed in initial_states(real)[1]:
+        results.violated(failed.failure.property, "failure", Schedule(None), failed)
+    if not results.violations:
+        raise Refused(_NOT_REPLAYED)
+    return Refuted(results.violations)
+
+
+def _require_unpruned_start(problem: Problem, steps: Sequence[Step]) -> None:
+    """A constraint that prunes every initial state is a mistake, which the search reports."""
+    if problem.system.constraint is None:
+        return
+    formula = Formula(problem, steps, [0] * len(steps))
+    solver = Solver(formula.circuit)
+    solver.require(formula.required)
+    if solver.solve(formula.circuit.any(formula.at_end(problem.system.constraint))) is None:
+        raise Refused("the constraint prunes every initial state")
+
+
+def _estimated_lengths(problem: Problem, steps: Sequence[Step]) -> list[int]:
+    """Guess the length of each history, once for the processes that look alike. The proof checks the guess."""
+    possible = {fact for step in steps for fact in step.made}
+    shapes = [_shape_of(step, possible) for step in steps]
+    lengths: dict[object, int] = {}
+    for step, shape in zip(steps, shapes, strict=True):
+        if shape in lengths:
+            continue
+        circuit = Circuit()
+        start = Start(problem, circuit)
+        history = History(step, circuit, start, dict.fromkeys([*start.facts, *possible], TRUE))
+        solver = Solver(circuit)
+        solver.require([start.is_complete])
+        while len(history.taken) < MAX_STEPS and solver.solve(history.can_continue()) is not None:
+            solver.require(history.extend())
+        lengths[shape] = len(history.taken)
+    return [lengths[shape] for shape in shapes]
+
+
+def _shape_of(step: Step, possible: Collection[Atom]) -> object:
+    """Processes with the same code still differ if only some are sent messages, as the leader of a later view is."""
+    received = sum(fact in possible for fact in step.read_facts())
+    return step.process.name, len(step.postponed), len(step.next), len(step.made), len(step.rules), received
+
+
+def _longer(lengths: Sequence[int], too_short: Sequence[bool]) -> list[int] | None:
+    """Return the next lengths, or None if a history that is too short has the greatest already."""
+    longer = []
+    for length, is_too_short in zip(lengths, too_short, strict=True):
+        if is_too_short and length >= MAX_STEPS:
+            return None
+        longer.append(min(length + _GROWTH, MAX_STEPS) if is_too_short else length)
+    return longer
+
+
+def _conditions_of_violations(formula: Formula) -> dict[str | None, Bit]:
+    """Return the condition that each invariant is false at the end, and under None that of a run-time error."""
+    conditions: dict[str | None, Bit] = {}
+    failures = [formula.step_fails]
+    for prop in formula.problem.system.properties:
+        holds, fails = formula.at_end(prop.condition)
+        failures.append(fails)
+        if prop.kind == "invariant":
+            conditions[prop.name] = -holds
+    conditions[None] = formula.circuit.any(failures)
+    return conditions
+
+
+def _refutation(
+    solutions: Solutions, solution: Solution, conditions: Mapping[str | None, Bit], awaited: Collection[str]
+) -> Refuted:
+    formula = solutions.formula
+    violations = _violations_in(formula, solution, conditions[None])
+    decisive = [bit for name, bit in conditions.items() if name in awaited]
+    if not FAILURES.keys().isdisjoint(awaited):
+        decisive.append(conditions[None])
+    goal = formula.circuit.any(decisive)
+    if goal not in solution.true and (other := solutions.find(goal)):
+        violations |= _violations_in(formula, other, conditions[None])
+    if not violations:
+        raise Refused(_NOT_REPLAYED)
+    return Refuted(violations)
+
+
+def _violations_in(formula: Formula, solution: Solution, fails: Bit) -> dict[str, Violation]:
+    """Replay a solution, and return what the run violates."""
+    real = formula.problem.real
+    run = replayed(formula, solution)
+    if run.initial is None:
+        return {}
+    if fails in solution.true:
+        run = _with_failing_step(formula, run)
+    results = PartialResults()
+    for length, state in enumerate(run.states):
+        for prop in real.properties:
+            if prop.kind not in {"invariant", "reachable"}:
+                continue
+            try:
+                if not evaluate(prop.condition, scope_of(real, state)) and prop.kind == "invariant":
+                    results.violated(prop.name, prop.kind, schedule_of(run, length))
+            except StepFailed as stopped:
+                results.without_value(prop.name, schedule_of(run, length), stopped.failed)
+    if run.steps and (failed := run.steps[-1].failed):
+        results.violated(failed.failure.property, "failure", schedule_of(run, len(run.steps)), failed)
+    return results.violations
+
+
+def _with_failing_step(formula: Formula, run: Run) -> Run:
+    if run.steps and run.steps[-1].failed:
+        return run
+    for history in formula.histories:
+        for transition in transitions_of(formula.problem.real, history.step.process, run.states[-1]):
+            if transition.failed:
+                return Run(run.initial, (*run.steps, transition))
+    return run
+
+
+def _with_evidence(proved: Proved, evidence: Evidence, walks: Walks) -> Iterator[Proved]:
+    yield proved
+    for _ in evidence.collect(walks):
+        witnesses = dict(evidence.witnesses)
+        proved = Proved(proved.steps, evidence.covered, evidence.refuted, witnesses, bool(evidence.missing()))
+        yield proved
+    yield replace(proved, is_final=True)

@@ -1,0 +1,98 @@
+"""The search strategy: which searches one check runs, with which reductions, and in which order.
+
+A check has a breadth-first lane and a guided one. Each of these modules calls only those after it:
+
+    two_lanes    schedules both, and combines their results
+    shares       divides the time between the two
+    scout        the guided lane, which runs in a `stoppable_thread`: find a counterexample, confirm it, shorten it
+    restarts     the loop of `--reduce auto`: search, add a reduction, search again
+    pacing       runs the slow analyses beside the levels of a search
+    reduced      applies a list of reductions, runs an engine, and lifts the result
+
+Engines and reductions do not import this package. An engine gets a `Request`, and calls only its `Pacer` and watch.
+"""
+
+import time
+from collections.abc import Callable
+from dataclasses import replace
+
+from dscheck.base.options import Limits, NativeOptions, SearchMode
+from dscheck.base.progress import Observer
+from dscheck.model_checking.engines.merging import with_notes
+from dscheck.model_checking.engines.reductions.interface import AnalysisCache
+from dscheck.model_checking.engines.registry import engine_named
+from dscheck.model_checking.engines.request import GraphRecorder, Request
+from dscheck.model_checking.engines.search_log import SearchLog
+from dscheck.model_checking.engines.strategy.pacing import AutoReductions
+from dscheck.model_checking.engines.strategy.restarts import search_breadth_first
+from dscheck.model_checking.engines.strategy.two_lanes import TwoLanes
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.search.exploration import Exploration
+from dscheck.model_checking.search.queries import max_channel_length
+
+
+def explore_system(
+    system: System,
+    engine: str = "auto",
+    limits: Limits | None = None,
+    stop_at: Callable[[str], bool] = lambda _: False,
+    observer: Observer | None = None,
+    native: NativeOptions | None = None,
+    reduce: str = "auto",
+    *,
+    explain: bool = False,
+    search: SearchMode | None = None,
+    recorder: GraphRecorder | None = None,
+    is_strict: bool = False,
+    lanes: TwoLanes | None = None,
+    log: SearchLog | None = None,
+) -> Exploration:
+    """Explore `system` and check all of its properties.
+
+    Args:
+        system: the transition system.
+        engine: the name of an engine, or `auto`.
+        limits: for all searches and analyses together.
+        stop_at: whether a violation of the named property ends the search after its level.
+        observer: receives progress reports.
+        native: the options of the native engine.
+        reduce: the value of `--reduce`.
+        explain: whether the decisions of `--reduce auto` are added to the notes.
+        search: the use of guided search; None for breadth-first search only.
+        recorder: receives the state graph if the first search can record it, which saves a second search.
+        is_strict: whether a warning of vacuity would make the check unknown.
+        lanes: those of the caller, if this call is a part of its breadth-first lane. `search` is then ignored.
+        log: lists the searches.
+
+    Raises:
+        UnknownEngine: no engine is called `engine`.
+        CheckpointError: the search cannot be saved or resumed.
+        KeyboardInterrupt: the user or a limit ended the check before any search began.
+    """
+    engine_named(engine)
+    options = native or NativeOptions()
+    request = Request(
+        system, engine, limits or Limits(), stop_at, observer, options, time.monotonic(), is_strict=is_strict, log=log
+    )
+    if lanes is not None:
+        lane = replace(request, watch=lanes.watch)
+        result = _search_lane(lane, reduce, recorder, lanes.scout.analyses, explain=explain)
+    elif search is not None:
+        own = TwoLanes(request, search, reduce)
+        lane = replace(request, watch=own.watch, observer=own.observe)
+        result = own.run_with(lambda: _search_lane(lane, reduce, recorder, own.scout.analyses, explain=explain))
+    else:
+        result = _search_lane(request, reduce, recorder, None, explain=explain)
+    seconds = max(result.statistics.seconds, request.elapsed())  # a resumed search includes earlier processes
+    statistics = replace(result.statistics, seconds=seconds)
+    return replace(result, statistics=statistics, max_channel_length=max_channel_length(system))
+
+
+def _search_lane(
+    request: Request, reduce: str, recorder: GraphRecorder | None, shared: AnalysisCache | None, *, explain: bool
+) -> Exploration:
+    auto = AutoReductions(request, shared)
+    result = search_breadth_first(request, reduce, auto, recorder)
+    if explain:
+        return with_notes(result, *(f"plan: {decision}" for decision in dict.fromkeys(auto.decisions)))
+    return result

@@ -1,0 +1,126 @@
+"""The sizes at which a check moves from one search to the next, in the order in which a large check meets them.
+
+They decide how soon a result comes and whether its run is a shortest one, but never whether a property holds. Unless
+a comment names another unit, each is a number of states. The tables `holding` and `bugs` of `bench/run.py` measure
+their effect.
+"""
+
+from dscheck.model_checking.engines.turns import TurnSizes
+
+# --- the first search, without reductions (`strategy/restarts.py`) ----------------------------------------------------
+
+SMALL = 300_000  # Up to here, searching takes less time than importing and applying the reductions.
+SMALL_IF_TIMED = 10_000  # Merging zones often saves more than 99% of the states.
+SMALL_IF_RANKED = 50_000  # Ranks save about 90% of so few states, and more of more.
+SMALL_IF_SYMMETRIC = 5_000  # Liveness is costly for each state, and `MANY_PERMUTATIONS` save nearly all of them.
+SMALL_IF_RECORDED = 5_000_000  # Probabilities need the graph without reductions anyway.
+SOLO_TRANSITIONS = 250_000  # of the whole check, on one thread. A smaller check would gain little from more.
+STATES_PER_WORKER = 128  # of a level. A further thread fills tables of its own, which fewer states do not repay.
+SMALL_SEARCH = 50_000  # If the unreduced search has no more, `--reduce all` gives up a long analysis.
+
+# --- symmetry ---------------------------------------------------------------------------------------------------------
+
+MIN_PERMUTATIONS = 6  # With fewer, symmetry reduction costs more than it saves.
+MIN_BYZANTINE_PERMUTATIONS = 24  # Byzantine processes make every state costly, so even the first search uses so many.
+MANY_PERMUTATIONS = 40_320  # Those of eight processes.
+# Finding a canonical representative among so many processes makes a state so many times slower. The analysis of
+# `dead` then gets its time sooner, the first Byzantine search is smaller, and further threads join earlier.
+MANY_SYMMETRIC_PROCESSES = 7
+SLOWDOWN_BY_SYMMETRY = 10
+
+# --- the analyses of `dead` and `order` (`strategy/pacing.py`), whose unit is the try of `effort.py` ------------------
+
+MIN_PACED_LEVEL = 1_000  # A smaller level earns too little to be worth a pause.
+SETUP_TRIES = 5_000  # The cost of beginning an analysis.
+BRIEF_TRIES = 1_000  # What `order` may spend first in a FIFO network, where it would displace `dead` anyway.
+TRANSITIONS_PER_TRY = 200  # They take about as long as one try, so an analysis about doubles the time.
+SYMMETRIC_TRANSITIONS_PER_TRY = 80  # Likewise, if each successor is permuted.
+# A search that still grows after so many transitions probably needs a reduction, and its memory grows while it waits
+# for one. So each further transition earns twice as much.
+LONG_SEARCH_TRANSITIONS = 10_000_000
+
+# --- safety before liveness (`strategy/restarts.py`) ------------------------------------------------------------------
+
+STATES_BEFORE_SAFETY = 1_000_000  # Most liveness checks end sooner, and need no second search.
+MAX_SAFETY_STATES = 30_000_000  # The search for safety alone may be endless, so liveness then has its turn again.
+
+# --- proofs with ranks (`reductions/proof_order.py`) ------------------------------------------------------------------
+
+RANK_TURNS = TurnSizes(trial=50_000, first=500_000, growth=16)  # Where processes seldom communicate, exact clocks win.
+RANK_BUDGETS = (5_000, 5_000_000)
+REDUCED_RANK_TURNS = TurnSizes(trial=50_000, first=250_000, growth=16)
+EAGER_BUDGETS = (5_000, 50_000)  # The last one lets the next attempt have its first turn.
+STATES_BEFORE_ANALYSIS = 15_000  # of an attempt; if it still grows steeply, it will cost more than an analysis
+STEEP_LEVEL = 1 / 4  # of all states so far
+STATES_IF_GRADUAL = 150_000  # They take about as long as an analysis.
+FIRST_RANKED_ROUND = 2_000_000  # states of a reduced attempt, before ranks alone resume
+RANKED_ROUND_GROWTH = 8
+
+# --- proofs with hulls and pruning (`reductions/proof_order.py`) ------------------------------------------------------
+
+TIMED_TURNS = TurnSizes(first=125_000, growth=8)  # Merging shortens runs, so depths are not compared.
+# A hull mostly fails at a real bug, which a pruned search that is nearly as large as the exact one would only delay.
+TURNS_WITHOUT_HULLS = TurnSizes(first=4_000, growth=4, min_gain=2)
+TIMED_BUDGETS = (5_000, 100_000)
+HULL_TRIAL = 20_000  # states of the hull, before `--reduce auto` first tries the analyses of pruning
+EXACT_TRIAL = 15_000  # likewise, of the exact search after the hull has failed; most bugs lie within them
+TRIES_PER_STATE = 2  # that those analyses may spend; if they need more, the trial grows
+TRIAL_GROWTH = 4
+FIRST_TIMED_ROUND = 200_000  # states of a pruned hull, before the plain one resumes
+TIMED_ROUND_GROWTH = 4
+
+# --- the exact search beside and after a proof (`reductions/race.py` and `proofs.py`) ---------------------------------
+
+LEADING_DEPTH = 4 / 3  # of the exact search over the abstract one, with as many states; then the former goes first
+LEADING_SHARE = 16  # exact states per abstract state from then on; one with ranks takes two to three times as long
+WIDE_LEVEL = 1 / 6  # of all states so far
+WALK_LENGTH = 4  # times the depth of the abstraction, whose merging shortens the runs
+IMMEDIATE_STATES = 1_000_000  # the budget of the search for witnesses that delays no message
+
+# --- timed liveness (`pipeline/timed_liveness.py`) --------------------------------------------------------------------
+
+STATES_BEFORE_DRIFT_FREE = 1_000  # with drift before any attempt at drift 0, and of the first attempt
+DRIFT_FREE_STATES = 20_000  # of the second attempt, which precedes a larger search with drift
+MAX_SHORT_LASSO = 30  # steps. A longer lasso with drift is worth an attempt.
+STATES_BEFORE_DEADLINES = 20_000  # of the search for cycles
+UNCONFIRMED_STATES_BEFORE_DEADLINES = (
+    2_000  # likewise, if only the further searches of `clock_searches.py` would decide
+)
+DEADLINE_STATES = 20_000  # of each attempt to prove deadlines
+
+# --- the warning that a search may never end (`pipeline/check.py`) ----------------------------------------------------
+
+SUSPICIOUS_STATES = 1_000_000  # A search that gets this large, or takes this long, is examined for growth.
+SUSPICIOUS_SECONDS = 5
+
+# --- guided search (`native/guided/`) ---------------------------------------------------------------------------------
+
+FIRST_GUIDED_ROUND = 4_096  # Each round ranks states in another way, and a ranking that suits a bug finds it early.
+MAX_DEEP_STATES = 2**17  # of one attempt to find a lasso
+GUIDED_STATES = 100_000_000  # under `--search guided`, if the user sets no limit on states or time
+GUIDED_BYTES = 2**30  # under `--search guided`
+SCOUT_BYTES = 2**28  # beside or after breadth-first search, and for each attempt to find a lasso
+SCOUT_MEMORY_FRACTION = 10  # It also takes at most one part in so many of the memory limit.
+SMALL_TABLE_STATES = 65_536  # Until then its memo tables are small. Full ones add up to a third to a check's memory.
+
+# --- the two lanes (`strategy/two_lanes.py`, `scout.py` and `shares.py`) ----------------------------------------------
+
+SCOUT_DELAY = 0.5  # CPU seconds of the breadth-first lane. Most checks have ended by then, and pay nothing.
+SCOUT_SHARE = 1 / 8  # Its seconds for each of those, unless a violation is expected or known. A proof pays this.
+SHORTEST_SECONDS = 2.0  # Of that lane, before the cutoff. A shortest run is worth so short a wait.
+SCOUT_RETRY_STATES = 3  # For each state up to its first counterexample, so many more look for a shorter one.
+# Under a limit on states or depth, the result must be repeatable, so the scout gets a quota instead of a share.
+STATES_PER_GUIDED_STATE = 150
+STATES_PER_DEEP_STATE = 64  # Likewise, if a lasso would decide the check.
+TIMED_STATES_PER_GUIDED_STATE = 12  # Likewise; both searches spend most of their time on zones.
+MIN_SCOUT_QUOTA = 500  # Fewer states are not worth compiling the system again.
+
+# --- the proof from histories (`pipeline/history_lane.py`) ------------------------------------------------------------
+
+HISTORY_DELAY = 2.0  # Seconds of search. A check that ends sooner neither changes nor imports a solver.
+HISTORY_LATE_FACTOR = 10  # With ordinary messages it seldom wins, so it waits so much longer.
+HISTORY_FIRST_SECONDS = 1.0  # CPU seconds of its first attempt, in which it starts and a small proof ends.
+HISTORY_SHARE = 0.5  # Its further CPU seconds for each real one. The check then takes at most twice as long as it.
+HISTORY_SECONDS = 60.0  # CPU seconds, after which it gives up.
+HISTORY_BYTES = 2**30
+HISTORY_WALK_DEPTH = 100  # Steps of each random run that looks for the rules and branches that run.

@@ -1,0 +1,273 @@
+"""Runs one check, from its lowered system to its result. Start reading at `run_check`.
+
+search -> confirm in real time -> follow-up searches -> compare with expectation -> replay -> CheckResult
+"""
+
+import time
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING
+
+from dscheck.base.limits import LimitReached, end_of, guarded, with_headroom
+from dscheck.base.options import CheckOptions, Limits, RandomRuns
+from dscheck.base.progress import Observer, Progress, quiet
+from dscheck.base.property_kinds import Method
+from dscheck.language import syntax
+from dscheck.language.checked import CheckedSpec
+from dscheck.model_checking.engines.merging import with_notes
+from dscheck.model_checking.engines.reductions.applicability import store_warning
+from dscheck.model_checking.engines.search_log import SearchLog
+from dscheck.model_checking.engines.thresholds import SUSPICIOUS_SECONDS, SUSPICIOUS_STATES
+from dscheck.model_checking.model.constraints import constrained
+from dscheck.model_checking.model.plans import Plan
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.pipeline.lanes import search_in_two_lanes
+from dscheck.model_checking.pipeline.lowering import lower_plan
+from dscheck.model_checking.pipeline.runs import in_real_time
+from dscheck.model_checking.search.exploration import Exploration, Notice, Violation
+from dscheck.model_checking.verdicts.block_results import ProofCache
+from dscheck.model_checking.verdicts.check_results import (
+    refuted_result,
+    replay_command,
+    result_of,
+    skipped_result,
+    with_proofs,
+)
+from dscheck.model_checking.verdicts.expectations import (
+    after_pruning,
+    depth_bound,
+    end_text,
+    evaluate_expectation,
+    with_awaited_first,
+    without_cut_off_liveness,
+    without_longer_runs,
+    without_releases,
+)
+from dscheck.model_checking.verdicts.finite_refutations import with_finite_refutation, with_finite_refutations
+from dscheck.model_checking.verdicts.ignored_drift import without_ignored_drift
+from dscheck.model_checking.verdicts.running_check import RunningCheck
+from dscheck.model_checking.verdicts.unfinished.initial_states import limit_initial_states
+from dscheck.model_checking.verdicts.vacuity.follow_up_searches import with_initial_tightness
+from dscheck.model_checking.verdicts.vacuity.passes import with_follow_up_searches
+from dscheck.model_checking.verdicts.vacuity.pruned_start import with_pruned_start
+from dscheck.results.verdict import CheckResult, Outcome
+
+if TYPE_CHECKING:
+    from dscheck.model_checking.engines.probabilistic.native_recording import ChoiceRecorder
+
+
+def run_check(
+    checked: CheckedSpec,
+    plan: Plan,
+    system: System,
+    blocks: ProofCache,
+    options: CheckOptions,
+    observer: Observer,
+    spent: float,
+) -> CheckResult:
+    """Run one check, which has already used `spent` seconds. `blocks` proves its assumptions."""
+    limits = limits_of(plan, options.limits)
+    may_be_endless = observer is not quiet and limits.max_depth is None and not (system.constraint or options.at_random)
+
+    def report_progress(progress: Progress) -> None:
+        nonlocal may_be_endless
+        if progress.has_counterexample:  # The examination would delay the cutoff and the report.
+            may_be_endless = False
+        if may_be_endless and (progress.states >= SUSPICIOUS_STATES or progress.seconds >= SUSPICIOUS_SECONDS):
+            from dscheck.model_checking.engines.growth import growth_of
+
+            may_be_endless = False
+            if growth := growth_of(system, is_quick=True):
+                progress = replace(progress, warning=f"the search may never end, as {growth.text}; {growth.remedy}")
+        observer(replace(progress, file=checked.source.path, check=plan.name))
+
+    proofs = blocks.proofs_of(plan, system, options)
+    log = SearchLog() if options.explain else None
+    check = RunningCheck(
+        checked, plan, system, options, limits, report_progress, proofs, spent, time.monotonic() - spent, log
+    )
+    if plan.scenario is not None:
+        return with_proofs(_decided(check, _check_scenario), system, proofs, blocks.reported)
+    if plan.every and options.at_random is None:
+        from dscheck.model_checking.verdicts.parameterized import for_every_size
+
+        return for_every_size(checked, plan, options, report_progress)
+    if any(block.met is False for block in proofs.values()):
+        return refuted_result(checked, plan, system, options, proofs)
+    if options.at_random is None:
+        result = _with_reused_votes(check, _decided(check, _check_or_advise))
+    else:
+        result = _check_by_random_runs(check, options.at_random)
+    if options.graph and result.properties:  # Without any, even the initial states may be too many to list.
+        from dscheck.model_checking.verdicts.reachable_states import state_graph_of
+
+        result = replace(result, graph=state_graph_of(system, of=plan.name))
+    return with_proofs(result, system, proofs, blocks.reported)
+
+
+def _decided(check: RunningCheck, decide: Callable[[RunningCheck], CheckResult]) -> CheckResult:
+    """Decide a check, and again with the other answers if its lowering has doubts."""
+    result = decide(check)
+    if not check.system.doubts:
+        return result
+    from dscheck.model_checking.pipeline.both_ways import decided_both_ways
+
+    return decided_both_ways(check, result, decide)
+
+
+def _check_scenario(check: RunningCheck) -> CheckResult:
+    """Execute the steps of a scenario."""
+    from dscheck.model_checking.verdicts.next_command import NextCommands
+    from dscheck.model_checking.verdicts.scenarios.replay import check_scenario
+
+    rerun = replay_command(check.checked, check.plan, check.options)
+    opener = NextCommands(check.checked, check.plan, check.options, rerun)
+    with guarded(check.limits):
+        return check_scenario(check.checked, check.plan, check.system, rerun, opener.command)
+
+
+def _check_by_random_runs(check: RunningCheck, runs: RandomRuns) -> CheckResult:
+    """Sample executions, which can show a violation or a witness but prove nothing."""
+    from dscheck.model_checking.verdicts.random_runs import at_random, without_unevaluated_length
+
+    searched = constrained(check.system)
+    runs = replace(runs, depth=min(runs.depth, check.limits.max_depth or runs.depth))
+
+    def sample(system: System) -> Exploration:
+        return at_random(constrained(system), runs, check.remaining_limits(), check.stops_at())
+
+    exploration = in_real_time(check, sample(check.system), sample)
+    expectation, exploration = without_unevaluated_length(check.plan.expectation, exploration)
+    check = replace(check, plan=replace(check.plan, expectation=expectation))
+    return _with_chances(check, _compare_with_expectation(check, searched, exploration), None)
+
+
+def _check_or_advise(check: RunningCheck) -> CheckResult:
+    """Search. If a limit or Ctrl-C leaves no exploration to report, the result is unknown and has only advice."""
+    try:
+        needs_all = not isinstance(check.plan.expectation, syntax.ExpectViolates)
+        limit_initial_states(check.system, check.remaining_limits(), needs_all=needs_all)
+        return _check_by_search(check)
+    except KeyboardInterrupt as interrupt:
+        end = end_of(interrupt)
+        result = skipped_result(check.checked, check.plan, check.options, end_text(end, check.limits), interrupt)
+    from dscheck.model_checking.verdicts.unfinished.advice import with_advice
+
+    return with_advice(result, check.checked, check.plan, check.system, check.options, end)
+
+
+def _check_by_search(check: RunningCheck) -> CheckResult:
+    """Explore the state space."""
+    options, expectation = check.options, check.plan.expectation
+    if warning := store_warning(check.system, options):
+        check.observer(Progress(states=0, transitions=0, queue=0, depth=0, seconds=0, memory_bytes=0, warning=warning))
+    recorder = None
+    if any(prop.method is Method.PROBABILITIES for prop in check.system.properties):
+        from dscheck.model_checking.verdicts.probabilistic import recorder_for
+
+        recorder = recorder_for(check.system, expectation)
+
+    remaining, exploration, lassos = search_in_two_lanes(check, recorder)
+    # An engine qualifies its result by outcomes and assumptions, never by notes.
+    routine = [note for note in exploration.notes if not isinstance(note, Notice)]
+    exploration = _confirm_and_follow_up(remaining, exploration, is_refuted=bool(lassos))
+    if lassos:
+        from dscheck.model_checking.pipeline.timed_liveness import with_lassos
+
+        exploration = with_lassos(exploration, lassos)
+    searches = [] if check.log is None else check.log.notes()
+    exploration = with_notes(exploration, *searches)
+    result = _compare_with_expectation(check, constrained(remaining.system), exploration, (*routine, *searches))
+    return _with_chances(check, result, recorder)
+
+
+def _confirm_and_follow_up(check: RunningCheck, found: Exploration, *, is_refuted: bool) -> Exploration:
+    """Confirm the runs of a search, and add the follow-up searches.
+
+    If a limit interrupts that, only the confirmed violations remain. With `is_refuted`, the caller has one too.
+
+    Raises:
+        LimitReached: No violation was confirmed by then.
+    """
+    violations: Mapping[str, Violation] = {}
+    search_again = check.for_purpose("in place of a run without real times").search_again
+    try:
+        confirmed = in_real_time(check, with_initial_tightness(check, found), search_again)
+        violations = confirmed.violations
+        return with_follow_up_searches(check, confirmed)
+    except LimitReached as limit:
+        if not is_refuted and not any(map(check.stops_at(), violations)):
+            raise
+        outcomes = dict.fromkeys(found.outcomes, Outcome.UNKNOWN) | dict.fromkeys(violations, Outcome.VIOLATED)
+        return replace(found, end=limit.end, outcomes=outcomes, violations=violations, witnesses={})
+
+
+def _compare_with_expectation(
+    check: RunningCheck, searched: System, exploration: Exploration, routine_notes: Sequence[str] = ()
+) -> CheckResult:
+    """Turn the exploration of `searched`, which is the system with its constraint, into the result of the check."""
+    system, plan, options = check.system, check.plan, check.options
+    asymmetries = tuple(map(system.asymmetry_note, system.asymmetric))
+    exploration = with_notes(exploration, *asymmetries)
+    exploration = with_pruned_start(check, after_pruning(system, exploration))
+    exploration = without_cut_off_liveness(without_releases(exploration, system.assumed))
+    exploration = without_longer_runs(exploration, depth_bound(plan.expectation))
+    exploration = with_finite_refutations(system, with_awaited_first(exploration, plan))
+    verdict = evaluate_expectation(plan.expectation, exploration, check.limits, system.assumed, check.proofs)
+    verdict = without_ignored_drift(verdict, system, exploration)
+    alternatives: Sequence[Violation] = ()
+    if options.counterexamples > 1:
+        from dscheck.model_checking.verdicts.alternative_counterexamples import find_alternatives
+
+        exploration, alternatives = find_alternatives(
+            searched, exploration, replace(options, limits=check.limits.after(check.lowering_seconds)), check.observer
+        )
+        alternatives = [with_finite_refutation(system, violation) for violation in alternatives]
+    build_result = partial(result_of, check.checked, plan, system, options, exploration, verdict, alternatives)
+    try:
+        with check.finding_times() if exploration.violations or exploration.witnesses else nullcontext():
+            result = build_result()
+    except LimitReached:
+        if not exploration.violations:
+            raise
+        result = build_result(is_over_limit=True)  # This takes about as long as confirming the runs did.
+    if result.counterexamples and not (options.verdicts_only or (options.is_brief and result.met)):
+        from dscheck.model_checking.verdicts.partner_checks import ViolatedCheck, with_contrasts
+
+        violated = ViolatedCheck(check.checked, plan, system, options, lower_plan)
+        result = with_contrasts(violated, result, (*exploration.violations.values(), *alternatives))
+    return replace(result, routine_notes=(*routine_notes, *asymmetries))
+
+
+def _with_chances(check: RunningCheck, result: CheckResult, recorder: "ChoiceRecorder | None") -> CheckResult:
+    """Compute the probabilities and means of the spec, on the graph of `recorder` if the search has recorded one."""
+    if not any(syntax.described(prop).method is Method.PROBABILITIES for prop in check.checked.properties.values()):
+        return result
+    from dscheck.model_checking.verdicts.probabilistic import with_chances
+
+    elapsed = check.lowering_seconds + result.statistics.seconds
+    return with_chances(result, check.system, check.plan.expectation, check.limits, elapsed, check.observer, recorder)
+
+
+def _with_reused_votes(check: RunningCheck, result: CheckResult) -> CheckResult:
+    """Remark on a pass whose quorums count the votes of earlier rounds."""
+    if not check.system.quorums or result.outcome not in {Outcome.HOLDS, Outcome.HOLDS_WITHIN} or result.interrupted:
+        return result
+    from dscheck.model_checking.verdicts.vacuity.reused_votes import reused_votes
+
+    try:
+        with guarded(with_headroom(check.remaining_limits()), has_grace=False):
+            remarks = reused_votes(check.system, check.limits.max_depth)
+    except LimitReached:  # The absence of the remark proves nothing, so the verdict stands.
+        return result
+    return replace(result, warnings=(*result.warnings, *remarks))
+
+
+def limits_of(plan: Plan, limits: Limits) -> Limits:
+    """Combine the caller's limits with the check's `within` depth."""
+    within = depth_bound(plan.expectation)
+    if within is None:
+        return limits
+    return replace(limits, max_depth=within if limits.max_depth is None else min(within, limits.max_depth))

@@ -1,0 +1,273 @@
+"""Evaluation of the `expect`, `forall` and `find` lines of one schedule, with explanations and vacuity warnings."""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from dscheck.base.limits import DeadlineExceeded
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile
+from dscheck.base.wording import counted
+from dscheck.language import syntax
+from dscheck.model_checking.schedules.formulas import (
+    Events,
+    Interpretation,
+    Vocabulary,
+    choices,
+    evaluator_of,
+    matcher_of,
+    relation,
+    value_json,
+    value_text,
+)
+from dscheck.model_checking.schedules.vacuity import Claim, premises_of
+from dscheck.results.claims import block_of, claim_of
+from dscheck.results.spacetime import Diagram
+from dscheck.results.verdict import BlockResult, Caution, ClaimKind, ClaimResult
+
+_TUPLES = {1: "event", 2: "pair", 3: "triple"}
+_MAX_WITNESSES = 12
+
+
+@record
+class ClaimContext:
+    """Everything needed to evaluate and describe formulas on one execution."""
+
+    source: SourceFile
+    vocabulary: Vocabulary
+    interpretation: Interpretation
+
+
+def claims_of(block: syntax.Schedule) -> tuple[Claim, ...]:
+    """Return the `expect`, `forall` and `find` lines of a block."""
+    return tuple(line for line in block.lines if isinstance(line, Claim))
+
+
+def evaluate_claim(context: ClaimContext, line: Claim) -> ClaimResult:
+    """Evaluate one line. The result is UNKNOWN if the deadline passes."""
+    try:
+        return _evaluate(context, line)
+    except DeadlineExceeded as timeout:
+        return result_of(context.source, line, None, str(timeout))
+
+
+def result_of(source: SourceFile, line: Claim, met: bool | None, note: str = "", **fields: Any) -> ClaimResult:
+    """Build the result of a line. `met` is None if it is undecided, and `fields` are passed on to `ClaimResult`."""
+    kind: ClaimKind = "find" if isinstance(line, syntax.Find) else "forall"
+    if isinstance(line, syntax.Expect):
+        kind = "expect" if queried_value(line.condition) is None else "ask"
+    return claim_of(source, line.span, kind, met, note=note, **fields)
+
+
+def _evaluate(context: ClaimContext, line: Claim) -> ClaimResult:
+    match line:
+        case syntax.ScheduleForall(names, condition) | syntax.Expect(
+            syntax.EventQuantifier("forall", names, condition)
+        ):
+            return _forall(context, line, names, condition)
+        case syntax.Find(names, condition) | syntax.Expect(syntax.EventQuantifier("exists", names, condition)):
+            return _find(context, line, names, condition)
+        case syntax.Expect(condition):
+            return _expect(context, line, condition)
+
+
+def queried_value(condition: syntax.Expression) -> syntax.Expression | None:
+    """Return X for `expect X == ?` or `expect ? == X`, and None for any other condition."""
+    match condition:
+        case syntax.Comparison((subject, syntax.Placeholder()), _) | syntax.Comparison(
+            (syntax.Placeholder(), subject), _
+        ):
+            return subject
+        case _:
+            return None
+
+
+def block_result(
+    block: syntax.Schedule,
+    context: ClaimContext,
+    claims: Sequence[ClaimResult],
+    diagram: Diagram,
+    counted: Mapping[str, int],
+    is_true_elsewhere: Callable[[syntax.Expression], bool | None] = lambda _: False,
+) -> BlockResult:
+    """Combine the results of the lines, and add vacuity warnings.
+
+    `is_true_elsewhere` tests a closed formula on the other executions that the block stands for; None means unknown.
+    """
+    result = block_of(block.name.name, "schedule", claims, diagram=diagram, counted=counted)
+    # An undecided block is not a pass, so it needs no vacuity warnings.
+    lines = () if result.met is None else claims_of(block)
+    warnings = (_vacuity_warning(context, line, is_true_elsewhere) for line in lines)
+    return replace(result, warnings=tuple(filter(None, warnings)))
+
+
+# --- one line ----------------------------------------------------------------------------------
+
+
+def _expect(context: ClaimContext, line: Claim, condition: syntax.Expression) -> ClaimResult:
+    subject = queried_value(condition)
+    value = evaluator_of(condition if subject is None else subject, (), context.vocabulary)(context.interpretation, ())
+    if subject is not None:
+        note = _facts(context, (), (), subject) if value is False else ""  # such as the relation that holds instead
+        return result_of(context.source, line, True, note, value=value_text(value), value_json=value_json(value))
+    return result_of(context.source, line, value, "" if value else _facts(context, (), (), condition))
+
+
+def _forall(
+    context: ClaimContext, line: Claim, names: Sequence[syntax.Identifier], condition: syntax.Expression
+) -> ClaimResult:
+    bound = [name.name for name in names]
+    every = ways(len(bound), len(context.interpretation.events))
+    wrong = matcher_of(bound, condition, context.vocabulary, wanted=False)(context.interpretation)
+    first = next(wrong, None)
+    if first is None:
+        return result_of(context.source, line, True, f"for all {every}")
+    more, all_of_them = _count_up_to_limit(wrong)
+    note = f"fails for {with_facts(context, bound, first, condition)}"
+    if more:
+        note += f" (and for {'' if all_of_them else 'at least '}{more} more of {every})"
+    return result_of(context.source, line, False, note)
+
+
+def _find(
+    context: ClaimContext, line: Claim, names: Sequence[syntax.Identifier], condition: syntax.Expression
+) -> ClaimResult:
+    bound = [name.name for name in names]
+    witnesses = matcher_of(bound, condition, context.vocabulary)(context.interpretation)
+    first = next(witnesses, None)
+    if first is None:
+        every = ways(len(bound), len(context.interpretation.events))
+        return result_of(context.source, line, False, f"none of the {every}")
+    shown = [first]
+    more, all_of_them = _count_up_to_limit(_keeping_first(witnesses, shown))
+    if more:
+        values = ", ".join(_as_tuple([context.vocabulary.events[event] for event in one]) for one in shown)
+        note = f"{1 + more} witnesses, {_as_tuple(bound)} = {values}"
+        if 1 + more > len(shown):
+            note += ", …"
+    else:
+        note = f"1 witness, {assignment(context, bound, first)}"
+    return result_of(context.source, line, True, note if all_of_them else f"at least {note}")
+
+
+def _keeping_first(witnesses: Iterator[Events], kept: list[Events]) -> Iterator[Events]:
+    """Yield all witnesses, and append to `kept` those that a report lists."""
+    for witness in witnesses:
+        if len(kept) < _MAX_WITNESSES:
+            kept.append(witness)
+        yield witness
+
+
+def _as_tuple(names: Sequence[str]) -> str:
+    return names[0] if len(names) == 1 else f"({', '.join(names)})"
+
+
+def _count_up_to_limit(bindings: Iterator[Events]) -> tuple[int, bool]:
+    """Count the items until the deadline, and return the count and whether it is complete."""
+    number = 0
+    try:
+        for _ in bindings:
+            number += 1
+    except DeadlineExceeded:
+        return number, False
+    return number, True
+
+
+def ways(names: int, events: int) -> str:
+    """Describe the number of bindings, such as `42 pairs of events` or `7 events`."""
+    number = choices(names, events)
+    if names not in _TUPLES:
+        return f"{counted(number, 'choice')} of {names} events"
+    return counted(number, _TUPLES[names]) + (" of events" if names > 1 else "")
+
+
+def assignment(context: ClaimContext, names: Sequence[str], chosen: Events) -> str:
+    """Format a binding, such as `x = g, y = d`."""
+    events = context.vocabulary.events
+    return ", ".join(f"{name} = {events[event]}" for name, event in zip(names, chosen, strict=True))
+
+
+def with_facts(context: ClaimContext, names: Sequence[str], chosen: Events, condition: syntax.Expression) -> str:
+    """Format a binding with the values that decide the condition: `x = g, y = d: L(x) = 3, L(y) = 4, x || y`."""
+    facts = _facts(context, names, chosen, condition)
+    return f"{assignment(context, names, chosen)}: {facts}" if facts else assignment(context, names, chosen)
+
+
+def _facts(context: ClaimContext, names: Sequence[str], chosen: Events, condition: syntax.Expression) -> str:
+    """Format the clock values and event orders that the condition mentions, in source order."""
+    facts = []
+    for piece in _pieces(condition):
+        match piece:
+            case syntax.EventOrder(_, left, right):
+                x, y = (
+                    evaluator_of(operand, names, context.vocabulary)(context.interpretation, chosen)
+                    for operand in (left, right)
+                )
+                a = context.source.words(left.span)
+                b = context.source.words(right.span)
+                order = relation(context.interpretation, x, y)
+                facts.append(f"{b} -> {a}" if order == "<-" else f"{a} {order} {b}")
+            case _:
+                value = evaluator_of(piece, names, context.vocabulary)(context.interpretation, chosen)
+                facts.append(f"{context.source.words(piece.span)} = {value_text(value)}")
+    return ", ".join(dict.fromkeys(facts))
+
+
+def _pieces(condition: syntax.Expression) -> Iterator[syntax.Expression]:
+    """Yield the clock readings and event orders in a formula, except those inside quantifiers."""
+    match condition:
+        case syntax.Call() | syntax.EventOrder():
+            yield condition
+        case syntax.Index(base):
+            if _is_clock_value(base):
+                yield condition
+            else:
+                yield from _pieces(base)
+        case syntax.Unary(_, operand):
+            yield from _pieces(operand)
+        case syntax.Binary(_, left, right):
+            yield from _pieces(left)
+            yield from _pieces(right)
+        case syntax.Comparison(parts) | syntax.ListOf(parts) | syntax.TupleOf(parts):
+            for part in parts:
+                yield from _pieces(part)
+        case syntax.MapOf(pairs):
+            for _, part in pairs:
+                yield from _pieces(part)
+        case syntax.IfElse(then, test, otherwise):
+            for part in (test, then, otherwise):
+                yield from _pieces(part)
+        case _:
+            pass
+
+
+def _is_clock_value(node: syntax.Expression) -> bool:
+    while isinstance(node, syntax.Index):
+        node = node.base
+    return isinstance(node, syntax.Call)
+
+
+# --- vacuity -----------------------------------------------------------------------------------
+
+
+def _vacuity_warning(
+    context: ClaimContext, line: Claim, is_true_elsewhere: Callable[[syntax.Expression], bool | None]
+) -> Caution | None:
+    """Return a warning about the first premise of a line that is never true."""
+    place = context.source.line_of(line.span)
+    premises = premises_of(context.source, line)
+    first = next((premise.antecedent for premise in premises if premise.antecedent), "")
+    for premise in premises:
+        subject = f"the vacuity check of `{premise.antecedent or first or premise.quantifier}`"
+        try:
+            is_true_here = evaluator_of(premise.formula, (), context.vocabulary)(context.interpretation, ())
+            is_true = is_true_here or is_true_elsewhere(premise.formula)
+        except DeadlineExceeded as timeout:
+            return Caution("remark", f"{subject} {timeout}", place)
+        if is_true is None:
+            return Caution("remark", f"{subject} is undecided", place)
+        if not is_true:
+            too_few = f"there are fewer than {len(premise.names)} events, so `{premise.quantifier}` holds vacuously"
+            text = f"the antecedent `{premise.antecedent}` is never true" if premise.antecedent else too_few
+            return Caution("vacuity", text, place)
+    return None

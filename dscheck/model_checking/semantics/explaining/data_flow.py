@@ -1,0 +1,254 @@
+"""The data and control dependences within one executed step, from which a dynamic slice is built.
+
+The step is executed again along the path that its transition took, while the state records which slots are read.
+"""
+
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import field, replace
+from typing import Any
+
+from dscheck.base.record import mutable, record
+from dscheck.base.source import Span
+from dscheck.model_checking.model.analysis.traversal import parts_of
+from dscheck.model_checking.model.domains import Value
+from dscheck.model_checking.model.effects import Assert, Choose, Effects, ForEach, If, LetIn, Note, Require, Write
+from dscheck.model_checking.model.expressions import Apply, Bound, Expression
+from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.physical_time import NUMBERS
+from dscheck.model_checking.model.system import System
+from dscheck.model_checking.semantics.evaluate import (
+    EvaluationScope,
+    Failed,
+    StepFailed,
+    elements_of,
+    evaluate,
+    scope_of,
+)
+from dscheck.model_checking.semantics.step import Transition, initial_choices
+
+Slots = frozenset[int]
+
+
+@record
+class Decision:
+    """One evaluation of an `if` of the spec.
+
+    Attributes:
+        scope: the state and names at that point of the step.
+        truth: the value of the condition.
+        reads: the slots of the state before the step on which the condition depends.
+    """
+
+    statement: If
+    scope: EvaluationScope
+    truth: bool
+    reads: Slots
+
+    @property
+    def condition(self) -> Expression:
+        """The condition as the spec has it."""
+        return self.statement.original or self.statement.test
+
+    @property
+    def skipped(self) -> Effects:
+        """The block that did not run."""
+        return self.statement.otherwise if self.truth else self.statement.then
+
+
+@record
+class Output:
+    """An assignment, a sent message, or the failure that ended the step.
+
+    Attributes:
+        value: the expression that was assigned, sent or tested.
+        reads: the slots of the state before the step from which the value was computed.
+        decisions: the enclosing `if` statements, outermost first.
+        statement: the location of an assignment or `send` of the spec.
+        stored: the value that an assignment has stored.
+    """
+
+    value: Expression
+    reads: Slots
+    decisions: tuple[Decision, ...]
+    statement: Span | None = None
+    stored: Value = None
+
+
+@mutable
+class Flow:
+    """The dependences of one step.
+
+    Attributes:
+        writes: the last assignment to each slot.
+        assignments: all assignments in order, each with its slot.
+        local_assignments: the location of the last assignment to each local without a cell.
+        sends: the sent messages, by value.
+        decisions: all evaluated `if` statements, in order.
+        failure: the statement that failed, if any.
+        refuted: the condition of the assertion that failed, if any, with the state and names at that point.
+        unmet: likewise for a false `require`, if the step is traced from a state in which it is not enabled.
+        reads: the slots of the state before the step that its statements read.
+    """
+
+    writes: dict[int, Output] = field(default_factory=dict)
+    assignments: list[tuple[int, Output]] = field(default_factory=list)
+    local_assignments: dict[str, Span] = field(default_factory=dict)
+    sends: dict[Value, Output] = field(default_factory=dict)
+    decisions: list[Decision] = field(default_factory=list)
+    failure: Output | None = None
+    refuted: tuple[Expression, EvaluationScope] | None = None
+    unmet: tuple[Expression, EvaluationScope] | None = None
+    reads: set[int] = field(default_factory=set)
+
+    def assignments_of_locals(self, expression: Expression) -> list[Span]:
+        """Return the last assignment to each local without a cell that an expression uses."""
+        used = (_local_of(part.name) for part in parts_of(expression) if isinstance(part, Bound))
+        return [self.local_assignments[local] for local in used if local in self.local_assignments]
+
+
+def _local_of(bound_name: str) -> str:
+    return bound_name.partition(" ")[0]
+
+
+class _RecordingState(tuple[Value, ...]):  # noqa: SLOT001  (a tuple cannot have slots of its own)
+    """A state that records the slots that are read from it."""
+
+    reads: set[int]
+
+    def __getitem__(self, slot: Any) -> Any:
+        self.reads.add(slot)
+        return super().__getitem__(slot)
+
+
+def slots_read(expression: Expression, scope: EvaluationScope) -> Slots:
+    """Return the slots that evaluating an expression reads, up to its failure if it has no value."""
+    state = _RecordingState(scope.state)
+    state.reads = set()
+    with suppress(StepFailed):
+        evaluate(expression, scope.at(state))
+    return frozenset(state.reads)
+
+
+def flow_of(system: System, before: State, transition: Transition) -> Flow:
+    """Return the dependences of a transition from the state `before`."""
+    rule = system.rules[transition.rule]
+    arity = len(rule.parameters)
+    tracer = _Tracer(before, [binding.value for binding in transition.bindings[arity:]])
+    if len(transition.bindings) >= arity:
+        parameters = {binding.name: binding.value for binding in transition.bindings[:arity]}
+        block = _Block(replace(scope_of(system, before), bindings=parameters), {}, ())
+        with suppress(StepFailed, _Stopped):
+            tracer.value(rule.guard, block)
+            tracer.run(rule.body, block)
+    return tracer.flow
+
+
+def initial_flow(system: System, end: Failed | State) -> Flow:
+    """Return the dependences of an initialisation that ends in this failure or unnormalised state."""
+    undefined: State = (None,) * len(layout_of(system).slots)
+    tracer = _Tracer(undefined, [binding.value for binding in initial_choices(system, end)])
+    with suppress(StepFailed, _Stopped):
+        tracer.run(system.initial, _Block(scope_of(system, undefined), {}, ()))
+    return tracer.flow
+
+
+class _Stopped(Exception):
+    """The step ended at a false assertion or requirement or an empty choice, or its statements are over."""
+
+
+@record
+class _Block:
+    """The context of a block: its names, the slots from which each was computed, and the enclosing decisions."""
+
+    scope: EvaluationScope
+    sources: Mapping[str, Slots]
+    decisions: tuple[Decision, ...]
+
+    def bind(self, name: str, value: Value, reads: Slots) -> "_Block":
+        return _Block(self.scope.bind(name, value), {**self.sources, name: reads}, self.decisions)
+
+
+class _Tracer:
+    """Executes one path through a rule's body, given the values of its choices."""
+
+    def __init__(self, state: State, choices: list[Value]) -> None:
+        self.flow = Flow()
+        self._state = state
+        self._choices = choices
+        self._built: Apply | None = None  # The latest message.
+
+    def value(self, expression: Expression, block: _Block) -> Value:
+        try:
+            return evaluate(expression, block.scope.at(self._state))
+        except StepFailed:
+            self.flow.failure = self._output(expression, block)
+            raise
+
+    def _output(self, expression: Expression, block: _Block) -> Output:
+        reads: set[int] = set()
+        for slot in slots_read(expression, block.scope.at(self._state)):
+            reads |= self.flow.writes[slot].reads if slot in self.flow.writes else {slot}
+        for part in parts_of(expression):
+            if isinstance(part, Bound):
+                reads |= block.sources.get(part.name, frozenset())
+        self.flow.reads |= reads
+        return Output(expression, frozenset(reads), block.decisions)
+
+    def _stop(self, expression: Expression, block: _Block) -> _Stopped:
+        self.flow.failure = self._output(expression, block)
+        return _Stopped()
+
+    def run(self, effects: Effects, block: _Block) -> None:
+        for effect in effects:
+            match effect:
+                case Write(NUMBERS.variable):  # What follows changes only the names of times.
+                    raise _Stopped
+                case Write():
+                    self._write(effect, block)
+                case If():
+                    self._branch(effect, block)
+                case ForEach(name, over, body):
+                    reads = self._output(over, block).reads
+                    for element in elements_of(self.value(over, block), over.domain):
+                        self.run(body, block.bind(name, element, reads))
+                case Choose(_, over) if not self._choices:
+                    raise self._stop(over, block)
+                case Choose(name, over, body):
+                    self.run(body, block.bind(name, self._choices.pop(0), self._output(over, block).reads))
+                case LetIn(name, value, body):
+                    if isinstance(value, Apply) and value.operator == "message":
+                        self._built = value
+                    if effect.statement is not None:
+                        self.flow.local_assignments[_local_of(name)] = effect.statement
+                    self.run(body, block.bind(name, self.value(value, block), self._output(value, block).reads))
+                case Assert(test) if not self.value(test, block):
+                    condition = effect.original or test
+                    self.flow.refuted = condition, block.scope.at(self._state)
+                    raise self._stop(condition, block)
+                case Require(test) if not self.value(test, block):
+                    self.flow.unmet = test, block.scope.at(self._state)
+                    raise _Stopped
+                case Note("sent" | "dropped", message):
+                    output = self._output(message, block)
+                    if self._built is not None:
+                        output = replace(output, value=self._built, statement=self._built.span)
+                    self.flow.sends[self.value(message, block)] = output
+                case _:
+                    pass
+
+    def _write(self, write: Write, block: _Block) -> None:
+        slot = block.scope.layout.slot(write.variable, tuple(self.value(index, block) for index in write.indices))
+        value = self.value(write.value, block)
+        self.flow.writes[slot] = replace(self._output(write.value, block), statement=write.statement, stored=value)
+        self.flow.assignments.append((slot, self.flow.writes[slot]))
+        self._state = (*self._state[:slot], value, *self._state[slot + 1 :])
+
+    def _branch(self, statement: If, block: _Block) -> None:
+        truth = self.value(statement.test, block)
+        if statement.branch is not None:  # Other conditions are constant, or were added by the lowering.
+            reads = self._output(statement.original or statement.test, block).reads
+            decision = Decision(statement, block.scope.at(self._state), truth, reads)
+            self.flow.decisions.append(decision)
+            block = replace(block, decisions=(*block.decisions, decision))
+        self.run(statement.then if truth else statement.otherwise, block)

@@ -1,0 +1,185 @@
+"""Picks the elements of a collection that explain a quantifier, a count or an aggregate.
+
+Explaining the body for every element gives a page for five nodes, and hides the one that matters. So:
+
+    forall p in Node: p.ready               is false by its first counterexample:  for p = Node[1] is false
+    count(p in Node: p.ready) >= 2          lists what was counted:                p = Node[0]
+
+In the second case the comparison is false because of the nodes that were *not* counted, so it is their variables that
+the report traces back to a step. That is so whenever the count is on the smaller `Side` of a comparison.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from enum import Enum, auto
+
+from dscheck.base.record import record
+from dscheck.model_checking.model.domains import Domain, Id, Value, element_of
+from dscheck.model_checking.model.expressions import Bound, Collected, Expression, Quantified
+from dscheck.model_checking.semantics.evaluate import EvaluationScope, elements
+from dscheck.model_checking.semantics.explaining.display_names import written_binder
+from dscheck.model_checking.semantics.explaining.distance import distance
+from dscheck.model_checking.semantics.explaining.explanation_lines import (
+    crashed_processes,
+    expression_line,
+    is_generated,
+    names_of_variables_read,
+    value_of,
+    value_text,
+)
+from dscheck.model_checking.semantics.explaining.explanation_trees import Node, Process, Subject
+
+_MAX_NON_WITNESSES = 4  # A false `exists` over at most this many elements explains each of them.
+_MAX_MEMBERS = 8  # The number of elements that a line lists.
+
+
+@record
+class _Label:
+    """An element as it is shown. `crashed` has the element itself if it is a process that is down."""
+
+    text: str
+    crashed: frozenset[Process] = frozenset()
+
+
+def _label(element: Value, domain: Domain, scope: EvaluationScope) -> _Label:
+    text = value_text(element, domain, scope)
+    if isinstance(domain, Id) and (domain.process, element) in crashed_processes(scope):
+        return _Label(f"{text} (crashed)", frozenset({(domain.process, element)}))
+    return _Label(text)
+
+
+def _crashed_among(labels: Iterable[_Label]) -> frozenset[Process]:
+    return frozenset(process for label in labels for process in label.crashed)
+
+
+# --- Quantifiers ---
+
+
+@record
+class Choice:
+    """One element for the name that a quantifier binds. `scope` is that of the quantifier itself."""
+
+    quantifier: Quantified
+    element: Value
+    scope: EvaluationScope
+
+    @property
+    def body_scope(self) -> EvaluationScope:
+        """The scope of the quantifier's body, for this element."""
+        return self.scope.bind(self.quantifier.name, self.element)
+
+
+def deciding_choices(formula: Quantified, scope: EvaluationScope) -> list[Choice]:
+    """Return the first witness of a true `exists`, or the first counterexample of a false `forall`.
+
+    Directly nested quantifiers of one kind, as in `forall p in Node, q in Node`, give a choice each.
+    """
+    deciding_value = formula.kind == "exists"
+    choices = []
+    inner: Expression = formula
+    while isinstance(inner, Quantified) and inner.kind == formula.kind:
+        for element in elements(inner.over, scope):
+            choice = Choice(inner, element, scope)
+            if value_of(inner.body, choice.body_scope) == deciding_value:
+                choices.append(choice)
+                break
+        inner, scope = inner.body, choices[-1].body_scope
+    return choices
+
+
+def non_witnesses(formula: Quantified, scope: EvaluationScope, *, only_closest: bool) -> list[Choice]:
+    """Return the elements of a false `exists` if they are few, or only the one that comes closest to a witness."""
+    choices = [Choice(formula, element, scope) for element in elements(formula.over, scope)]
+    if formula.kind == "forall":
+        return []
+    if only_closest and choices:
+        return [min(choices, key=lambda choice: distance(formula.body, choice.body_scope))]
+    return choices if len(choices) <= _MAX_NON_WITNESSES else []
+
+
+def choice_line(choices: Sequence[Choice], because: Iterable[Node], *, is_true: bool) -> Node:
+    """Return a line such as `for p = Node[0], q = Node[1] is false`."""
+    labels = []
+    bindings = []
+    for choice in choices:
+        label = _label(choice.element, element_of(choice.quantifier.over.domain), choice.scope)
+        labels.append(label)
+        bindings.append(f"{written_binder(choice.scope.system, choice.quantifier)} = {label.text}")
+    text = f"for {', '.join(bindings)}"
+    value = "true" if is_true else "false"
+    return Node(text, value, tuple(because), is_boolean=True, shows_status_of=_crashed_among(labels))
+
+
+# --- Counts, aggregates and comprehensions ---
+
+
+class Side(Enum):
+    """An operand of a comparison."""
+
+    LEFT = auto()
+    RIGHT = auto()
+
+
+def smaller_side(operator: str, left: Value, right: Value) -> Side | None:
+    """Return the side whose being small gives a comparison of integers or sets its value, if there is one."""
+    if not any(isinstance(left, kind) and isinstance(right, kind) for kind in (int, frozenset)):
+        return None
+    if left != right:
+        return Side.LEFT if left < right else Side.RIGHT
+    if operator in {"==", "!="}:
+        return None
+    # The sides are equal, so the smaller one is that whose growth would change the result.
+    return Side.LEFT if operator in {"<=", ">"} else Side.RIGHT
+
+
+def is_plain_copy(collected: Collected) -> bool:
+    """Return whether all elements are collected unchanged, so that there is no filter or mapping to explain."""
+    return collected.condition is None and _is_unmapped(collected)
+
+
+def _is_unmapped(collected: Collected) -> bool:
+    return collected.element == Bound(collected.name, element_of(collected.over.domain))
+
+
+def member_lines(collected: Collected, scope: EvaluationScope, *, is_smaller_side: bool) -> Iterator[Node]:
+    """Yield a line that lists the collected elements, such as `p = Node[0]: 3, Node[2]: 1` for a sum.
+
+    If a list would say nothing, the line has only the value of the whole expression.
+    """
+    has_mapping = collected.kind != "count" and not _is_unmapped(collected)
+    mapping = collected.element if has_mapping else None
+    labels, deciding = _members(collected, mapping, scope, is_smaller_side=is_smaller_side)
+    if len(labels) > _MAX_MEMBERS:
+        labels[_MAX_MEMBERS:] = [_Label("…")]
+    variables = names_of_variables_read([*deciding, (collected.over, scope)])
+    crashed = _crashed_among(labels)
+    repeats_value = collected.kind in {"set", "list"} and not has_mapping and not crashed
+    if labels and not repeats_value and not is_generated(collected.name):
+        name = written_binder(scope.system, collected)
+        listing = ", ".join(label.text for label in labels)
+        yield Node(name, listing, variables=variables, subject=Subject.NAME, shows_status_of=crashed)
+    elif collected.span is not None:
+        yield replace(expression_line(collected, scope), variables=variables)
+
+
+def _members(
+    collected: Collected, mapping: Expression | None, scope: EvaluationScope, *, is_smaller_side: bool
+) -> tuple[list[_Label], list[tuple[Expression, EvaluationScope]]]:
+    """Return the elements that pass the filter, and the evaluations of the filter and the mapping that decide."""
+    labels = []
+    deciding = []
+    for element in elements(collected.over, scope):
+        inner = scope.bind(collected.name, element)
+        if collected.condition is not None:
+            is_member = value_of(collected.condition, inner)
+            if is_member != is_smaller_side:  # A small result is due to the omitted elements, a large one to the rest.
+                deciding.append((collected.condition, inner))
+            if not is_member:
+                continue
+        label = _label(element, element_of(collected.over.domain), scope)
+        if mapping is not None:
+            deciding.append((mapping, inner))
+            mapped = value_text(value_of(mapping, inner), mapping.domain, scope)
+            label = replace(label, text=f"{label.text}: {mapped}")
+        labels.append(label)
+    return labels, deciding

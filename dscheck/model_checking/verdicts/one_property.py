@@ -1,0 +1,30 @@
+"""The verdict of `check --property`, which rests on one property whatever else the search has found."""
+
+from dataclasses import replace
+
+from dscheck.model_checking.verdicts.hidden_runs import idle_assumption_warnings, without_hidden_runs
+from dscheck.results.verdict import CheckResult, Outcome
+
+
+def decided_by(result: CheckResult, name: str) -> CheckResult:
+    """Return the result that is met if this property holds, not met if it is violated, and otherwise unknown."""
+    properties = without_hidden_runs(result.properties, {run.property for run in result.counterexamples})
+    own = next((prop for prop in properties if prop.name == name), None)
+    warnings = (*result.warnings, *idle_assumption_warnings(properties))
+    result = replace(result, properties=properties, warnings=warnings)
+    if own is None or own.outcome is Outcome.UNKNOWN:
+        if own is not None and own.note:
+            reason = f"{name} is unknown: {own.note}"
+        elif result.met is None:
+            reason = result.reason
+        else:
+            reason = f"{name} was not decided, and {result.reason}" if own else f"this check does not have {name}"
+        return replace(result, outcome=Outcome.UNKNOWN, met=None, reason=reason)
+    if own.outcome is Outcome.VIOLATED:
+        return replace(
+            result, met=False, counterexamples=tuple(run for run in result.counterexamples if run.property == name)
+        )
+    if result.met:
+        return result
+    others = tuple(prop for prop in properties if prop.outcome is not Outcome.VIOLATED)
+    return replace(result, outcome=own.outcome, met=True, reason=f"{name} holds", properties=others, counterexamples=())

@@ -1,0 +1,321 @@
+"""Vacuity detection: steps and branches that never run, antecedents that are never true, and ignored settings.
+
+The implications tested are those that a property asserts, also under `forall`, `and` or a function call. For `final`,
+see `endless_runs`. If a limit stops the search for a true antecedent or a branch, the result has a note. If it stops
+the search for a fault, that is a warning. An unused fault is not reported if a fault that it needs has the budget 0,
+and neither is a channel that never fills.
+"""
+
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from dscheck.base.limits import SearchEnd
+from dscheck.base.property_kinds import KINDS, Claim
+from dscheck.base.source import on_one_line
+from dscheck.language import syntax
+from dscheck.language.checked import CheckedSpec
+from dscheck.language.configuration import IMPLICIT
+from dscheck.model_checking.model.analysis.folding import constant_truth
+from dscheck.model_checking.model.analysis.read_sets import reads_in
+from dscheck.model_checking.model.analysis.traversal import conjuncts
+from dscheck.model_checking.model.expressions import Expression
+from dscheck.model_checking.model.lowering.context import TRUE
+from dscheck.model_checking.model.plans import Plan
+from dscheck.model_checking.model.settings import declared_settings, full_key
+from dscheck.model_checking.model.system import Property, Rule, System
+from dscheck.model_checking.model.temporal import Compound, range_test, subformulas
+from dscheck.model_checking.search.exploration import Exploration
+from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
+from dscheck.model_checking.verdicts.vacuity.endless_runs import final_cautions
+from dscheck.model_checking.verdicts.vacuity.follow_up_searches import AT_START, MAPPING_CHANGES
+from dscheck.model_checking.verdicts.vacuity.implicit_premises import HAS_ELEMENT, empty_range_text
+from dscheck.model_checking.verdicts.vacuity.triggers import Side, elif_after, never_runs, switched_on, triggers_in
+from dscheck.results.verdict import Caution, Outcome
+
+if TYPE_CHECKING:
+    from dscheck.model_checking.verdicts.vacuity.near_misses import NearMisses
+
+_MUST_NOT_RUN = "if it must never run, let it set a flag that an invariant forbids"
+_IN_EVERY_STATE = "to require the implication in every state, put it inside `always (…)`"
+_Details = Callable[[], "NearMisses"] | None
+
+
+def cautions(
+    system: System, exploration: Exploration, expectation: syntax.Expectation, near_misses: _Details = None
+) -> tuple[Caution, ...]:
+    """Return the vacuity warnings of one check, in source order.
+
+    They require a complete search and `expect holds`, because a check that expects a violation need not exercise
+    the whole spec. `near_misses` is called only if a step or branch never runs, because it starts another search.
+    Without it, the warnings have no details.
+    """
+    if not isinstance(expectation, syntax.ExpectHolds) or exploration.pruned_start:
+        return ()
+    if exploration.end is not SearchEnd.EXHAUSTED:
+        return tuple(_not_reached(exploration))
+    never_taken = _sides_never_taken(system, exploration)
+    forbidden = {side for side in never_taken if _must_not_run(system, side)}
+    warnings = [
+        *_without_instances(system),
+        *_unused_rules(system, exploration, forbidden, near_misses),
+        *(
+            _unused_branch(system, side, line, near_misses)
+            for side, line in never_taken.items()
+            if side not in forbidden
+        ),
+    ]
+    properties = {item.name: item for item in system.properties}
+    at_ends = {(item.name, text) for item in system.properties if item.kind == "final" for text, _ in item.antecedents}
+    for name, text in exploration.unexercised:
+        if (name, text) in at_ends:
+            continue
+        if exploration.kinds[name] == "assumption":
+            continue  # An unused assumption is reported as a violation instead.
+        item = properties.get(name)
+        line = system.source.line_of(None if item is None else item.span)
+        if text == MAPPING_CHANGES:
+            warnings.append(Caution("vacuity", f"{name}: no step changes the mapped state", line))
+            continue
+        if text.startswith(AT_START):
+            left = on_one_line(text.removeprefix(AT_START))
+            problem = f"its left side `{left}` is false at the start of every run, and is evaluated only there"
+            warnings.append(Caution("vacuity", f"{name}: {problem}", line, _IN_EVERY_STATE))
+            continue
+        if item is not None and _switched_off(system, item, dict(item.antecedents).get(text, TRUE)):
+            continue
+        if text.startswith(HAS_ELEMENT):
+            if sum(other == name for other, _ in exploration.unexercised) == 1:  # Otherwise a left side is the cause.
+                empty = f"{empty_range_text(text)}, so its `forall` checks nothing"
+                warnings.append(Caution("vacuity", f"{name}: {empty}", line))
+            continue
+        what = f"`{text}`" if text == "quiet" else f"its left side `{on_one_line(text)}`"
+        warnings.append(Caution("vacuity", f"{name}: {what} is never true", line))
+    if system.starts_midway:  # The scenario has usually completed some phases of the protocol.
+        warnings = [replace(warning, kind="remark", text=f"after the scenario, {warning.text}") for warning in warnings]
+    warnings += final_cautions(system, exploration)
+    return tuple(sorted(warnings, key=lambda caution: (caution.line, caution.text)))
+
+
+def _switched_off(system: System, item: Property, left: Expression) -> bool:
+    """Return whether the constants alone falsify an antecedent, so that it belongs to another variant of the spec.
+
+    A liveness property over an empty set still gets a warning, unless some process set is empty.
+    """
+    empty = item.claim is Claim.LIVENESS and not item.instances
+    return constant_truth(left) is False and (not empty or 0 in system.processes.values())
+
+
+def _without_instances(system: System) -> Iterator[Caution]:
+    """Warn about liveness parameters and quantifiers that range over an empty set, unless some process set is empty.
+
+    For `progress`, the warning is that its left side is never true.
+    """
+    for item in system.properties if 0 not in system.processes.values() else ():
+        is_tested = item.claim is Claim.LIVENESS and item.kind != "progress"
+        line = system.source.line_of(item.span)
+        if is_tested and not any(_may_apply(system, instance.as_written.left) for instance in item.instances):
+            yield Caution("vacuity", f"{item.name}: it has no instances, because its set is empty", line)
+        elif quantifier := _empty_quantifier(system, item):
+            yield Caution("vacuity", f"{item.name}: `{quantifier}` ranges over an empty set", line)
+
+
+def _empty_quantifier(system: System, item: Property) -> str | None:
+    """Return the first quantifier around a temporal operator that has no value in any of its occurrences."""
+    has_values: dict[str, bool] = {}
+    for instance in item.instances:
+        formula = instance.as_written.formula
+        if formula is None:
+            continue
+        for part in subformulas(formula):
+            if isinstance(part, Compound) and len(part.bindings) == len(part.operands):
+                applies = (not test or _may_apply(system, test.condition) for test in map(range_test, part.operands))
+                has_values[part.text] = has_values.get(part.text) or any(applies)
+    return next((text for text, found in has_values.items() if not found), None)
+
+
+def _may_apply(system: System, in_range: Expression) -> bool:
+    """Return whether the values of a binding can be in their sets. A computed set has one for every candidate."""
+    constant = (part for part in conjuncts(in_range) if not reads_in(part))
+    try:
+        return all(evaluate(part, scope_of(system, ())) for part in constant)
+    except StepFailed:  # The search reports that.
+        return True
+
+
+def _not_reached(exploration: Exploration) -> list[Caution]:
+    names = [name for name, outcome in exploration.outcomes.items() if outcome is Outcome.UNKNOWN]
+    reachable = [name for name in names if KINDS[exploration.kinds[name]].claim is Claim.WITNESS]
+    return [Caution("remark", f"{name} was not reached in the part explored") for name in reachable]
+
+
+def _unused_rules(
+    system: System, exploration: Exploration, forbidden: set[Side], near_misses: _Details
+) -> list[Caution]:
+    # One declaration can produce several rules: a handler has one for each process set that sends its message.
+    fired: dict[tuple[int, str], int] = {}
+    first: dict[tuple[int, str], Rule] = {}
+    honestly: set[tuple[int, str]] = set()
+    enabled = set(map(id, switched_on(system, forbidden)))
+    for rule, count in zip(system.rules, exploration.fired, strict=True):
+        if (
+            rule.span is None
+            or rule.torn
+            or rule.kind in {"recover", "observation"}
+            or id(rule) not in enabled
+            or _is_assumed_away(system, rule)
+        ):
+            continue
+        key = (system.source.line_of(rule.span), rule.name)
+        fired[key] = fired.get(key, 0) + count
+        first.setdefault(key, rule)
+        if count and rule.fault_variant != "lie" and not rule.forges:
+            honestly.add(key)
+    handled = {(first[key].process, first[key].subject, first[key].kind) for key in honestly}
+    postponed = _always_postponed(system, exploration)
+
+    def warning(rule: Rule, line: int, count: int) -> Caution:
+        never = _never(rule)
+        if (rule.process, rule.subject, rule.kind) in handled:
+            never = f"this handler of {rule.subject} never runs"
+        if count:
+            return Caution("remark", f"{never} without a Byzantine message", line)
+        if rule.kind == "timeout" and (rule.process, rule.about) in postponed:
+            return Caution("remark", f"{never}: the timer is always restarted or stopped in time", line)
+        return Caution("vacuity", never, line, near_misses().of_rule(rule) if near_misses else "")
+
+    return [warning(first[key], key[0], count) for key, count in fired.items() if key not in honestly]
+
+
+def _always_postponed(system: System, exploration: Exploration) -> set[tuple[str, str]]:
+    """Return the timers with a duration that are started but never expire. That is often the point of a protocol."""
+    if system.timing is None:
+        return set()
+    fired = [rule for rule, count in zip(system.rules, exploration.fired, strict=True) if count]
+    started = {cause for body in (system.initial, *(rule.body for rule in fired)) for cause in triggers_in(body)}
+    expired = {(rule.process, rule.about) for rule in fired if rule.kind in {"timeout", "expiry"}}
+    return {timer for timer in system.timing.durations.timers if (".".join(timer), "timer") in started} - expired
+
+
+def _is_assumed_away(system: System, rule: Rule) -> bool:
+    """Return whether an assumption delays this timeout. Assumptions have their own vacuity check."""
+    names = {rule.subject, f"{rule.process}.{rule.subject}"}
+    return rule.kind == "timeout" and any(assumption.name in names for assumption in system.assumed)
+
+
+def _never(rule: Rule) -> str:
+    match rule.kind:
+        case "arrival":
+            return f"{rule.process} never handles {rule.subject}"
+        case "quorum":
+            return f"{rule.process} never has a quorum of {rule.subject}"
+        case "timeout":
+            return f"{rule.name} never fires at {rule.process}"
+        case _:
+            return f"action {rule.name} of {rule.process} never runs"
+
+
+def _sides_never_taken(system: System, exploration: Exploration) -> dict[Side, int]:
+    """Return the line of each branch that is never taken although its step runs."""
+    lines = {}
+    for number, places in enumerate(system.branches):
+        if places is None:
+            continue
+        taken = exploration.branches[2 * number]
+        passed = exploration.branches[2 * number + 1]
+        is_else = bool(taken)
+        place = places[is_else]
+        if bool(taken) != bool(passed) and place is not None:
+            lines[number, is_else] = system.source.line_of(place)
+    return lines
+
+
+def _must_not_run(system: System, side: Side) -> bool:
+    from dscheck.model_checking.verdicts.vacuity.monitor_branches import is_monitor
+
+    number, is_else = side
+    following = elif_after(system, number) if is_else else None
+    if following is None:
+        return is_monitor(system, number, is_else=is_else)
+    places = system.branches[following]
+    has_more = places is not None and places[1] is not None
+    return _must_not_run(system, (following, False)) and (not has_more or _must_not_run(system, (following, True)))
+
+
+def _unused_branch(system: System, side: Side, line: int, near_misses: _Details) -> Caution:
+    number, _ = side
+    text = never_runs(system, side)
+    detail = near_misses().of_branch(number) if near_misses else ""
+    return Caution("vacuity", text, line, "\n".join(filter(None, (detail, _MUST_NOT_RUN))))
+
+
+def ambiguous_settings(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
+    """Warn about settings without effect, a `total … of P` that limits more than `P`, and ambiguous result names."""
+    yield from _ignored(checked, plan)
+    yield from _built_in_names(checked, plan)
+    yield from _rounded_factors(checked)
+    overridden = {full_key(checked, override.name) for override in plan.overrides}
+    declared = [(key, option) for key, option in declared_settings(checked) if key not in overridden]
+    yield from _replaced(checked, declared)
+    total = dict(declared).get("faults.total")
+    if total and total.process and _has_faults_outside(plan, total.process.name):
+        text = f"`{checked.source.words(total.span)}` is read as a limit on all faults together"
+        yield Caution("vacuity", f"{text}; remove `of {total.process.name}`", checked.source.line_of(total.span))
+    name = plan.name.partition("[")[0]
+    own = plan.scenario or next((check for check in checked.checks if check.name.name == name), None)
+    # `every` wins wherever it stands.
+    settings = sorted(own.settings if own else (), key=lambda setting: setting.value == syntax.Name("every"))
+    keys = (full_key(checked, ".".join(part.name for part in setting.key)) for setting in settings)
+    yield from _replaced(checked, zip(keys, settings, strict=True))
+
+
+def _ignored(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
+    durations = plan.configuration.durations
+    affected = {*durations.monotonic, *(owner for owner, _ in durations.timers)}
+    for name, info in checked.processes.items():
+        if info.drift is not None and name in durations.drift and name not in affected:
+            text = f"`clock drift` has no effect, because no timer of {name} has a duration"
+            yield Caution("vacuity", text, checked.source.line_of(info.drift.span))
+    for override in plan.overrides:
+        line = checked.source.line_of(override.span) if override.span else plan.line
+        if override.name.startswith("only."):
+            yield Caution("vacuity", f"`{override.name}` has no effect; write `only = {{…}}`", line)
+        elif override.name == "network.full" and plan.configuration.capacity is None:
+            yield Caution("vacuity", "`network.full` has no effect without a `network.capacity`", line)
+        elif override.name == "network.on_cut" and not _mentions_cuts(plan):
+            yield Caution("vacuity", "`network.on_cut` has no effect without a `network.cut`", line)
+
+
+def _mentions_cuts(plan: Plan) -> bool:
+    """Return whether links can fail, or the check turns that off on purpose with `network.cut = 0`."""
+    return bool(plan.configuration.cut) or any(override.name == "network.cut" for override in plan.overrides)
+
+
+def _rounded_factors(checked: CheckedSpec) -> Iterator[Caution]:
+    """Attach the warning about `9 / 10 * TTL` to the result, since a lease that is never used passes vacuously."""
+    for warning in checked.warnings:
+        if warning.code == "DS0331":
+            yield Caution("vacuity", warning.message, checked.source.line_of(warning.span))
+
+
+def _built_in_names(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
+    only = plan.configuration.only
+    for name in (*IMPLICIT, "deadlock"):
+        if name in checked.properties and (only is None or name in only):
+            text = f"`{name}` is also a built-in property, and is reported as violated if either is; rename it"
+            yield Caution("vacuity", text, checked.source.line_of(checked.properties[name].span))
+
+
+def _replaced(checked: CheckedSpec, entries: Iterable[tuple[str, syntax.Node]]) -> Iterator[Caution]:
+    source = checked.source
+    latest: dict[str, syntax.Node] = {}
+    for key, node in entries:
+        if earlier := latest.get(key):
+            text = f"`{source.words(earlier.span)}` has no effect, because `{source.words(node.span)}` replaces it"
+            yield Caution("vacuity", text, source.line_of(earlier.span))
+        latest[key] = node
+
+
+def _has_faults_outside(plan: Plan, process: str) -> bool:
+    settings = plan.configuration
+    return bool(settings.counted_network_faults() or settings.faulty_sets() - {process})

@@ -1,0 +1,55 @@
+"""The passes that search again after the main search, in the order in which they run."""
+
+from collections.abc import Callable
+
+from dscheck.base.limits import SearchEnd
+from dscheck.language import syntax
+from dscheck.model_checking.search.exploration import Exploration
+from dscheck.model_checking.verdicts.running_check import RunningCheck
+from dscheck.model_checking.verdicts.vacuity.endless_runs import with_excluded_ends, with_timed_ends
+from dscheck.model_checking.verdicts.vacuity.follow_up_searches import (
+    with_closest_counts,
+    with_hidden_branches,
+    with_restart_assumptions,
+    with_vacuous_premises,
+    with_vacuous_step_properties,
+)
+from dscheck.model_checking.verdicts.vacuity.unused_faults import with_unseen_faults
+
+Pass = Callable[[RunningCheck, Exploration], Exploration]
+_STATES_AFTER_PROOF = 200_000  # A check that needed a proof has too many states for a complete search.
+
+
+def _with_assumed_timeouts(check: RunningCheck, exploration: Exploration) -> Exploration:
+    # Without an expectation, each property that holds is a result, and rests on all assumptions.
+    needs_all = check.plan.awaited is not None
+    if not any(needs_all or check.stops_at()(assumption.name) for assumption in check.system.assumed):
+        return exploration
+    from dscheck.model_checking.verdicts.vacuity.suppressed_timeouts import with_late_releases, with_suppressed_timeouts
+
+    return with_suppressed_timeouts(check, with_late_releases(check, exploration))
+
+
+_AFTER_EVERY_SEARCH: tuple[Pass, ...] = (with_restart_assumptions, _with_assumed_timeouts)
+# Only a complete search of a check that expects everything to hold can show that something never happens.
+_AFTER_A_COMPLETE_SEARCH: tuple[Pass, ...] = (
+    with_closest_counts,
+    with_vacuous_step_properties,
+    with_vacuous_premises,
+    with_timed_ends,
+    with_excluded_ends,
+    with_unseen_faults,
+    with_hidden_branches,
+)
+
+
+def with_follow_up_searches(check: RunningCheck, exploration: Exploration) -> Exploration:
+    """Add what only a search of a variant of the system shows, mostly about assumptions and vacuity."""
+    for extend in _AFTER_EVERY_SEARCH:
+        exploration = extend(check, exploration)
+    if exploration.end is SearchEnd.EXHAUSTED and isinstance(check.plan.expectation, syntax.ExpectHolds):
+        if exploration.proof:
+            check = check.limited_to(_STATES_AFTER_PROOF)
+        for extend in _AFTER_A_COMPLETE_SEARCH:
+            exploration = extend(check, exploration)
+    return exploration

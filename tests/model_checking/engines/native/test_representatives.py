@@ -1,0 +1,133 @@
+"""Symmetry on packed states gives exactly the representative that the reference semantics defines."""
+
+from random import Random
+
+import pytest
+
+from dscheck.base.diagnostics import Refused
+from dscheck.model_checking.engines.interpreter import InterpreterStepper
+from dscheck.model_checking.engines.native.bytecode.compiler import compile_system
+from dscheck.model_checking.engines.native.library import runtime_library
+from dscheck.model_checking.engines.native.model import NativeModel
+from dscheck.model_checking.engines.reductions.permutations import Symmetry
+from dscheck.model_checking.engines.reductions.symmetry import symmetric_sets
+from dscheck.model_checking.search.queries import queries_of
+from tests.support.fixtures.native import checks_of_specs, lowered, system_of, without_graph
+from tests.support.generators.protocols import FEATURE_SETS, random_spec
+from tests.support.oracles.unreduced_search import random_protocol
+
+MAX_BYTES = 1 << 30
+# The threads share an eighth of the memory for their tables, so with this many every table has the least size.
+THREADS_FOR_TINY_TABLES = 1 << 16
+
+# Processes are often tied up to a late slot. Sets are split into cells, and the state outgrows a word.
+TIES = """protocol Ties
+const N = 3
+process A[N]KIND:
+    var on_duty: bool = false
+    var wide: map[0..7, 0..3] = {k: 0 for k in 0..7}
+    var marks: set[0..2] = {}
+    var heard: set[A] = {}
+    var last: list[A, 1] = []
+    action toggle:
+        on_duty = not on_duty
+    action fill(v in 0..3) when on_duty or 2 in marks:
+        for k in 0..7:
+            wide[k] = v
+    action mark(k in 0..2) when k not in marks:
+        marks += {k}
+    action hear(p in A) when p not in heard:
+        heard += {p}
+    action point(p in A):
+        last = [p]
+    action clear:
+        marks = {}
+        heard = {}
+        wide = {k: 0 for k in 0..7}
+"""
+TWO_SETS = TIES + "process B[3]:\n    var peer: A? = none\n    action pick(p in A):\n        peer = p\n"
+# Processes differ only in whom they point to, so the result of sorting depends on the order of the transpositions.
+POINTERS = "protocol Pointers\nprocess A[6]:\n    var to: A? = none\n    action point(p in A):\n        to = p\n"
+# Slots take their bits one after another, a comparison has several stages, and two steps have the same successor.
+LATE_BITS = """protocol LateBits
+process A[9]:
+    var wide: map[0..3, 0..3] = {k: 0 for k in 0..3}
+    var to: A? = none
+    action fill(unused in 0..1) when wide[0] < 3:
+        wide = {k: wide[0] + 1 for k in 0..3}
+    action point(p in A) when wide[0] > 0:
+        to = p
+"""
+
+
+def walk(system, *, steps, threads=1):
+    """Compare all successors along random runs. Returns how many were permuted, and the final width of a state."""
+    system = without_graph(system)
+    symmetry = Symmetry(system, symmetric_sets(system, 1))
+    queries = queries_of(system)
+    reference = InterpreterStepper(system, queries.formulas)
+    compiled = compile_system(system, queries, reference.initial()[0], symmetry)
+    model = NativeModel(runtime_library(), compiled, threads, MAX_BYTES)
+    random, permuted, state, width = Random(0), 0, None, 0
+    for _ in range(steps):
+        if state is None or random.random() < 0.03:
+            state = random.choice(symmetry.initial)
+        successors = [successor for _, successor, _, _ in reference.edges(state) if successor is not None]
+        raw = list(map(reference.normalise, successors))  # Every search shifts the timestamps before it permutes.
+        expected = [symmetry.canonical(successor)[0] for successor in raw]
+        packed = [model.follow(model.pack(state), [number])[0] for number in range(len(raw))]
+        assert list(map(model.unpack, packed)) == expected
+        permuted += sum(before != after for before, after in zip(raw, expected, strict=True))
+        width = max([width, *map(len, packed)])
+        state = random.choice(expected) if expected else None
+    return permuted, width
+
+
+def can_be_permuted(system):
+    try:
+        return bool(Symmetry(system, symmetric_sets(system, 1)).initial)
+    except Refused:
+        return False
+
+
+@pytest.mark.parametrize("threads", [1, THREADS_FOR_TINY_TABLES], ids=["large tables", "tiny tables"])
+@pytest.mark.parametrize(
+    ("text", "kind", "size", "steps"),
+    [
+        pytest.param(TIES, "", 3, 12, id="briefly", marks=pytest.mark.second_tier),
+        pytest.param(TIES, "", 4, 40, id="all permutations", marks=pytest.mark.second_tier),
+        pytest.param(TIES, " ring", 5, 40, id="rotations", marks=pytest.mark.second_tier),
+        pytest.param(TIES, "", 5, 40, id="all transpositions", marks=pytest.mark.second_tier),
+        pytest.param(TWO_SETS, "", 4, 40, id="two sets", marks=pytest.mark.second_tier),
+        pytest.param(TIES, "", 9, 8, id="neighbours", marks=pytest.mark.second_tier),
+        pytest.param(TIES, "", 13, 2, id="the longest list", marks=pytest.mark.second_tier),
+    ],
+)
+def test_successors_are_canonical_while_the_layout_grows(text, kind, size, steps, threads):
+    permuted, width = walk(system_of(text.replace("KIND", kind), N=size), steps=steps, threads=threads)
+    assert permuted > steps
+    assert width > 1 or size < 5
+
+
+@pytest.mark.second_tier
+def test_transpositions_are_applied_in_the_reference_order():
+    assert walk(system_of(POINTERS), steps=30)[0] > 30
+
+
+@pytest.mark.parametrize("steps", [12, pytest.param(60, marks=pytest.mark.second_tier)])
+def test_stages_follow_the_new_bits_of_their_slots(steps):
+    assert walk(system_of(LATE_BITS), steps=steps)[0] > steps
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("threads", [1, THREADS_FOR_TINY_TABLES], ids=["large tables", "tiny tables"])
+def test_generated_specs_have_the_reference_representatives(threads):
+    texts = [random_spec(seed, features) for features in FEATURE_SETS.values() for seed in range(5)]
+    systems = filter(can_be_permuted, map(system_of, (*texts, *map(random_protocol, range(20)))))
+    assert sum(walk(system, steps=40, threads=threads)[0] > 0 for system in systems) > 15
+
+
+@pytest.mark.slow
+def test_shipped_specs_have_the_reference_representatives():
+    systems = filter(can_be_permuted, (lowered(path, name)[1] for path, name in dict(checks_of_specs()).items()))
+    assert sum(walk(system, steps=30)[0] > 0 for system in systems) > 10

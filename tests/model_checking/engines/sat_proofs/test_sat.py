@@ -1,0 +1,84 @@
+"""Both SAT solvers agree with the enumeration of all inputs, and CaDiCaL lets other threads run."""
+
+import sys
+from itertools import combinations, product
+from random import Random
+
+import pytest
+
+from dscheck.model_checking.engines.sat_proofs import sat
+from dscheck.model_checking.engines.sat_proofs.circuit import TRUE, Circuit
+
+
+@pytest.fixture(params=[sat.Cadical, sat.Z3])
+def backend(request, monkeypatch):
+    if request.param is sat.Cadical:
+        pytest.importorskip("pysat")
+    monkeypatch.setattr(sat, "new_backend", request.param)
+
+
+@pytest.mark.usefixtures("backend")
+def test_successive_queries_agree_with_enumeration():
+    random = Random(0)
+    circuit = Circuit()
+    inputs = [circuit.new_input() for _ in range(5)]
+    bits = list(inputs)
+    solver = sat.Solver(circuit)
+    required = set()
+    answers = set()
+    for query in range(12):
+        for _ in range(3):
+            bits.append(circuit.all(bit * random.choice([1, -1]) for bit in random.sample(bits, 3)))
+        nodes = range(1, len(circuit.gates))
+        if query % 4 == 3:
+            required.add(-bits[-2])
+            solver.require([-bits[-2]])
+        wanted = {*required, bits[-1]}
+        choices = ({node for node in choice if node} for choice in product(*((0, node) for node in inputs)))
+        is_satisfiable = any(wanted <= circuit.true_bits(nodes, choice) for choice in choices)
+        solution = solver.solve(bits[-1])
+        assert (solution is not None) == is_satisfiable
+        assert solution is None or wanted <= circuit.true_bits(nodes, solution)
+        answers.add(is_satisfiable)
+    assert answers == {False, True}
+
+
+@pytest.mark.usefixtures("backend")
+def test_gate_that_one_query_has_needed_can_be_negated_in_the_next():
+    circuit = Circuit()
+    first, second = circuit.new_input(), circuit.new_input()
+    gate = circuit.both(first, second)
+    solver = sat.Solver(circuit)
+    assert solver.solve(gate) == {first, second}
+    solver.require([first])
+    assert solver.solve(-gate) == {first}
+    assert solver.solve(circuit.both(-gate, second)) is None
+
+
+def test_conjunction_of_two_bits_is_that_of_any_number():
+    circuit = Circuit()
+    nodes = [TRUE, circuit.new_input(), circuit.new_input()]
+    for pair in product([*nodes, *(-node for node in nodes)], repeat=2):
+        assert circuit.both(*pair) == circuit.all(pair)
+
+
+@pytest.mark.parametrize(("pigeons", "fit"), [(5, True), (6, False)])
+def test_end_of_a_slice_is_no_answer(monkeypatch, pigeons, fit):
+    pytest.importorskip("pysat")
+    pauses = []
+    monkeypatch.setattr(sat, "_CONFLICTS_PER_SLICE", 1)
+    monkeypatch.setattr(sat.time, "sleep", pauses.append)
+    circuit = Circuit()
+    is_crowded = circuit.new_input()
+    rows = [[circuit.new_input() for _ in range(5)] for _ in range(6)]
+    solver = sat.Solver(circuit)
+    solver.require(circuit.any([-is_crowded, *row]) for row in rows)
+    solver.require(circuit.any(row) for row in rows[:pigeons])
+    solver.require(-circuit.both(*pair) for hole in zip(*rows, strict=True) for pair in combinations(hole, 2))
+    assert (solver.solve() is not None) == fit
+    assert pauses
+
+
+def test_z3_serves_without_cadical(monkeypatch):
+    monkeypatch.setitem(sys.modules, "pysat.solvers", None)
+    assert isinstance(sat.new_backend(), sat.Z3)
