@@ -20,9 +20,10 @@ FORBIDDEN_NAMES = {"utils", "helpers", "common", "misc", "base", "core"}
 SLOW_IMPORTS = {
     "difflib", "fractions", "hashlib", "hypothesis", "importlib.metadata", "lark", "msgspec", "networkx", "numpy",
     "pickle", "pytest", "random", "ray", "rich", "shutil", "subprocess", "tempfile", "tomllib", "traceback", "z3",
-    "dscheck.model_checking.engines.checkpoints", "dscheck.model_checking.engines.parameterized", "dscheck.model_checking.engines.probabilistic",
-    "dscheck.model_checking.engines.reductions.partial_order", "dscheck.report.diagrams", "dscheck.model_checking.schedules", "dscheck.model_checking.timing",
-    "dscheck.model_checking.verdicts.counterexamples",
+    "dscheck.model_checking.engines.checkpoints", "dscheck.model_checking.engines.parameterized",
+    "dscheck.model_checking.engines.probabilistic", "dscheck.model_checking.engines.reductions.partial_order",
+    "dscheck.model_checking.schedules", "dscheck.model_checking.timing",
+    "dscheck.model_checking.verdicts.counterexamples", "dscheck.report.diagrams",
 }  # fmt: skip
 
 
@@ -81,6 +82,10 @@ def test_the_architecture_page_names_existing_files_and_definitions() -> None:
 
 def test_no_module_has_a_generic_name() -> None:
     assert not [path for path in MODULES if path.stem in FORBIDDEN_NAMES]
+
+
+def test_the_package_has_at_most_twenty_folders() -> None:
+    assert len(list(PACKAGE.glob("*/__init__.py"))) <= 20
 
 
 def test_no_test_imports_another_test() -> None:

@@ -17,7 +17,10 @@ pytest.importorskip("hatchling")
 WITHOUT_ZIG = pytest.mark.skipif(bool(find_spec("ziglang")), reason="ziglang replaces a broken compiler")
 ROOT = Path(__file__).parents[2]
 REQUIREMENTS = "import hatchling.build; print(hatchling.build.get_requires_for_build_wheel())"
-WHERE = "from dscheck.model_checking.engines.native.library import runtime_library; print(runtime_library().functions._name)"
+WHERE = (
+    "from dscheck.model_checking.engines.native.library import runtime_library; "
+    "print(runtime_library().functions._name)"
+)
 WHERE_IS_CLOCK = "from dscheck.fault_injection.preloading import library; print(library())"
 
 

@@ -1,6 +1,6 @@
 """The `key=value` pairs after `as`, which say what the lines of a template mean.
 
-This module knows their syntax. Which keys and values exist is a matter of the trace format: see `verification/declared/`.
+This module knows their syntax. Which keys and values exist is up to the trace format: see `verification/declared/`.
 """
 
 import re

@@ -1,7 +1,7 @@
 """Export to TLA+, and the comparison of dscheck's verdicts with TLC's.
 
 The export translates the type-checked syntax tree. It shares only the resolution of a check's settings with the
-lowering in `dscheck.model_checking.model`, so TLC gives an independent second opinion. Start reading at `export.export_check`.
+lowering in `model`, so TLC gives an independent second opinion. Start reading at `export.export_check`.
 
 Drift multiplies the ticks of a timed check: 0.5 needs 3 for each unit of time, and 0.01 needs 9,999. In an unordered
 network, fairness has one condition for each possible message, and TLC takes time exponential in the number of strong

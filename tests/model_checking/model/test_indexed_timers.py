@@ -13,7 +13,7 @@ from tests.support.generators.protocols.timed import random_timed_spec, with_ind
 from tests.support.oracles.agreement import system_of
 
 DETECTOR = (ROOT / "tests" / "cases" / "timed" / "indexed_timers.dsc").read_text("utf-8")
-MIXED = (ROOT / "tests" / "tla" / "cases" / "indexed_timers.dsc").read_text("utf-8")
+MIXED = (ROOT / "tests" / "model_checking" / "tla" / "cases" / "indexed_timers.dsc").read_text("utf-8")
 
 
 def with_constant_indices(seed, *, liveness):

@@ -14,7 +14,7 @@ from tests.support.oracles.tlc import needs_tlc
 
 pytestmark = pytest.mark.slow
 
-LOWERING = Path(dscheck.__file__).parent / "model/lowering"
+LOWERING = Path(dscheck.__file__).parent / "model_checking/model/lowering"
 
 # The module, its correct text, the wrong text, and a check on which the bug shows.
 BUGS = {

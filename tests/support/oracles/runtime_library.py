@@ -13,7 +13,7 @@ from typing import Any, Self
 
 ROOT = Path(__file__).resolve().parents[3]
 RUNTIME = ROOT / "dscheck" / "runtime" / "c"
-MODELS = ROOT / "tests" / "engines" / "native" / "models"
+MODELS = ROOT / "tests" / "model_checking" / "engines" / "native" / "models"
 WARNINGS = ("-std=c11", "-pthread", "-Wall", "-Wextra", "-Werror")
 
 QUIET = 0x80000000

@@ -97,7 +97,7 @@ def test_the_runtime_is_clean(sanitizers, preloaded, selected, size, tmp_path):
     files += sorted((Path(__file__).parents[1] / "probabilistic").glob("test_*.py"))
     files += [Path(__file__).parents[3] / "traces" / name for name in TRACE_TESTS]
     files.append(Path(__file__).parents[1] / "strategy" / "test_scout.py")
-    files.append(Path(__file__).parents[3] / "model" / "test_real_time.py")
+    files.append(Path(__file__).parents[2] / "model" / "test_real_time.py")
     files += [Path(__file__).parents[1] / "reductions" / name for name in REDUCTION_TESTS]
     keywords = f"({selected}) and ({size})"
     command = [sys.executable, "-c", RUN_WITH_LIBRARY, library, "-qxs", "-m", "", "-k", keywords, *files]
