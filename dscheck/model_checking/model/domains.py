@@ -104,7 +104,7 @@ class Record:
 
 @record
 class Tuple:
-    """Tuples of unnamed fields. They occur only inside expressions."""
+    """Tuples of unnamed fields."""
 
     items: tuple["Domain", ...]
 

@@ -67,6 +67,9 @@ def _stamps(context: Context, family: Timestamp, domain: Domain, value: str, dep
             return tla.union([of_all(f"DOMAIN {value}", key), of_all(f"Range({value})", entry)])
         case domains.Record(fields):
             return tla.union(_stamps(context, family, part, f"{value}.{field}", depth) for field, part in fields)
+        case domains.Tuple(items):
+            numbered = enumerate(items, start=1)
+            return tla.union(_stamps(context, family, item, f"{value}[{at}]", depth) for at, item in numbered)
         case _:
             return f"{{{value}}}"
 
@@ -95,6 +98,8 @@ def _shifted(context: Context, domain: Domain, value: str, depth: int = 0) -> st
             changed = {field: inner(part, f"{value}.{field}") for field, part in fields}
             updates = [f"!.{field} = {text}" for field, text in changed.items() if text != f"{value}.{field}"]
             return f"[{value} EXCEPT {', '.join(updates)}]"
+        case domains.Tuple(items):
+            return tla.tuple_of([inner(item, f"{value}[{at}]") for at, item in enumerate(items, start=1)])
         case _:
             assert isinstance(domain, Timestamp)
             origin = f"origin[{families.index(domain) + 1}]"

@@ -212,7 +212,7 @@ def _placeholder(domain: Domain) -> Value:
     match domain:
         case domains.Set() | domains.Map() | domains.List():
             return empty_collection(domain).value
-        case domains.Record(items=items):
+        case domains.Record(items=items) | domains.Tuple(items):
             return tuple(map(_placeholder, items))
         case _:
             return next(domains.members(domain), 0)

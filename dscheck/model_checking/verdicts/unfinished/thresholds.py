@@ -155,6 +155,8 @@ class _DataFlow:
     def _has_id(self, element: types.Type) -> bool:
         if isinstance(element, types.Record):
             return any(self._has_id(field) for field in self._checked.record_types[element.name])
+        if isinstance(element, types.Tuple):
+            return any(map(self._has_id, element.items))
         return isinstance(element, types.Id) and element.process in self._processes
 
 
