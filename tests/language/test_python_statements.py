@@ -18,7 +18,7 @@ from tests.support.oracles.agreement import agrees_with_oracle, system_of
 FRAME = """protocol P
 enum Level = low | high
 record R(a: 0..3)
-message Put(n: 0..9)
+message Put(n: 0..9), Pair(a: 0..1, b: 0..1)
 process Node[2]:
     var idle = true
 process P:
@@ -69,6 +69,9 @@ ACCEPTED = cases(
         "for p in Node:\n    t = ages[p]\n    n += t\nfor p in Node:\n    t = 1\n    n += t\nassert n == 2",
         "best = none\nfor x in l:\n    best = x if best == none else max(best, x)\nassert best == 2",
         "x = 1\nx = o\nassert x == none",
+        "var x: list[0..9, 5] = l\nx.append(1)\nassert len(l) == 3",
+        "let all = {self}\nsend Put(1) to all\nn = 1",
+        ("send Pair(b = take(), a = n) to self", TAKE + "\non Pair(a, b): assert (a, b) == (1, 1)"),
         "x = low\nif n == 0: x = high\nassert x == high",
         "c = {}\nfor x in l:\n    c[x] = c.get(x, 0) + 1\nassert c == {1: 2, 2: 1}",
         "c = {}\nfor x in l:\n    c.setdefault(x, []).append(x)\nassert c == {1: [1, 1], 2: [2]}",
@@ -113,7 +116,12 @@ ACCEPTED = cases(
 )
 FAILING = cases(["del m[1]", "m.pop(1)", "s.remove(0)", "l.remove(0)", "l.pop(3)", "del l[n - 4]", "l = []\nl.pop()"])
 REFUSED = {
-    "DS0201": ["x = 1", "x = 0\nx += 1", ("x = 1\nn = f() + x", "def f():\n    n = x\n    return 1")],
+    "DS0201": [
+        "x = 1",
+        "x = 0\nx += 1",
+        "x = s\nx = x - {1}",
+        ("x = 1\nn = f() + x", "def f():\n    n = x\n    return 1"),
+    ],
     "DS0203": ["self.n = 1\nn = 2"],
     "DS0215": [("n = f()", "def f():\n    n = 1\n    return f()")],
     "DS0218": ["n = g.pop()"],
@@ -137,6 +145,7 @@ REFUSED = {
     "DS0443": [
         "x = l\nx += [1]\nassert x == x",
         "x = l\nl.pop()\nn = len(x)",
+        "x: list[0..9, 3] = rows[0]\nx.append(1)\nn = len(x)",
         "x = rows[0]\nx[0] = 2\nassert x == x",
         "x = rows.get(0, [])\nx.append(1)\nassert x == x",
         "x = rows.setdefault(1, [])\nx.append(1)\nassert x == x",
@@ -231,3 +240,8 @@ def test_the_fix_of_an_error_gives_the_intended_spec(text):
         system_of(text)
     (fix,) = (error.fix for error in raised.value.diagnostics)
     assert outcome(text[: fix.span.start] + fix.replacement + text[fix.span.end :]) == set()
+
+
+def test_the_index_of_a_timeout_may_hide_a_variable():
+    timer = "timer t[0..2]\non timeout t[n]:\n    self.n = n\n    assert self.n == 2"
+    assert outcome(spec("start t[2]", timer)) == set()

@@ -223,7 +223,7 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.CallHelper: "{helper}({arguments})",
     syntax.LocalValue: "let {name} = {value}",
     syntax.PlainValue: "{name} = {value}",
-    syntax.LocalVariable: "var {name}{type:: ·} = {value}",
+    syntax.LocalVariable: _either("is_plain", "", "var ", "{name}{type:: ·} = {value}"),
     syntax.InvokeOperation: "invoke {operation}{arguments:(·)}",
     syntax.Respond: _either("failed", "respond {operation} failed", "respond {operation}{result: with ·}"),
     syntax.Pass: "pass",

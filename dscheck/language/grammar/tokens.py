@@ -27,6 +27,7 @@ _LINE_TEXT = re.compile(r"[ \t]*(?!(?:expect|refused|given)\b)([^\s#](?:[^\n#]*[
 _FAIR_TIMEOUT = re.compile(r"[ \t]*(?:strong[ \t]+)?fair[ \t]+on[ \t]+(?P<word>timeout)[ \t]+(?P<name>\w+)")
 _CONTINUATION = re.compile(r"(?:and|or|implies|iff|when)\b")
 _CALL = re.compile(r"[ \t]*\((?![\w\s,()]*\)[ \t]*in\b)")  # `choose(x)`, but not `choose (a, b) in pairs`
+_EOL = re.compile(r"[ \t]*[#\n]")  # In `send M to all`, a word on the next line is not the name of a process.
 _TO = re.compile(r"[ \t]*to\b")
 _UNIT = re.compile(r"[A-Za-z]\w*", re.ASCII)
 _LOOKAHEAD = 80  # characters
@@ -111,6 +112,7 @@ def tokens(
                         and (not is_progress or lexeme in _declared_temporal_words(text))
                     )
                     or (lexeme == "return" and "NAME" in accepted and _is_named_return(text, start))
+                    or (lexeme == "all" and _EOL.match(text, start, end) and "NAME" in parser.accepted_after(kind))
                     or (lexeme == "choose" and "NAME" in accepted and _CALL.match(text, start, end))
                     or (lexeme == "send" and "NAME" in accepted and _is_call(text, start, end))
                     or (lexeme == "timeout" and _is_quorum_size(text, start - len(lexeme)))

@@ -592,6 +592,7 @@ BUILDERS: dict[str, Builder] = {
     "continue": build(syntax.Continue),
     "return": build(syntax.Return, _node),
     "local_variable": build(syntax.LocalVariable, identifier, _node, _node),
+    "annotated_local": build(syntax.LocalVariable, identifier, _node, _node, True),
     "if": _if,
     "for": _for,
     "choose": build(syntax.Choose, _binder, _node),

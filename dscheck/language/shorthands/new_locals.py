@@ -61,6 +61,9 @@ class _Local:
         elif unassigned := self._first_unassigned_use(body):
             culprit = unassigned
             self._report_unassigned(culprit, assignments[0].root)
+        elif not self._name.startswith("_") and self._only_feeds_itself(uses, body):
+            culprit = assignments[0].root
+            self._report_unread(culprit, is_changed=True)
         else:
             return self._declare(self._with_other_binders(body))
         return (deferred_variable(self._name, culprit), *body)  # This prevents follow-on errors.
@@ -71,6 +74,11 @@ class _Local:
         if not isinstance(node, syntax.Assign) or node.method:
             return False
         return node.operator == "=" and node.target == syntax.Name(self._name)
+
+    def _only_feeds_itself(self, uses: list[syntax.Name], body: syntax.Block) -> bool:
+        """Return whether all uses are within assignments to the name, as in `n = n + 1`."""
+        own = (node for node in walk(body) if isinstance(node, syntax.Assign) and node.root.name == self._name)
+        return set(map(id, uses)) <= set(map(id, walk(tuple(own))))
 
     def _declares(self, node: object) -> bool:
         return isinstance(node, syntax.LocalValue | syntax.LocalVariable) and node.name.name == self._name

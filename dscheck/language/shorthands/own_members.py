@@ -57,6 +57,8 @@ def parameters_of(member: syntax.Member) -> list[syntax.Identifier]:
     match member:
         case syntax.Handler():
             return [*member.parameters, *member.varying, *filter(None, [member.sender])]
+        case syntax.Timeout(index=syntax.Identifier() as index):
+            return [index]
         case syntax.Action() | syntax.Helper() | syntax.Function():
             return [parameter.name for parameter in member.parameters]
     return []

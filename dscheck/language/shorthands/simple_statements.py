@@ -306,6 +306,9 @@ def _always_evaluated(node: object) -> tuple[syntax.Expression, ...]:
             return member.base, *arguments
         case syntax.LocalVariable(_, _, value):
             return (value,)
+        case syntax.Send(_, arguments, target):  # Named fields have been put into their declared order.
+            values = (part.value if isinstance(part, syntax.NamedArgument) else part for part in arguments)
+            return *sorted(values, key=lambda value: value.span.start), target
         case syntax.StartTimer(_, duration, index, until):
             return tuple(filter(None, (index, duration, until)))
         case syntax.Call(syntax.Identifier("running" | "signed" | "said")):

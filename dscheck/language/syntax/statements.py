@@ -221,7 +221,7 @@ class LocalVariable(Node):
     """`var total = 0` in a body: a name that can be assigned until the end of its block, and is not state.
 
     Attributes:
-        is_plain: It was written without `var`. Its type then holds all the values that it is assigned.
+        is_plain: It was written without `var`. Unless declared, its type then holds all values that it is assigned.
         is_deferred: It is declared before the branches that assign it. No statement reads its first value, `none`.
     """
 

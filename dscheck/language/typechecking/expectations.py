@@ -127,6 +127,9 @@ def check_condition(ctx: Context, node: syntax.Expression) -> None:
     actual = ctx.infer(node, CONDITION)
     test: syntax.Expression
     match actual:
+        case Int() | Set() | Map() | List() if advice := _advice_for_needless_test(node, actual):
+            report_wrong_type(ctx, "DS0301", f"`{ctx.text(node)}` is not a condition", node, actual, advice)
+            return
         case Int():
             test = syntax.Comparison((replace(node), syntax.Number(0)), ("!=",), span=node.span)
         case Set() | Map() | List():
@@ -138,6 +141,21 @@ def check_condition(ctx: Context, node: syntax.Expression) -> None:
             check_inferred(ctx, node, actual, Bool())
             return
     convert(ctx, node, test)
+
+
+def _advice_for_needless_test(node: syntax.Expression, actual: Type) -> str:
+    """Return advice if the truth of a number or collection cannot be what its author meant, and otherwise "".
+
+    Python accepts `n == 0 or 1` and `[p.ok for p in Node]`, but as invariants they would always hold.
+    """
+    is_built = isinstance(node, syntax.Comprehension | syntax.SetOf | syntax.ListOf)
+    if is_built and plain(element_of(actual) or Unknown()) == Bool():
+        return "this would test only that it is not empty; put it in `all(…)` or `any(…)`"
+    if isinstance(node, syntax.SetOf | syntax.ListOf | syntax.Interval):
+        return "to test for a member, write `x in …`"
+    if isinstance(node, syntax.Number):
+        return "write `true` or `false`; for `x == 0 or 1`, write `x in {0, 1}`"
+    return ""
 
 
 def _is_always_true(ctx: Context, a_type: Type) -> bool:
