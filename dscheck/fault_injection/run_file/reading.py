@@ -42,7 +42,12 @@ from dscheck.fault_injection.output.own_lines import DOWN, OWN_EVENTS, STOPPED, 
 from dscheck.fault_injection.run_file.overrides import apply_setting, is_of_rules
 from dscheck.fault_injection.run_file.scripts import SCRIPT, read_script
 from dscheck.fault_injection.run_file.toml_table import Table
-from dscheck.fault_injection.run_file.workload_table import implied_keys, read_workload, with_default_check
+from dscheck.fault_injection.run_file.workload_table import (
+    implied_keys,
+    read_workload,
+    require_applicable_check,
+    with_default_check,
+)
 from dscheck.language.rules.templates import problem_of, template_of
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 
@@ -95,6 +100,7 @@ def read_config(file: str, extra_options: Sequence[str], verifier: Verifier, set
     verify = (*given, *extra_options)
     if workload:
         top = top.with_values(implied_keys(top))
+        require_applicable_check(top, workload, verify)
         verify = with_default_check(workload, verify)
     trace = _trace(top)
     try:

@@ -112,6 +112,13 @@ def read_workload(top: Table, folder: Path, ports: Mapping[str, int]) -> Workloa
     return WorkloadSettings(kind.name, operations, commands, client_class, ports, clients, timeout, rate)
 
 
+def require_applicable_check(top: Table, settings: WorkloadSettings, options: Sequence[str]) -> None:
+    """Raise `UserError` if options of `dscheck verify` ask for the durability of a workload without transactions."""
+    if "--durable" in options and TRANSACTION not in settings.operations:
+        problem = "or an added option has --durable, but [workload] has no transactions"
+        raise top.error("verify", problem, "remove it; the default check finds lost writes")
+
+
 def with_default_check(settings: WorkloadSettings, options: Sequence[str]) -> tuple[str, ...]:
     """Add the checks of a workload to options of `dscheck verify`. These may replace its main check."""
     kind = WORKLOADS[settings.kind]

@@ -20,7 +20,7 @@ from dataclasses import replace
 from dscheck.fault_injection.config.workload import DRIVER, HISTORY_NAME, WorkloadSettings
 from dscheck.fault_injection.messages import Job, RunEnded
 from dscheck.fault_injection.processes.cluster import Cluster
-from dscheck.fault_injection.workload.anomalies import STALE, anomaly_of, sentence_of
+from dscheck.fault_injection.workload.anomalies import INVENTED, STALE, anomaly_of, sentence_of
 from dscheck.fault_injection.workload.messages import (
     JOB_FILE,
     START_FILE,
@@ -58,6 +58,7 @@ _WEAKER_CHECKS = (
     "If the store allows stale reads, test a set with `add`, which finds lost writes. Registers without `cas` can also "
     'have verify = "--checks session-guarantees", which may miss them.'
 )
+_RESULT_OF_ERROR = "If that result stands for an error or a missing key, raise an exception or return None instead."
 _SAME_REPLY = (
     "let the command print the same after every success, without the leader, a term or an address. "
     "If it cannot, write a class; see `dscheck docs stores`."
@@ -170,7 +171,7 @@ class WorkloadControl:
         return replace(verdict, warnings=tuple(warnings), assumptions=(*assumptions, *state.final.remarks))
 
     def _with_anomaly(self, verdict: RunVerdict, faults: Sequence[InjectedFault]) -> RunVerdict:
-        """Name the anomaly. If a register may merely be stale, the verdict also gets a note on weaker checks."""
+        """Name the anomaly, and add a note if the check may be too strict for the store, or the class at fault."""
         (trace,) = read_traces([str(self._job.folder / HISTORY_NAME)])
         anomaly = anomaly_of(trace, verdict.findings)
         if anomaly is None:
@@ -178,6 +179,8 @@ class WorkloadControl:
         rejections = {finding.check for finding in verdict.findings if finding.outcome is TraceOutcome.REJECTED}
         if anomaly.name.startswith(STALE) and linearizability.CHECK in rejections:
             verdict = replace(verdict, notes=(*verdict.notes, _WEAKER_CHECKS))
+        if anomaly.name == INVENTED and self._settings.client_class:
+            verdict = replace(verdict, notes=(*verdict.notes, _RESULT_OF_ERROR))
         return replace(verdict, anomaly=sentence_of(anomaly, faults, self._cluster.log.unix_time(0)))
 
     def _state(self) -> DriverState | None:

@@ -145,6 +145,17 @@ def test_weaker_checks_are_named_under_a_stale_read_but_not_under_a_loss(tmp_pat
     assert (len(verdict.notes), verdict.anomaly.startswith("lost write")) == (notes, not notes)
 
 
+@pytest.mark.parametrize("has_class", [True, False])
+def test_invented_value_gets_advice_only_if_a_class_has_returned_it(tmp_path, has_class):
+    (tmp_path / "client.py").write_text("class Store:\n    read = write = print", "utf-8")
+    recorder = dscheck.TraceRecorder(stream_to=tmp_path / "history.jsonl")
+    recorder.call("c1@1", "write", 7000001).ok()
+    recorder.call("c1@1", "read").ok("b''")
+    verdict = RunVerdict(RunOutcome.FAILED, verification=dscheck.verify(recorder, model="cas-register"))
+    keys = {"workload": {"client": "client.py:Store"}} if has_class else {}
+    assert len(control_after(tmp_path, Phase.DONE, **keys).with_remarks(verdict, ()).notes) == has_class
+
+
 class ReadOnlyStore(MemoryStore):
     def apply(self, request):
         return "write" if request.operation == "write" else super().apply(request)

@@ -103,6 +103,7 @@ def test_few_clients_are_spread_over_the_nodes_as_writers(folder, clients, roles
         ({"workload": COMMANDS | {"dequeue": "get"}}, "both `dequeue` and `write`"),
         ({"workload": COMMANDS | {"rate": 0}}, "`rate`"),
         ({"workload": COMMANDS | {"rate": "10/s"}}, "`rate`"),
+        ({"verify": "--durable"}, "no transactions"),
         ({"ports": None}, "`ports`"),
         ({"ports": {"1": 5001}}, "`1` in"),
         ({"clients": {"ann": IDLE}}, "`clients`"),
