@@ -1,6 +1,7 @@
 """The driver goes through all its phases with a store in memory, and saves why it has ended."""
 
 from dataclasses import replace
+from threading import Lock
 
 import pytest
 
@@ -30,6 +31,11 @@ class Store(MemoryStore):
         super().__init__(**outputs)
         self._folder = folder
         self._fault = fault
+        self._lock = Lock()
+
+    def _stop(self):
+        with self._lock:  # The final reads come from several threads.
+            save(self._folder / STOP_FILE, frozenset())
 
     def apply(self, request):
         if request.key == trial_key(0):
@@ -37,10 +43,10 @@ class Store(MemoryStore):
         name = super().apply(request)
         if self._fault == "refuses" and not request.key.startswith("try"):
             if not request.value:
-                save(self._folder / STOP_FILE, frozenset())
+                self._stop()
             return "down" if request.value else name
         if request.value and not request.key.startswith("try"):
-            save(self._folder / STOP_FILE, frozenset())
+            self._stop()
             if self._fault == "loses":
                 del self.data[request.key]
             self.is_down = self._fault == "dies"
