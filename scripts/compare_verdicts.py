@@ -21,6 +21,8 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import fields, replace
+from importlib import import_module
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
@@ -194,8 +196,10 @@ def replayed(call: dict[str, Any]) -> Result:
     from dscheck.cli import verify as command
     from dscheck.report.serialization.reports import report_as_json
     from dscheck.traces.options import VerifyOptions
-    from dscheck.verification.runner.verification import verify
 
+    # The commit to compare with may have the older layout.
+    runner = "dscheck.verification.runner" if find_spec("dscheck.verification") else "dscheck.traces.runner"
+    verify = import_module(f"{runner}.verification").verify
     os.chdir(call["folder"])
     if "arguments" in call:
         flags = command.verify.make_context("verify", call["arguments"]).params
