@@ -94,7 +94,7 @@ class ForkServers:
         with theirs:
             process = subprocess.Popen(  # noqa: S603 - no shell is involved
                 [sys.executable, "-P", "-c", _PROGRAM, *self._arguments, *sys.path],
-                stdin=theirs,
+                stdin=theirs.fileno(),
                 stdout=subprocess.DEVNULL,
                 env={**os.environ, **variables},
                 start_new_session=True,

@@ -314,9 +314,11 @@ def diagnose_foreign_form(text: str, at: int) -> Diagnostic | None:
     filtered = _FILTERED.fullmatch(line)
     if listed := _LISTED_VALUES.fullmatch(text, start, text.find("\n", at)):
         values = Span(*listed.span("values"))
-        fix = Fix(values, f"({listed['values']})", "put it in parentheses")
+        parentheses = Fix(values, f"({listed['values']})", "put it in parentheses")
         advice = "write `x = (a, b)`; commas separate assignments, as in `x = a, y = b`"
-        return Diagnostic("DS0127", "an assigned tuple needs parentheses", values, "a tuple", help=advice, fix=fix)
+        return Diagnostic(
+            "DS0127", "an assigned tuple needs parentheses", values, "a tuple", help=advice, fix=parentheses
+        )
     if called is not None and text[at] == "(":
         return method_call(called["it"], Span(start + called.start("it"), start + called.end("it")))
     if filtered is not None and text[at] == ":":

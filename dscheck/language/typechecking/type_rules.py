@@ -88,8 +88,9 @@ def join(left: Type, right: Type, ordered: frozenset[str]) -> Type | None:
             return left
         case (Set(one), Set(other)) | (List(one), List(other)):
             element = join(one, other, NO_ORDER)
-            kind = type(right) if isinstance(right, Unordered | DistinctValues) else type(left)
-            return None if element is None else kind(element)
+            collection = right if isinstance(right, Unordered | DistinctValues) else left
+            assert isinstance(collection, Set | List)
+            return None if element is None else type(collection)(element)
         case Map(key, value), Map(other_key, other_value):
             keys = join(key, other_key, NO_ORDER)
             values = join(value, other_value, NO_ORDER)
