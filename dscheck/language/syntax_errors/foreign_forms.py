@@ -158,9 +158,12 @@ _FORMS = (
         "write `if mode == idle:`, `elif`, `else`",
     ),
     _form(
-        r"\s*(?P<edit>(?P<it>broadcast|multicast)) $", r"\w", "use `send` to broadcast",
-        "not a statement of the language",
-        "write `send M to others`, or `send M to Node` for all of a process set", suggestion="send",
+        r"\s*(?P<edit>(?P<it>broadcast|multicast)) $", r"\w.* to ", "use `send` to broadcast",
+        "not a statement of the language", "write `send`", suggestion="send",
+    ),
+    _form(
+        r"\s*(?P<it>broadcast|multicast) $", r"\w", "use `send` to broadcast", "not a statement of the language",
+        "write `send M to others`, or `send M to Node` for all of a process set",
     ),
     _form(
         r"\s*(?P<edit>(?P<it>const|val|int|bool) )$", r"\w", "a local needs no declaration", "remove this word",

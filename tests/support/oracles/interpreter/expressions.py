@@ -46,6 +46,7 @@ class Local(NamedTuple):
 
     kind: str
     offset: int
+    name: str  # Generated locals can share an offset.
     type: syntax.Type | None
 
 

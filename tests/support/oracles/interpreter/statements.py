@@ -135,7 +135,7 @@ class Executor:
             # Without a declared type, only an ID and the fields of a record have bounds.
             declared = node.type or (syntax.NamedType(value.process) if isinstance(value, ProcessId) else None)
             declared = node.type if node.is_plain else declared
-            local = Local("local", node.span.start, declared)
+            local = Local("local", node.span.start, node.name.name, declared)
             ends = self.bind(node.name.name, local)._block(
                 rest, chosen.updated({local: self.program.store(value, declared)})
             )
