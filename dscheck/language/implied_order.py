@@ -20,8 +20,9 @@ _Declaration = syntax.EnumType | syntax.InlineEnum | syntax.RecordType
 def with_implied_order(spec: syntax.Spec, *contexts: Context) -> syntax.Spec | None:
     """Return the spec with `ordered` for the types that were compared in these contexts, or None if none allows it."""
     ctx = contexts[0]
-    expansions = (expansion for one in contexts for expansion in one.expansions.values())
-    compared = {a_type for one in (*contexts, *expansions) for a_type in one.tables.compared}
+    tables = [one.tables for one in contexts]
+    tables += (expansion.tables for one in contexts for expansion in one.expansions.values())
+    compared = {a_type for one in tables for a_type in one.compared}
     spans = {node.span for a_type in compared for node in _to_be_ordered(ctx, a_type) or ()}
     named: list[syntax.EnumType] = []
 

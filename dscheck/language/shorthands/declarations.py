@@ -11,7 +11,7 @@
 This runs before decimals and named fields are converted.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from fractions import Fraction
 from math import lcm
@@ -56,7 +56,8 @@ class _Rewriter:
             return
         members: list[syntax.Member] = []
         properties = []
-        for member in node.members:
+        written: Sequence[syntax.Member | syntax.Invariant | syntax.StepProperty] = node.members
+        for member in written:
             if isinstance(member, syntax.Invariant | syntax.StepProperty):
                 properties.append(replace(member, condition=self._for_each_member(member.condition, node)))
             elif isinstance(member, syntax.Handler):

@@ -80,8 +80,8 @@ class Mutation:
             case "appendleft", _:
                 self._assign("=", self._binary("+", syntax.ListOf(arguments, span=span), self._whole()))
             case "insert", (index, item):
-                position = syntax.builtin_call("min", self._from_start(index), self._length(), span=span)
-                position = self._taken(syntax.builtin_call("max", self._number(0), position, span=span))
+                at_most_end = syntax.builtin_call("min", self._from_start(index), self._length(), span=span)
+                position = self._taken(syntax.builtin_call("max", self._number(0), at_most_end, span=span))
                 before = syntax.Slice(self._whole(), None, position, span=span)
                 after = syntax.Slice(self._whole(), copied(position), None, span=span)
                 self._assign(

@@ -96,9 +96,7 @@ def _visited(
 
 def _before_next_iteration(block: syntax.Block) -> tuple[object, ...]:
     """Return the parts of a loop's body after which the loop may go on."""
-    if not block or (
-        isinstance(block[-1], syntax.Break | syntax.Return) and syntax.Continue() not in walk(block)  # type: ignore[operator]
-    ):
+    if not block or (isinstance(block[-1], syntax.Break | syntax.Return) and syntax.Continue() not in walk(block)):
         return ()
     parts: list[object] = []
     for node in block:
