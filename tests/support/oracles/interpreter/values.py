@@ -173,6 +173,8 @@ def item(collection, index):
 
 def arithmetic(operator, left, right):
     """Apply `+ - * / % ** & ^` to integers or collections."""
+    if operator in ("-", "&", "^") or frozenset in (type(left), type(right)):  # A view acts as a set.
+        left, right = (frozenset(side) if isinstance(side, Unordered) else side for side in (left, right))
     match operator, present(left), present(right):
         case "+", frozenset(), _:
             replaced = set(map(key_of, right))
