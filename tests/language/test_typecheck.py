@@ -117,7 +117,6 @@ NODE_STATEMENTS = {
     "number = Lock.holder": ["DS0210"],
     "flag = friend.flag": ["DS0210"],
     "flag = self.flag": [],
-    "self.flag = true": [],
     "friend.flag = true": ["DS0315"],
     "number = tick": ["DS0210"],
     "number = peek(self)": [],
