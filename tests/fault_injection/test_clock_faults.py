@@ -94,7 +94,7 @@ def test_missing_library_is_refused_before_anything_starts(tmp_path, monkeypatch
     def load_library(_):
         raise CompilerProblem("no C compiler was found")
 
-    monkeypatch.setattr(clocks, "load_library", load_library)
+    monkeypatch.setattr("dscheck.fault_injection.preloading.load_library", load_library)
     with pytest.raises(UserError, match="no C compiler"):
         report_of(tmp_path, faults=CLOCK)
     assert not (tmp_path / "runs").exists()

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
@@ -129,15 +130,14 @@ def test_a_trace_that_nobody_wrote_is_invalid(tmp_path, config):
     from dscheck.fault_injection.worker.log_checks import LogChecks
 
     job = SimpleNamespace(config=replace(config, trace="history.jsonl"), folder=tmp_path)
-    assert ending_of(lambda: LogChecks(job, None, SimpleNamespace(running={})).verify_trace(())) is INVALID
+    assert ending_of(lambda: LogChecks(job, None, Mock(running={})).verify_trace(())) is INVALID
 
 
 @needs_linux
 def test_log_is_checked_once_more_before_the_timeout(config, monkeypatch):
     from dscheck.fault_injection.worker import log_checks
 
-    clock = SimpleNamespace(monotonic=lambda: second)
-    monkeypatch.setattr(log_checks, "time", clock)
+    monkeypatch.setattr(log_checks.run_clock, "true_monotonic", lambda: second)
     checks = log_checks.LogChecks(SimpleNamespace(config=config, deadline=15), None, SimpleNamespace(log=["a line"]))
     times = []
     monkeypatch.setattr(checks, "_request_prefix", lambda: times.append(second))

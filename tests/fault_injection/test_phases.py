@@ -55,6 +55,7 @@ RUNS = {
     "client fails": ({"client": "ready; ok; exit 1"}, INVALID),
     "client is killed in a request": ({"client": "asks for 1; gets 1; asks for 2; every 0.1 ok"}, UNKNOWN),
     "no work": ({"node": "ready"}, UNKNOWN),
+    "only a start": ({"node": "node 1 starts up; ready"}, UNKNOWN),
     "victim has exited": ({"node": "works; ready; exit 0", "may_exit": [1]}, UNKNOWN),
     "forbidden line": ({"node": f"panic; {NODE}", "fail_on": "panic"}, FAILED),
     "forbidden line of a broken client": ({"client": "panic; exit 1", "fail_on": "panic"}, INVALID),

@@ -90,7 +90,7 @@ BUGS = {
         GUARDS,
     ),
     "equal map keys keep the symmetry": (
-        "lowering/symmetry_whitelist",
+        "../../language/syntax/traversal",
         "return value_follows_key or node.key == syntax.Name(binder.name.name)",
         "return True",
         PERMUTATIONS,
@@ -178,7 +178,7 @@ def assert_detected(folder, edits, test):
 
 
 def test_each_bug_can_still_be_restored():
-    places = [(f"model/{module}", correct) for module, correct, _, _ in BUGS.values()]
+    places = [(f"model_checking/model/{module}", correct) for module, correct, _, _ in BUGS.values()]
     places += [(f"traces/{module}", correct) for bug in TRACE_BUGS.values() for module, correct, _ in bug["edits"]]
     for module, correct in places:
         assert (ROOT / f"dscheck/{module}.py").read_text("utf-8").count(correct) == 1, (module, correct)

@@ -102,7 +102,12 @@ def test_violation_that_needs_drift_is_found():
 
 @pytest.mark.parametrize("claim", [STUCK, f"invariant safe: not ({OVERTAKES})\n"], ids=["lasso", "invariant"])
 @pytest.mark.parametrize(
-    "stage", ["pipeline.check.with_follow_up_searches", "timing.runs.times._Rounding", "explanations.causes.causes_of"]
+    "stage",
+    [
+        "model_checking.pipeline.check.with_follow_up_searches",
+        "model_checking.timing.runs.times._Rounding",
+        "model_checking.explanations.causes.causes_of",
+    ],
 )
 def test_limit_keeps_a_confirmed_violation(claim, stage, monkeypatch):
     monkeypatch.setattr(f"dscheck.{stage}", out_of_time)
@@ -114,8 +119,8 @@ def test_limit_keeps_a_confirmed_violation(claim, stage, monkeypatch):
 @pytest.mark.parametrize(
     ("claim", "stage"),
     [
-        ("eventually live: Slow.is_done\n", "pipeline.check.with_follow_up_searches"),
-        (STUCK, "verdicts.timed_runs.times_of"),
+        ("eventually live: Slow.is_done\n", "model_checking.pipeline.check.with_follow_up_searches"),
+        (STUCK, "model_checking.verdicts.timed_runs.times_of"),
     ],
 )
 def test_limit_without_a_confirmed_violation_is_unknown(claim, stage, monkeypatch):

@@ -59,15 +59,15 @@ def break_function(monkeypatch, tmp_path):
 @pytest.mark.parametrize(
     ("declaration", "broken", "met"),
     [
-        ("invariant low: P.n == 0", "semantics.explain._finished", False),
-        ("invariant low: P.n == 0", "explanations.causes._Slicer", False),
-        ("invariant low: P.n == 0", "explanations.real_time.Thresholds", False),
-        ("final: P.n == 2", "explanations.obstacles._Search", False),
-        ("final: P.n == 2", "explanations.disabled_actions._wait_cycle", False),
-        ("eventually two: P.n == 2", "explanations.lasso.after_step", False),
-        ("reachable two: P.n == 2", "verdicts.vacuity.near_misses.explain_goal", False),
-        ("final: true", "verdicts.vacuity.near_misses.disabled_at", True),
-        ("", "explanations.end_states._Sampler.explore", True),
+        ("invariant low: P.n == 0", "model_checking.semantics.explaining.explain._finished", False),
+        ("invariant low: P.n == 0", "model_checking.explanations.causes._Slicer", False),
+        ("invariant low: P.n == 0", "model_checking.explanations.real_time.Thresholds", False),
+        ("final: P.n == 2", "model_checking.explanations.obstacles._Search", False),
+        ("final: P.n == 2", "model_checking.explanations.disabled_actions._wait_cycle", False),
+        ("eventually two: P.n == 2", "model_checking.explanations.lasso.after_step", False),
+        ("reachable two: P.n == 2", "model_checking.verdicts.vacuity.near_misses.explain_goal", False),
+        ("final: true", "model_checking.verdicts.vacuity.near_misses.disabled_at", True),
+        ("", "model_checking.explanations.end_states._Sampler.explore", True),
     ],
 )
 def test_the_verdict_survives_a_failed_explanation(break_function, declaration, broken, met):
@@ -79,7 +79,7 @@ def test_the_verdict_survives_a_failed_explanation(break_function, declaration, 
 
 @pytest.mark.second_tier
 def test_a_failed_confirmation_is_still_an_internal_error(break_function):
-    break_function("explanations.causes._Slicer", NotConfirmed("planted"))
+    break_function("model_checking.explanations.causes._Slicer", NotConfirmed("planted"))
     with pytest.raises(NotConfirmed):
         result_of(COUNTER + "invariant low: P.n == 0")
 
@@ -90,7 +90,9 @@ def test_a_blocked_step_that_compares_times_is_explained(wanted):
     assert any("renew needs allowed" in reason.text for reason in run.why)
 
 
-@pytest.mark.parametrize("broken", ["traces.rules.explanation._headed", "traces.runner.quotations.entries_at"])
+@pytest.mark.parametrize(
+    "broken", ["traces.rules.explanation._headed", "verification.runner.explaining.quotations.entries_at"]
+)
 def test_rejection_of_a_log_survives(break_function, tmp_path, broken):
     break_function(broken, KeyError("planted"))
     report = verified(tmp_path, 'event done = "job {id} done"\nrule r: forall d in done: d.id < 7', "job 7 done")

@@ -65,10 +65,11 @@ def test_the_verdict_survives_an_empty_budget(monkeypatch):
 
 
 @pytest.mark.parametrize(
-    "stage", ["histories.linearizability.rejection.shrink_refutation", "runner.deciding.with_diagrams"]
+    "stage",
+    ["traces.histories.linearizability.rejection.shrink_refutation", "verification.runner.deciding.with_diagrams"],
 )
 def test_the_verdict_survives_the_timeout(stage, monkeypatch):
-    monkeypatch.setattr(f"dscheck.traces.{stage}", runs_out_of_time)
+    monkeypatch.setattr(f"dscheck.{stage}", runs_out_of_time)
     assert dscheck.verify(sequential_trace(*STALE), checks="linearizability", timeout=1000).exit_code() == 1
 
 
