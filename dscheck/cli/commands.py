@@ -131,7 +131,6 @@ def dscheck(ctx: click.Context, show_version: bool) -> int:
       dscheck verify traces/logs/per_node/
       dscheck new mutex
       dscheck check specs/mutex.dsc
-      dscheck run traces/run/lock.run.toml
 
     The manual is installed too: start with `dscheck docs tutorial`.
     """

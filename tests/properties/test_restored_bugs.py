@@ -91,7 +91,7 @@ BUGS = {
     ),
     "equal map keys keep the symmetry": (
         "../../language/syntax/traversal",
-        "return value_follows_key or node.key == syntax.Name(binder.name.name)",
+        "return value_follows_key or node.key == Name(binder.name.name)",
         "return True",
         PERMUTATIONS,
     ),
