@@ -101,7 +101,8 @@ class CheckpointFiles:
         self._saved_parts: dict[str, _SavedPart] = {}
         self._known = _read_index(folder)
         image = compiled.image
-        digest = blake2b(repr(image.parts).encode() + bytes(image.code) + bytes(image.constants), digest_size=16)
+        code = bytes(image.code_without_caches())
+        digest = blake2b(repr(image.parts).encode() + code + bytes(image.constants), digest_size=16)
         if any(prop.is_respelled for prop in compiled.system.properties):
             # A search of the same formulas with automata may have this bytecode, but records them in another order.
             digest.update(b"plain liveness")

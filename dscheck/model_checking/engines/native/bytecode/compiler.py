@@ -100,7 +100,8 @@ def compile_system(
         else:
             zone_slot = cells.layout.base.get(ZONE, 0)
             numbers = array("I", constants.numbers)
-            image = Image(parts, compiler.code, numbers, zone_slot, ranks, times, timed_steps, inboxes)
+            caches = tuple(compiler.cache_places)
+            image = Image(parts, compiler.code, numbers, zone_slot, ranks, times, timed_steps, inboxes, caches)
             return Compiled(system, queries, starts, image, cells, literals, compiler.instances)
 
 

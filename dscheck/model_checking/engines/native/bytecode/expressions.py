@@ -6,6 +6,7 @@ from functools import cache
 from typing import assert_never
 
 from dscheck.model_checking.engines.native.bytecode.cells import Cells
+from dscheck.model_checking.engines.native.bytecode.image import CACHE_SHIFT
 from dscheck.model_checking.engines.native.bytecode.pool import MAX_INTEGER, NONE, Pool
 from dscheck.model_checking.engines.simplify import Simplifier
 from dscheck.model_checking.model.analysis.traversal import free_names, parts_of
@@ -94,7 +95,8 @@ class Expressions:
         self._definitions: dict[str, tuple[int, int]] = {}  # The code offset and binding depth of each function.
         self._deepest = 0
         self._parameter_count = 0  # of the rule whose guard or body is being compiled
-        self._once_numbers: dict[Collected, int] = {}
+        self._cache_numbers: dict[Collected, int] = {}
+        self.cache_places: list[int] = []
         self._shapes: dict[tuple[Domain, Domain | None], int] = {}
 
     def _put(self, *numbers: int) -> int:
@@ -212,10 +214,13 @@ class Expressions:
         element = None if expression.kind == "count" else expression.element
         loop = self._loop(expression.name, expression.over, names, expression.condition, element)
         place = self._do("collected", *loop, kind, number_of(expression.failure))
-        if not self._depends_only_on_parameters(expression, names):
-            return place
         # Each use of a quorum's `each` field is such a comprehension, often inside a loop over the senders.
-        return self._do("once", self._once_numbers.setdefault(expression, len(self._once_numbers)), place)
+        if self._depends_only_on_parameters(expression, names):
+            number = self._cache_numbers.setdefault(expression, len(self._cache_numbers) + 1)
+            kind_place = place + 1 + len(loop)
+            self.code[kind_place] |= number << CACHE_SHIFT
+            self.cache_places.append(kind_place)
+        return place
 
     def _depends_only_on_parameters(self, expression: Expression, names: Names) -> bool:
         if not self._parameter_count or any(isinstance(part, Read | Invoke) for part in parts_of(expression)):

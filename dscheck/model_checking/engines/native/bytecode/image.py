@@ -3,6 +3,7 @@
 from array import array
 from typing import NamedTuple
 
+CACHE_SHIFT = 8  # as in runtime/c/program/bytecode.h
 _NUMBERS_PER_LINE = 10
 
 
@@ -42,6 +43,14 @@ class Image(NamedTuple):
     times: int = 0
     timed_steps: int = 0
     vote_inboxes: int = 0
+    cache_places: tuple[int, ...] = ()  # of the words of `code` that have the number of a cached value
+
+    def code_without_caches(self) -> "array[int]":
+        """Return the code without the numbers of cached values. They affect no state, and so no checkpoint."""
+        code = self.code[:]
+        for place in self.cache_places:
+            code[place] &= (1 << CACHE_SHIFT) - 1
+        return code
 
     def as_c(self) -> str:
         """Return a C file that defines the image as `dscheck_image`."""
