@@ -13,6 +13,7 @@ from dscheck.language.keywords import (
     KEYWORDS,
     MEMBERS,
     OPERATORS,
+    PYTHON_TYPES,
     STATEMENT_WORDS,
     TYPES,
     VALUES,
@@ -71,6 +72,8 @@ TOKEN_CLASSES = (
     TokenClass(VALUES - _CONSTANTS, "Name.Builtin.Pseudo", "variable.language.dscheck"),
     TokenClass(FUNCTIONS - KEYWORDS, "Name.Builtin", "support.function.dscheck", _PARENTHESIS),
     TokenClass(TYPES & {"set", "map", "list", "vector"}, "Keyword.Type", "support.type.dscheck", r"(?=\[)"),
+    TokenClass(PYTHON_TYPES, "Keyword.Type", "support.type.dscheck", r"(?=\[)"),
+    TokenClass(frozenset({"is"}), "Operator.Word", "keyword.operator.word.dscheck", r"(?= +(?:not +)?[Nn]one\b)"),
     TokenClass(TYPES - {"set", "map", "list", "vector"}, "Keyword.Type", "support.type.dscheck"),
 )
 """Every word of the language belongs to exactly one class."""

@@ -155,6 +155,7 @@ FIELD_VALUES = frozenset({"true", "false", "none", "self"})
 FUNCTIONS = frozenset(name for name, row in BUILTINS.items() if not row.is_python) | {"all", "any"}
 TYPES = frozenset({"bool", "int", "stamp", "set", "map", "list", "vector"})
 
+PYTHON_TYPES = frozenset({"dict", "tuple"})  # These are types only before `[`, and otherwise ordinary names.
 RULE_WORDS = frozenset({"rule", "optional", "as", "elapsed", "remaining", "cut_short", "has_ended", "as_node"})
 """The words that have a meaning only in rule files."""
 

@@ -13,7 +13,7 @@ from dscheck.editors.highlighting import NAMING_TYPES, NAMING_VALUES, OPTIONS, T
 from dscheck.editors.pygments_lexer import SpecLexer
 from dscheck.editors.textmate import grammar, grammar_text
 from dscheck.language.grammar.tables import GRAMMAR as GRAMMAR_FILE
-from dscheck.language.keywords import CONTEXTUAL_KEYWORDS, WORDS
+from dscheck.language.keywords import CONTEXTUAL_KEYWORDS, PYTHON_TYPES, WORDS
 from dscheck.language.parser import is_spec
 
 pytestmark = pytest.mark.second_tier
@@ -32,7 +32,7 @@ def kinds(text: str) -> dict[str, object]:
 
 def test_keyword_table_matches_the_grammar():
     by_place = {word for words in CONTEXTUAL_KEYWORDS.values() for word in words}
-    assert WORDS | by_place >= WORDS_OF_GRAMMAR
+    assert WORDS | by_place | PYTHON_TYPES | {"is"} >= WORDS_OF_GRAMMAR
     options_only = {"up", "to", "of"}
     assert by_place - WORDS <= WORDS_OF_GRAMMAR | options_only
     assert CONTEXTUAL_KEYWORDS.keys() <= WORDS
@@ -40,7 +40,7 @@ def test_keyword_table_matches_the_grammar():
 
 def test_every_reserved_word_has_one_colour():
     coloured = [word for token_class in TOKEN_CLASSES for word in token_class.words]
-    assert sorted(coloured) == sorted(WORDS)
+    assert sorted(coloured) == sorted(WORDS | PYTHON_TYPES | {"is"})
     assert NAMING_TYPES | NAMING_VALUES <= WORDS
 
 

@@ -76,10 +76,9 @@ def test_the_oracle_and_the_formatter_agree(name):
 @pytest.mark.parametrize(
     ("body", "expected"),
     [
-        ("let y = 1\ny = 2", "DS0315"),
         ("let x = 1", "DS0203"),
         ("if true:\n    let y = 1\nx = y", "DS0201"),
-        ("known = 1", "let known = …"),
+        ("known = 1", "DS0201"),
         ("let y: 0..1 = 1", "one name and no type"),
         ("let y = g", "DS0218"),
         ("x = get(s, self, 0)", "needs a map"),

@@ -121,6 +121,10 @@ def test_trailing_commas_joined_binders_and_let_lines(text: str, expected: str) 
 ENDS = ["\n", "\n      ", "  # a\n", "\n# b\n  ", "   # c\n  # d\n\n"]
 
 
+def test_line_inside_brackets_may_begin_with_always():
+    assert len(parse(SourceFile("x.dsc", "protocol P\nprogress p: (\nalways true)\n")).declarations) == 2
+
+
 @pytest.mark.second_tier
 @settings(max_examples=40, deadline=None)
 @given(specs, st.data())

@@ -20,6 +20,7 @@ class Environment:
         functions: The names of all functions of the spec.
         receivers: By the location of a change such as `x.pop(0)`, the kind of collection that `x` turned out to be.
             The location of an argument is a key if it turned out to be optional.
+        variables: The names of the variables of all processes.
     """
 
     source: SourceFile
@@ -28,6 +29,7 @@ class Environment:
     taken: set[str]
     functions: set[str]
     receivers: Mapping[Span, str]
+    variables: set[str]
     _uses: Counter[str] = field(default_factory=Counter)
 
     def fresh_name(self, stem: str) -> str:

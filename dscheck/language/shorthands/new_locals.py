@@ -56,6 +56,8 @@ class _Local:
         if all(id(use) in targets for use in uses):
             if self._name.startswith("_"):
                 return self._discarding(body, assignments)
+            if self._name in self._environment.variables:  # The type checker says that it belongs to another process.
+                return body
             culprit = assignments[0].root
             self._report_unread(culprit, is_changed=len(uses) > len(assignments))
         elif unassigned := self._first_unassigned_use(body):

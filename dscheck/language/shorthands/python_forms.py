@@ -69,6 +69,7 @@ def _environment(
     taken = set(VALUES)
     functions = set()
     process_functions = set()
+    variables = set()
     for node in walk(spec):
         match node:
             case syntax.SharedVariable(variable):
@@ -78,13 +79,14 @@ def _environment(
             case syntax.Process(name, _, _, own):
                 taken.add(name.name)
                 process_functions |= {member.name.name for member in own if isinstance(member, syntax.Function)}
+                variables |= {member.name.name for member in own if isinstance(member, syntax.Variable)}
             case syntax.EnumType(literals=literals) | syntax.InlineEnum(literals):
                 taken.update(literal.name for literal in literals)
             case syntax.Function(name):
                 functions.add(name.name)
     definitions = {member.name.name: member for member in members if isinstance(member, Definition)}
     changes = Changes(state, definitions, process_functions)
-    return Environment(source, findings, changes, taken | state, functions, receivers)
+    return Environment(source, findings, changes, taken | state, functions, receivers, variables)
 
 
 class _Bodies:
