@@ -74,7 +74,7 @@ def client(command: str) -> dict:
             (node("echo works; echo ready") | {"rest": "30s", "faults": NO_FAULTS}, FAILED, "may_exit"),
             (node("echo works; echo ready") | {"may_exit": [1], "faults": NO_FAULTS}, ACCEPTED, ""),
             (
-                node(f"echo ready; {IDLE}") | {"rules": RULES.replace("optional event works", "event works")},
+                node(f"echo ready; {IDLE}") | SHORT | {"rules": RULES.replace("optional event works", "event works")},
                 UNKNOWN,
                 "flush",
             ),
@@ -150,7 +150,7 @@ def test_no_runs_is_no_pass(tmp_path):
 @pytest.mark.second_tier
 def test_unknown_run_does_not_stop_the_repetition_but_a_failure_does(tmp_path):
     keys = node(f"case $SEED in 6) echo works;; 7) echo goes wrong;; esac; echo ready; {IDLE}")
-    file = write_run_file(tmp_path, **keys)
+    file = write_run_file(tmp_path, **keys, **SHORT)
     assert perform(file, tmp_path / "two", runs=2, seed=5).outcome is UNKNOWN
     series = perform(file, tmp_path / "all", runs=9, seed=5)
     assert [run.verdict.outcome for run in series.runs] == [UNKNOWN, ACCEPTED, FAILED]

@@ -96,7 +96,8 @@ class Disks(Resource):
 
     def review(self, verdict: RunVerdict, faults: Sequence[InjectedFault]) -> RunVerdict:
         """Do not blame a node for the death of its tracer, and say what an acceptance has not covered."""
-        self.watch()
+        for disk in self.of_node.values():
+            disk.catch_up()  # A dying tracer takes its node with it a moment before its pipe closes.
         if verdict.outcome is not RunOutcome.ACCEPTED or not faults:
             return verdict
         activities = {node: disk.activity() for node, disk in self.of_node.items()}

@@ -226,9 +226,10 @@ def test_node_dies_with_its_tracer(disk, folder):
     with start_traced(disk, folder, "import time; time.sleep(600)") as node:
         os.kill(disk.pid, signal.SIGKILL)
         assert node.wait(120) == -signal.SIGKILL
-    with pytest.raises(RunEnded) as ended:
-        disk.require_alive()
-    assert ended.value.verdict.outcome is RunOutcome.UNKNOWN
+    for notice in (disk.catch_up, disk.require_alive):  # Only the first waits until the tracer is gone.
+        with pytest.raises(RunEnded) as ended:
+            notice()
+        assert ended.value.verdict.outcome is RunOutcome.UNKNOWN
 
 
 def assert_unsupported(action):
