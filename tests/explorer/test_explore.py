@@ -100,9 +100,7 @@ def test_saved_run_is_a_valid_trace_and_adapter_test(typed):
     assert adapter.asked == ["Client[0]"]
 
 
-@pytest.mark.parametrize(
-    ("folder", "path"), [("", "specs/mutex.dsc"), ("tests/model_checking/model", "../../specs/mutex.dsc")]
-)
+@pytest.mark.parametrize(("folder", "path"), [("", "specs/mutex.dsc"), ("tests/model", "../../specs/mutex.dsc")])
 def test_saved_files_refer_to_the_spec_by_a_relative_path(spec, folder, path):
     with ExplorerServer(spec.absolute(), Limits()) as server:
         for suffix in (".py", ".jsonl"):
