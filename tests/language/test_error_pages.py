@@ -7,12 +7,14 @@ import pytest
 from tests.support.fixtures.error_pages import PACKAGE, codes_of, examples
 
 PAGES = sorted((PACKAGE / "language" / "errors").glob("DS0[1-47]*.md"))
+# Nothing reports these codes, but `dscheck explain` answers for every code that a saved report can hold.
+RETIRED = {"DS0313"}
 
 
 def test_wrong_examples_give_exactly_their_code() -> None:
     for page in PAGES:
         wrong = examples(page, "wrong")
-        assert wrong, page.stem
+        assert bool(wrong) == (page.stem not in RETIRED), page.stem
         for text in wrong:
             assert codes_of(text) == [page.stem]
 
@@ -43,5 +45,5 @@ def test_pages_and_codes_are_the_same() -> None:
         for file in PACKAGE.rglob("*.py")
         for code in re.findall(r"\"(DS0[1-47]\d\d)\"", file.read_text(encoding="utf-8"))
     }
-    assert {page.stem for page in PAGES} >= used
-    assert {page.stem for page in PAGES} == used
+    assert not used & RETIRED
+    assert {page.stem for page in PAGES} == used | RETIRED
