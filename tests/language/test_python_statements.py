@@ -112,6 +112,7 @@ ACCEPTED = cases(
         ("assert front() == 1 and true\nassert l == [2, 1]", "def front() = l.pop(0)"),
         ("a, b = f(0)\nassert b == 1 and f(1) == none and a == 0", "def f(x):\n    if x == 0:\n        return x, 1"),
         ("h(3)\nassert n == 3", "def h(n):\n    self.n = n"),
+        "m[self.n] = 1\nn = self.n + 2\nassert m[0] == 1 and n == 2",
     ]
 )
 FAILING = cases(["del m[1]", "m.pop(1)", "s.remove(0)", "l.remove(0)", "l.pop(3)", "del l[n - 4]", "l = []\nl.pop()"])

@@ -12,6 +12,7 @@ from dscheck.base.diagnostics import Fix
 from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.findings import Findings
+from dscheck.language.shorthands.changes import place_of
 from dscheck.language.syntax.traversal import substituted, walk
 
 _SELF = syntax.Name("self")
@@ -27,7 +28,7 @@ def without_self(
     named = {use.name.name for use in uses}
     hiding = [name for name in parameters_of(member) if name.name in named & variables]
     targets = _targets_in(member)
-    is_changed = any(part is use for target in targets for part in walk(target) for use in uses)
+    is_changed = any(place.root == "self" for place in map(place_of, targets) if place)
     if not (hiding or is_changed or named & definitions):
         return member
     renamed = {name.name: source.unused_name(name.name) for name in hiding}
