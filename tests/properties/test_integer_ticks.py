@@ -183,7 +183,7 @@ def without_checks(path):
 
 
 def test_equal_timers_keep_their_order_as_with_ticks():
-    assert compare_safety(without_checks("tla/cases/timer_order.dsc"))
+    assert compare_safety(without_checks("model_checking/tla/cases/timer_order.dsc"))
 
 
 @pytest.mark.parametrize("beat", ["1..4", "2", "3..4"])

@@ -32,8 +32,8 @@ pytestmark = pytest.mark.second_tier
 
 PARTS = 16  # of all specs and cases; each is large enough to have translatable checks
 HERE = Path(__file__).parent
-SPECS = HERE.parents[2] / "specs"
-CASES = HERE.parents[1] / "cases" / "every_size"
+SPECS = HERE.parents[3] / "specs"
+CASES = HERE.parents[2] / "cases" / "every_size"
 UNSEEN = {"cut", "heal", "duplicate", "fade", "loss", "discard"}  # they may change nothing that the formulas know of
 
 
@@ -308,7 +308,7 @@ def test_translation_covers_the_proved_specs(name):
 @pytest.mark.slow
 @pytest.mark.parametrize("part", range(PARTS))
 def test_all_specs_and_cases(part):
-    paths = sorted((*SPECS.glob("*.dsc"), *(HERE.parents[1] / "cases").glob("*/*.dsc")))
+    paths = sorted((*SPECS.glob("*.dsc"), *(HERE.parents[2] / "cases").glob("*/*.dsc")))
     assert sum(compared(path.read_text("utf-8"), 40, thorough=True) for path in paths[part::PARTS]) > 0
 
 
