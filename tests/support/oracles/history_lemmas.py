@@ -12,8 +12,8 @@ from functools import cache
 from random import Random
 
 from dscheck.base.diagnostics import Refused, SpecError
+from dscheck.model_checking.engines.circuit import TRUE, Circuit
 from dscheck.model_checking.engines.sat_proofs.applicability import problem_of
-from dscheck.model_checking.engines.sat_proofs.circuit import TRUE, Circuit
 from dscheck.model_checking.engines.sat_proofs.encoding import Slot, atoms_of
 from dscheck.model_checking.engines.sat_proofs.formula import Formula
 from dscheck.model_checking.engines.sat_proofs.lemmas import Lemmas

@@ -26,5 +26,5 @@ Each of these modules uses only those after it:
     start           the initial states as a circuit
     applicability   the list of what is supported, and the monotone system
     effects, expressions, operators, encoding, values      execute the transition system on symbolic values
-    sat, circuit    Boolean circuits and their satisfiability
+    sat             the satisfiability of the Boolean circuits of `engines.circuit`
 """

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import for_at_most
+from dscheck.model_checking.engines.circuit import Circuit
 from dscheck.model_checking.engines.sat_proofs.applicability import problem_of
-from dscheck.model_checking.engines.sat_proofs.circuit import Circuit
 from dscheck.model_checking.engines.sat_proofs.outcomes import open_names
 from dscheck.model_checking.engines.sat_proofs.start import Start
 from dscheck.model_checking.engines.sat_proofs.steps import steps_of

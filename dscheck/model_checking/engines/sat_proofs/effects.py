@@ -3,7 +3,7 @@
 from collections.abc import Callable, Mapping, Sequence
 
 from dscheck.base.diagnostics import Refused
-from dscheck.model_checking.engines.sat_proofs.circuit import FALSE, TRUE, Bit
+from dscheck.model_checking.engines.circuit import FALSE, TRUE, Bit
 from dscheck.model_checking.engines.sat_proofs.encoding import Atom, Bits, Slot
 from dscheck.model_checking.engines.sat_proofs.expressions import Bindings, Element, Evaluator
 from dscheck.model_checking.engines.sat_proofs.values import Symbolic, Values, set_of

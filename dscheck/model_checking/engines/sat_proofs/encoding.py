@@ -10,7 +10,7 @@ from functools import cache
 from typing import Any, NamedTuple
 
 from dscheck.base.diagnostics import Refused
-from dscheck.model_checking.engines.sat_proofs.circuit import FALSE, Bit
+from dscheck.model_checking.engines.circuit import FALSE, Bit
 from dscheck.model_checking.engines.sat_proofs.values import (
     MAX_CASES,
     Entries,

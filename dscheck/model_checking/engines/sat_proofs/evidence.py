@@ -27,8 +27,8 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from dscheck.base.diagnostics import Refused
+from dscheck.model_checking.engines.circuit import FALSE, TRUE, Bit
 from dscheck.model_checking.engines.sat_proofs.applicability import PROPERTY_KINDS
-from dscheck.model_checking.engines.sat_proofs.circuit import FALSE, TRUE, Bit
 from dscheck.model_checking.engines.sat_proofs.formula import History
 from dscheck.model_checking.engines.sat_proofs.replaying import replayed, schedule_of, transitions_of
 from dscheck.model_checking.engines.sat_proofs.solutions import Solution, Solutions

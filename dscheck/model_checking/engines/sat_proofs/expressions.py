@@ -7,7 +7,7 @@ evaluate an expression, and only a failure under that condition counts.
 from collections.abc import Callable, Mapping
 
 from dscheck.base.diagnostics import Refused
-from dscheck.model_checking.engines.sat_proofs.circuit import FALSE, TRUE, Bit
+from dscheck.model_checking.engines.circuit import FALSE, TRUE, Bit
 from dscheck.model_checking.engines.sat_proofs.encoding import Slot
 from dscheck.model_checking.engines.sat_proofs.operators import Partial, apply, by_cases, narrow, put
 from dscheck.model_checking.engines.sat_proofs.values import Entries, Symbolic, Values, boolean, set_of, truth

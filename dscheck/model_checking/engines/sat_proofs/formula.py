@@ -8,8 +8,8 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
+from dscheck.model_checking.engines.circuit import FALSE, TRUE, Bit, Circuit
 from dscheck.model_checking.engines.sat_proofs.applicability import Problem
-from dscheck.model_checking.engines.sat_proofs.circuit import FALSE, TRUE, Bit, Circuit
 from dscheck.model_checking.engines.sat_proofs.encoding import Atom, Bits, Slot, value_in
 from dscheck.model_checking.engines.sat_proofs.expressions import Evaluator
 from dscheck.model_checking.engines.sat_proofs.start import Start, crash_of

@@ -22,7 +22,7 @@ from collections.abc import Iterable
 from collections.abc import Set as AbstractSet
 from functools import cached_property
 
-from dscheck.model_checking.engines.sat_proofs.circuit import FALSE, TRUE, Bit, Substitution
+from dscheck.model_checking.engines.circuit import FALSE, TRUE, Bit, Substitution
 from dscheck.model_checking.engines.sat_proofs.formula import Formula
 
 _Position = tuple[int, int]  # The number of a history, and the index of a step in it.

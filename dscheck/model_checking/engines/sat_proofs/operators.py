@@ -7,7 +7,7 @@ and counts work on their bits instead.
 from collections.abc import Callable, Sequence
 from functools import partial
 
-from dscheck.model_checking.engines.sat_proofs.circuit import FALSE, TRUE, Bit
+from dscheck.model_checking.engines.circuit import FALSE, TRUE, Bit
 from dscheck.model_checking.engines.sat_proofs.values import (
     Cases,
     Count,

@@ -11,8 +11,8 @@ from dataclasses import field, replace
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.record import record
+from dscheck.model_checking.engines.circuit import TRUE, Bit, Circuit
 from dscheck.model_checking.engines.sat_proofs.applicability import Problem
-from dscheck.model_checking.engines.sat_proofs.circuit import TRUE, Bit, Circuit
 from dscheck.model_checking.engines.sat_proofs.encoding import Atom
 from dscheck.model_checking.engines.sat_proofs.evidence import Evidence, Walks
 from dscheck.model_checking.engines.sat_proofs.formula import Formula, History

@@ -7,7 +7,7 @@ it shows is real, because only the reference semantics has produced it.
 from collections.abc import Container, Iterable, Iterator
 from dataclasses import replace
 
-from dscheck.model_checking.engines.sat_proofs.circuit import TRUE, Circuit
+from dscheck.model_checking.engines.circuit import TRUE, Circuit
 from dscheck.model_checking.engines.sat_proofs.encoding import Atom, Bits, Slot, encode
 from dscheck.model_checking.engines.sat_proofs.formula import Formula
 from dscheck.model_checking.engines.sat_proofs.solutions import Solution

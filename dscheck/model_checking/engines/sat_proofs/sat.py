@@ -22,7 +22,7 @@ from operator import neg
 from typing import Protocol
 
 from dscheck.base.diagnostics import Refused
-from dscheck.model_checking.engines.sat_proofs.circuit import FALSE, TRUE, Bit, Circuit
+from dscheck.model_checking.engines.circuit import FALSE, TRUE, Bit, Circuit
 
 _CONFLICTS_PER_SLICE = 2_000
 _PAUSE_SECONDS = 0.0005

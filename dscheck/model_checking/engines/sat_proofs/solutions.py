@@ -10,7 +10,7 @@ from functools import cache
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.record import record
-from dscheck.model_checking.engines.sat_proofs.circuit import FALSE, Bit
+from dscheck.model_checking.engines.circuit import FALSE, Bit
 from dscheck.model_checking.engines.sat_proofs.formula import Formula
 from dscheck.model_checking.engines.sat_proofs.lemmas import Lemmas
 from dscheck.model_checking.engines.sat_proofs.sat import Solver

@@ -1,7 +1,7 @@
 """The initial states as a circuit, whose inputs are the initial choices."""
 
+from dscheck.model_checking.engines.circuit import FALSE, Circuit
 from dscheck.model_checking.engines.sat_proofs.applicability import Problem
-from dscheck.model_checking.engines.sat_proofs.circuit import FALSE, Circuit
 from dscheck.model_checking.engines.sat_proofs.effects import Execution
 from dscheck.model_checking.engines.sat_proofs.encoding import Atom, Bits, Slot, atoms_of
 from dscheck.model_checking.engines.sat_proofs.values import Values, truth

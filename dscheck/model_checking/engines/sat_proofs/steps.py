@@ -16,8 +16,8 @@ from typing import NamedTuple
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.record import record
+from dscheck.model_checking.engines.circuit import FALSE, TRUE, Bit, Circuit, Substitution
 from dscheck.model_checking.engines.sat_proofs.applicability import OWN_ROLES, Problem
-from dscheck.model_checking.engines.sat_proofs.circuit import FALSE, TRUE, Bit, Circuit, Substitution
 from dscheck.model_checking.engines.sat_proofs.effects import Execution
 from dscheck.model_checking.engines.sat_proofs.encoding import Atom, Bits, Slot, atoms_of, labels_of, value_in
 from dscheck.model_checking.engines.sat_proofs.expressions import Bindings

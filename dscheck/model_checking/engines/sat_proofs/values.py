@@ -15,7 +15,7 @@ from typing import Any
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.record import mutable
-from dscheck.model_checking.engines.sat_proofs.circuit import FALSE, TRUE, Bit, Circuit
+from dscheck.model_checking.engines.circuit import FALSE, TRUE, Bit, Circuit
 from dscheck.model_checking.model.domains import Map, Value
 from dscheck.model_checking.semantics.operators import map_of
 

@@ -14,7 +14,7 @@ from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.model_checking.engines.parameterized import symbols
 from dscheck.model_checking.engines.parameterized.constants import constant_text
-from dscheck.model_checking.engines.parameterized.inference.circuit import FALSE, TRUE, Circuit, Formulas, Solver
+from dscheck.model_checking.engines.parameterized.inference.grounding import FALSE, TRUE, Circuit, Formulas, Solver
 from dscheck.model_checking.engines.parameterized.inference.instance import Instance
 from dscheck.model_checking.engines.parameterized.logic import STAMP, Untranslatable
 from dscheck.model_checking.engines.parameterized.translation import translations

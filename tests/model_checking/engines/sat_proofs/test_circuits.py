@@ -5,8 +5,8 @@ from typing import get_args
 
 import pytest
 
+from dscheck.model_checking.engines.circuit import FALSE, TRUE, Circuit, Substitution
 from dscheck.model_checking.engines.sat_proofs.applicability import problem_of
-from dscheck.model_checking.engines.sat_proofs.circuit import FALSE, TRUE, Circuit, Substitution
 from dscheck.model_checking.engines.sat_proofs.encoding import labels_of
 from dscheck.model_checking.engines.sat_proofs.operators import OPERATORS
 from dscheck.model_checking.engines.sat_proofs.start import Start

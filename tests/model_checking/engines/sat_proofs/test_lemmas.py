@@ -5,8 +5,8 @@ from random import Random
 
 import pytest
 
+from dscheck.model_checking.engines.circuit import TRUE, Circuit
 from dscheck.model_checking.engines.sat_proofs.applicability import problem_of
-from dscheck.model_checking.engines.sat_proofs.circuit import TRUE, Circuit
 from dscheck.model_checking.engines.sat_proofs.formula import Formula
 from dscheck.model_checking.engines.sat_proofs.lemmas import Lemmas
 from dscheck.model_checking.engines.sat_proofs.proof import Proved

@@ -6,8 +6,8 @@ from random import Random
 
 import pytest
 
+from dscheck.model_checking.engines.circuit import TRUE, Circuit
 from dscheck.model_checking.engines.sat_proofs import sat
-from dscheck.model_checking.engines.sat_proofs.circuit import TRUE, Circuit
 
 
 @pytest.fixture(params=[sat.Cadical, sat.Z3])

@@ -1,5 +1,5 @@
 """Invariant inference: finds clauses that are inductive for small instances, as candidates for every size.
 
-`circuit` and `instance` ground the obligations for one size, `samples` simulates that instance, `separators`
+`grounding` and `instance` ground the obligations for one size, `samples` simulates that instance, `separators`
 finds clauses that separate a bad state from the samples, and `learning` drives the loop.
 """

@@ -6,7 +6,14 @@ from itertools import combinations, combinations_with_replacement, product
 from typing import NamedTuple
 
 from dscheck.model_checking.engines.parameterized.constants import constant_text
-from dscheck.model_checking.engines.parameterized.inference.circuit import FALSE, TRUE, Circuit, Formulas, Solver, Wires
+from dscheck.model_checking.engines.parameterized.inference.grounding import (
+    FALSE,
+    TRUE,
+    Circuit,
+    Formulas,
+    Solver,
+    Wires,
+)
 from dscheck.model_checking.engines.parameterized.logic import BOOL, STAMP, Choice, Definition, Line, or_
 from dscheck.model_checking.engines.parameterized.obligations import SAFE, Clause, Obligations
 from dscheck.model_checking.engines.parameterized.statements import SymbolicStep

@@ -14,7 +14,7 @@ from random import Random
 from dscheck.base.limits import LimitReached
 from dscheck.model_checking.engines.parameterized.atoms import Phrase, atoms_of, name_of, name_text, names_of, renamed
 from dscheck.model_checking.engines.parameterized.constants import constant_text
-from dscheck.model_checking.engines.parameterized.inference.circuit import TRUE, Circuit, Formulas
+from dscheck.model_checking.engines.parameterized.inference.grounding import TRUE, Circuit, Formulas
 from dscheck.model_checking.engines.parameterized.inference.instance import Instance, Move
 from dscheck.model_checking.engines.parameterized.inference.samples import States, sample_states
 from dscheck.model_checking.engines.parameterized.inference.separators import ClauseSpace
