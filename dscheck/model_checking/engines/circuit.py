@@ -1,4 +1,4 @@
-"""Boolean circuits, in which the proof with a SAT solver builds its formula before `sat` turns that into clauses.
+"""Boolean circuits, in which `sat_proofs` and the inference of invariants build their formulas for a SAT solver.
 
 A circuit is an and-inverter graph. Each *node* has a number, and is an input or an `and` gate with any number of
 operands. A `Bit` is the number of a node, or the negated number for its negation, as in the DIMACS format:
@@ -36,6 +36,10 @@ class Circuit:
         """Add an input."""
         self.gates.append(())
         return len(self.gates) - 1
+
+    def is_input(self, node: int) -> bool:
+        """Return whether a node is an input, and no gate or constant."""
+        return node > TRUE and not self.gates[node]
 
     def all(self, bits: Iterable[Bit]) -> Bit:
         """Return the conjunction.

@@ -12,6 +12,7 @@ from unittest.mock import Mock
 import pytest
 
 import dscheck
+from dscheck.model_checking.engines import circuit
 from dscheck.model_checking.engines.parameterized import obligations
 from dscheck.model_checking.engines.parameterized.inference import samples
 from dscheck.model_checking.verdicts import parameterized
@@ -156,6 +157,14 @@ def test_solver_unknown_is_not_a_proof(run_check, monkeypatch):
     found = run_check(greeting(*CASES[0][:3]))
     assert found["outcome"] == "unknown"
     assert "z3 does not confirm" in found["reason"]
+
+
+def test_circuit_that_is_too_large_gives_unknown(run_check, monkeypatch):
+    disable_instance_search(monkeypatch, 2)
+    monkeypatch.setattr(circuit, "_MAX_GATES", 10)
+    found = run_check(greeting())
+    assert found["outcome"] == "unknown"
+    assert "too large" in found["reason"]
 
 
 def test_interrupted_proof_is_still_reported_as_parameterized(run_check, monkeypatch):

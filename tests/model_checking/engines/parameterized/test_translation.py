@@ -12,9 +12,10 @@ import pytest
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
+from dscheck.model_checking.engines.circuit import FALSE, TRUE
 from dscheck.model_checking.engines.parameterized import symbols
 from dscheck.model_checking.engines.parameterized.constants import constant_text
-from dscheck.model_checking.engines.parameterized.inference.grounding import FALSE, TRUE, Circuit, Formulas, Solver
+from dscheck.model_checking.engines.parameterized.inference.grounding import Formulas, Grounding, Solver
 from dscheck.model_checking.engines.parameterized.inference.instance import Instance
 from dscheck.model_checking.engines.parameterized.logic import STAMP, Untranslatable
 from dscheck.model_checking.engines.parameterized.translation import translations
@@ -93,7 +94,7 @@ class Comparison:
                 self.solver.demand([inside(who, which) * (1 if who in members else -1) for who in range(sizes[sort])])
 
     def value_of(self, term, size=0):
-        circuit = Circuit({}, Formulas())
+        circuit = Grounding({}, Formulas())
         circuit.functions |= {constant_text(name): {value: TRUE}.copy for name, value in self.constants.items()}
         return min(circuit.of(term, {"c": size}))
 
@@ -172,10 +173,10 @@ class Comparison:
         after = dict(zip(self.instance.state, move.after, strict=True))
 
         def all_true(some):
-            return self.instance.and_(after.get(abs(wire), 1) * (1 if wire > 0 else -1) for wire in some)
+            return self.instance.all(after.get(abs(wire), 1) * (1 if wire > 0 else -1) for wire in some)
 
-        counters = (self.instance.or_(map(all_true, ways)) for ways in self.representations(state))
-        return self.instance.and_([move.possible, all_true(wires), *counters])
+        counters = (self.instance.any(map(all_true, ways)) for ways in self.representations(state))
+        return self.instance.all([move.possible, all_true(wires), *counters])
 
     def expected(self, after, *, torn):
         """An immediate drop may take several loss steps, and a crash in mid-step is several steps."""
@@ -206,7 +207,7 @@ class Comparison:
         # A counter may have no set for its new value. That is a failure, so no proof passes over it.
         may_fail = step.failed or self.vocabulary.counters
         ways += [move.fails for move in instance.moves[1:] if may_fail and rule.name in move.step.name]
-        return self.solver.conflict([*before, *counters, instance.or_(ways)]) is None
+        return self.solver.conflict([*before, *counters, instance.any(ways)]) is None
 
     def assert_sees_violations(self, state):
         """Each invariant that is false or fails in the state is false in the formulas, or fails there."""
@@ -236,7 +237,7 @@ class Comparison:
                 continue
             reaches = self.leads_to(start, self.expected(wires, torn=is_torn), state)
             ways = [reaches, start.fails if self.vocabulary.counters else FALSE]
-            assert self.solver.conflict([self.instance.or_(ways)]) is None
+            assert self.solver.conflict([self.instance.any(ways)]) is None
         state = None
         for _ in range(steps if initial else 0):
             state = state if state and random.random() < 0.95 else random.choice(initial)

@@ -1,18 +1,21 @@
-"""Grounding of formulas over finite sorts to an and-inverter graph, for bit-parallel simulation and SAT solving.
+"""Grounds formulas over finite sorts to a Boolean circuit, for bit-parallel simulation and SAT solving.
 
-A wire is the number of a gate, negated for its complement. A term is one-hot encoded, with one wire per value.
+A *wire* is a `Bit` of `engines.circuit`: the number of a gate, negated for its complement. A formula becomes one wire.
+A term is one-hot encoded, with one wire per value. With two nodes:
+
+    (exists ((p Node)) (leads p))       the wire of `leads(0) or leads(1)`
+    (ite (leads 0) 0 1)                 {0: the wire of `leads(0)`, 1: its complement}
 """
 
 import operator
-from collections.abc import Callable, Container, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import product
 from typing import Any
 
 from dscheck.base.smt import new_context, new_core_solver
+from dscheck.model_checking.engines.circuit import FALSE, TRUE, Circuit
 from dscheck.model_checking.engines.parameterized.logic import COUNT, TOKEN
 
-TRUE = 1
-FALSE = -1
 Cases = dict[int, int]
 Wires = Any  # a wire for a formula, and `Cases` for a term
 _EFFORT = 200  # z3 resource units per gate; finding a model takes much less than proving that there is none
@@ -54,56 +57,39 @@ class Formulas(dict[str, Formula]):
         return self.setdefault(text, opened[0][0])
 
 
-class Circuit:
-    """A circuit of AND gates with structural hashing.
+class Grounding(Circuit):
+    """A circuit that formulas are grounded to, given the size of each sort.
 
     Attributes:
-        gates: The input wires of each gate, in topological order; None for a primary input.
         functions: Maps a function name to a callable that returns its wires for concrete arguments.
     """
 
     def __init__(self, sizes: Mapping[str, int], formulas: Formulas) -> None:
+        super().__init__()
         self.sizes = sizes
         self._formulas = formulas
-        self.gates: list[tuple[int, ...] | None] = [None, ()]
-        self._numbers: dict[tuple[int, ...], int] = {(): TRUE}
-        self._known: dict[tuple[Any, ...], Wires] = {}
+        self._grounded: dict[tuple[Any, ...], Wires] = {}
         self.functions: dict[str, Callable[..., Wires]] = {
             "true": lambda: TRUE,
             "false": lambda: FALSE,
             "<": lambda a, b: TRUE if a < b else FALSE,
         }
 
-    def input(self) -> int:
-        """Add a primary input."""
-        self.gates.append(None)
-        return len(self.gates) - 1
-
-    def and_(self, wires: Iterable[int]) -> int:
-        """Return the AND of the wires. The iterable is not consumed beyond the first contradiction."""
+    def all(self, bits: Iterable[int]) -> int:
+        """Return the conjunction. Formulas are grounded as they are iterated, so stop at the first contradiction."""
         operands = {TRUE}
-        for wire in wires:
-            if -wire in operands:
+        for bit in bits:
+            if -bit in operands:
                 return FALSE
-            operands.add(wire)
-        key = tuple(sorted(operands - {TRUE}))
-        if len(key) == 1:
-            return key[0]
-        if key not in self._numbers:
-            self._numbers[key] = len(self.gates)
-            self.gates.append(key)
-        return self._numbers[key]
-
-    def or_(self, wires: Iterable[int]) -> int:
-        """Return the OR of the wires."""
-        return -self.and_(-wire for wire in wires)
+            operands.add(bit)
+        return super().all(operands)
 
     def selected(self, ways: Sequence[tuple[int, Wires]]) -> Wires:
         """Build a multiplexer from (selector, formula or term) pairs, of whose selectors exactly one is true."""
         if all(combination == ways[0][1] for _, combination in ways):
             return ways[0][1]
         if isinstance(ways[0][1], int):
-            return self.or_(map(self.and_, ways))
+            return self.any(map(self.all, ways))
         values = sorted({value for _, cases in ways for value in cases})
         return {value: self.selected([(when, cases.get(value, FALSE)) for when, cases in ways]) for value in values}
 
@@ -116,17 +102,17 @@ class Circuit:
             value = names[node.head]
             return TRUE if value is True else FALSE if value is False else {value: TRUE}
         key = (node, *map(names.get, node.leaves))
-        if key not in self._known:
-            self._known[key] = self._new(node, names)
-        return self._known[key]
+        if key not in self._grounded:
+            self._grounded[key] = self._new(node, names)
+        return self._grounded[key]
 
     def _new(self, node: Formula, names: Mapping[str, int]) -> Wires:
         parts = (self._of(child, names) for child in node.parts)
         match node.head:
             case "and":
-                return self.and_(parts)
+                return self.all(parts)
             case "or":
-                return self.or_(parts)
+                return self.any(parts)
             case "!":
                 return next(parts)
             case "not":
@@ -137,7 +123,7 @@ class Circuit:
                     self._of(node.parts[0], {**names, **dict(zip(node.bound, combination, strict=True))})
                     for combination in ways
                 )
-                return self._count(bodies) if head == COUNT else self.or_(bodies)
+                return self._count(bodies) if head == COUNT else self.any(bodies)
             case "ite":
                 test = next(parts)
                 return self.selected(
@@ -149,7 +135,7 @@ class Circuit:
                 )
             case "=":
                 one, other = map(_cases, parts)
-                return self.or_(self.and_((when, other.get(value, FALSE))) for value, when in one.items())
+                return self.any(self.all((when, other.get(value, FALSE))) for value, when in one.items())
             case digits if digits.isdecimal():
                 return {int(digits): TRUE}
         function = self.functions.get(node.head) or (
@@ -158,7 +144,7 @@ class Circuit:
         cases = product(*(_cases(wire).items() for wire in parts))
         return self.selected(
             [
-                (self.and_(when for _, when in combination), function(*(value for value, _ in combination)))
+                (self.all(when for _, when in combination), function(*(value for value, _ in combination)))
                 for combination in cases
             ]
         )
@@ -170,17 +156,6 @@ class Circuit:
             pairs = zip([FALSE, *exactly], [*exactly, FALSE], strict=True)
             exactly = [self.selected([(wire, one_fewer), (-wire, same)]) for one_fewer, same in pairs]
         return {amount: wire for amount, wire in enumerate(exactly) if wire != FALSE}
-
-    def cone(self, wires: Iterable[int], known: Container[int] = ()) -> list[int]:
-        """Return the cone of influence of the wires in topological order, stopping at `known` gates."""
-        gates = set()
-        waiting = list(wires)
-        while waiting:
-            gate = abs(waiting.pop())
-            if gate not in gates and gate not in known:
-                gates.add(gate)
-                waiting += self.gates[gate] or ()
-        return sorted(gates)
 
 
 def _cases(wires: Wires) -> Cases:
@@ -203,7 +178,8 @@ class Solver:
         for gate in self._circuit.cone(wires, self._encoded):
             self._encoded.add(gate)
             text.append(f"(declare-const g{gate} Bool)")
-            if (parts := self._circuit.gates[gate]) is not None:
+            if not self._circuit.is_input(gate):
+                parts = self._circuit.gates[gate]
                 text += [_clause(gate, *(-wire for wire in parts)), *(_clause(-gate, wire) for wire in parts)]
         if text or more:
             self._solver.from_string("".join(text) + more)

@@ -2,18 +2,12 @@
 
 from collections.abc import Mapping, Sequence
 from functools import cache, cached_property, partial
-from itertools import combinations, combinations_with_replacement, product
+from itertools import combinations, combinations_with_replacement, compress, product
 from typing import NamedTuple
 
+from dscheck.model_checking.engines.circuit import FALSE, TRUE
 from dscheck.model_checking.engines.parameterized.constants import constant_text
-from dscheck.model_checking.engines.parameterized.inference.grounding import (
-    FALSE,
-    TRUE,
-    Circuit,
-    Formulas,
-    Solver,
-    Wires,
-)
+from dscheck.model_checking.engines.parameterized.inference.grounding import Formulas, Grounding, Solver, Wires
 from dscheck.model_checking.engines.parameterized.logic import BOOL, STAMP, Choice, Definition, Line, or_
 from dscheck.model_checking.engines.parameterized.obligations import SAFE, Clause, Obligations
 from dscheck.model_checking.engines.parameterized.statements import SymbolicStep
@@ -38,7 +32,7 @@ class Move(NamedTuple):
     after: Sequence[int]
 
 
-class Instance(Circuit):
+class Instance(Grounding):
     """A finite instance. Its quorums are a few arbitrary, pairwise intersecting sets, which are part of the state.
 
     Attributes:
@@ -65,9 +59,9 @@ class Instance(Circuit):
         for end, which in vocabulary.ends.items():
             self.functions[end.text] = {(processes[end.sort] - 1) * (which == "last"): TRUE}.copy
         self.systems: dict[int, tuple[bool, bool]] = {}
-        meet = self.and_([self._quorums(name, sort) for name, (sort, _) in vocabulary.quorums.items()])
+        meet = self.all([self._quorums(name, sort) for name, (sort, _) in vocabulary.quorums.items()])
         self._cells = {symbol: self._table(symbol) for symbol in vocabulary.symbols.values()}
-        self.state = [gate for gate, wires in enumerate(self.gates) if gate and wires is None]
+        self.state = list(filter(self.is_input, range(len(self.gates))))
         self._facts.append(meet)
         self.moves = [self._move(step, TRUE if at else meet) for at, step in enumerate(obligations.steps)]
         self._taken = self._one_of(len(self.moves))
@@ -81,12 +75,12 @@ class Instance(Circuit):
         self.holds = cache(self._holds)
 
     def _one_of(self, many: int) -> list[int]:
-        wires = [self.input() for _ in range(many)] if many > 1 else [TRUE]
-        self._facts += [self.or_(wires), *(-self.and_(pair) for pair in combinations(wires, 2))]
+        wires = [self.new_input() for _ in range(many)] if many > 1 else [TRUE]
+        self._facts += [self.any(wires), *(-self.all(pair) for pair in combinations(wires, 2))]
         return wires
 
     def _quorums(self, name: str, sort: str) -> int:
-        sets = [[self.input() for _ in range(self.sizes[sort])] for _ in range(self.sizes[name])]
+        sets = [[self.new_input() for _ in range(self.sizes[sort])] for _ in range(self.sizes[name])]
         self.functions[f"|named {name[1:]}"] = lambda _: TRUE
         size = self.sizes[sort]
         for which, members in enumerate(sets):
@@ -94,8 +88,8 @@ class Instance(Circuit):
                 wire: ((who + which) % size <= size // 2, who in {0, which}) for who, wire in enumerate(members)
             }
         self.functions[f"|in {name[1:]}"] = lambda who, which: sets[which][who]
-        return self.and_(
-            self.or_(map(self.and_, zip(*pair, strict=True))) for pair in combinations_with_replacement(sets, 2)
+        return self.all(
+            self.any(map(self.all, zip(*pair, strict=True))) for pair in combinations_with_replacement(sets, 2)
         )
 
     def _values(self, domain: domains.Domain) -> Sequence[int]:
@@ -109,7 +103,7 @@ class Instance(Circuit):
     def _table(self, symbol: Symbol) -> dict[tuple[int, ...], Wires]:
         results = self._values(symbol.result)
         cells: dict[tuple[int, ...], Wires] = {
-            at: self.input()
+            at: self.new_input()
             if symbol.result == domains.Bool()
             else dict(zip(results, self._one_of(len(results)), strict=True))
             for at in product(*map(self._values, symbol.arguments))
@@ -154,7 +148,7 @@ class Instance(Circuit):
                     if isinstance(cell, int)
                     else {gate: new.get(value, FALSE) for value, gate in cell.items()}
                 )
-        possible = self.and_((allowed, self.of(step.possible, {})))
+        possible = self.all((allowed, self.of(step.possible, {})))
         return Move(step, possible, self.of(or_(*step.fails), {}), [after[wire] for wire in self.state])
 
     def _holds(self, clause: Clause) -> int:
@@ -168,9 +162,9 @@ class Instance(Circuit):
         """Return a subset of `assumed` relative to which the clause is inductive, or None if a step violates it."""
         broken = -self.of(self.obligations.formula(clause, after=True), {})
         ways = list(zip(self._taken, self.moves, strict=True))
-        wrong = self.and_((broken, self.selected([(taken, move.possible) for taken, move in ways])))
+        wrong = self.all((broken, self.selected([(taken, move.possible) for taken, move in ways])))
         if clause == SAFE:
-            wrong = self.or_((wrong, self.selected([(taken, move.fails) for taken, move in ways])))
+            wrong = self.any((wrong, self.selected([(taken, move.fails) for taken, move in ways])))
         wires = {self.holds(candidate): candidate for candidate in reversed(assumed)}
         self._solver.demand(self._facts)
         self._facts.clear()
@@ -186,9 +180,6 @@ class Instance(Circuit):
         """Return the state after the step of the last counterexample."""
         ends = list(self._after.values())
         gates = self.cone(ends)
-        inputs = [gate for gate in gates if self.gates[gate] is None]
-        true = {gate if value else -gate for gate, value in zip(inputs, self._solver.example(inputs), strict=True)}
-        for gate in gates:
-            if (wires := self.gates[gate]) is not None:
-                true.add(gate if true.issuperset(wires) else -gate)
+        inputs = list(filter(self.is_input, gates))
+        true = self.true_bits(gates, set(compress(inputs, self._solver.example(inputs))))
         return [int(end in true) for end in ends]

@@ -11,10 +11,12 @@ from collections.abc import Iterator, Mapping
 from itertools import islice, product
 from random import Random
 
+from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import LimitReached
+from dscheck.model_checking.engines.circuit import TRUE
 from dscheck.model_checking.engines.parameterized.atoms import Phrase, atoms_of, name_of, name_text, names_of, renamed
 from dscheck.model_checking.engines.parameterized.constants import constant_text
-from dscheck.model_checking.engines.parameterized.inference.grounding import TRUE, Circuit, Formulas
+from dscheck.model_checking.engines.parameterized.inference.grounding import Formulas, Grounding
 from dscheck.model_checking.engines.parameterized.inference.instance import Instance, Move
 from dscheck.model_checking.engines.parameterized.inference.samples import States, sample_states
 from dscheck.model_checking.engines.parameterized.inference.separators import ClauseSpace
@@ -60,6 +62,8 @@ def infer_invariant(obligations: Obligations) -> list[Clause]:
         if inference.latest_problem:
             limit.add_note(inference.latest_problem)
         raise
+    except Refused as reason:
+        raise NotProved(f"no inductive invariant was found, because {reason}") from None
 
 
 def _confirmed_clauses(obligations: Obligations, inference: "_Inference") -> list[Clause]:
@@ -299,7 +303,7 @@ def closest_instance(vocabulary: Vocabulary, unordered: int, ordered: int) -> tu
     formulas = Formulas()
 
     def sizes_with(constants: dict[str, int]) -> dict[str, int]:
-        circuit = Circuit({}, formulas)
+        circuit = Grounding({}, formulas)
         circuit.functions |= {constant_text(name): {value: TRUE}.copy for name, value in constants.items()}
         return {sort: min(circuit.of(size, {})) for sort, size in vocabulary.sizes.items()}
 

@@ -30,12 +30,11 @@ class States(dict[int, int]):
     def __missing__(self, wire: int) -> int:
         if wire < 0:
             return self.setdefault(wire, self.all ^ self[-wire])
-        wires = self.instance.gates[wire]
-        mask = self.all
-        if wires is None:
+        if self.instance.is_input(wire):
             self._choose(self.instance.options[wire])
             return self[wire]
-        for operand in wires:
+        mask = self.all
+        for operand in self.instance.gates[wire]:
             if not (mask := mask & self[operand]):
                 break
         self[wire] = mask
