@@ -4,6 +4,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from dscheck.traces.logs.readers.spans import sections
 from dscheck.traces.logs.readers.spans import states as span_states
 from tests.support.fixtures.spans import HOLDS, span
 
@@ -18,6 +19,7 @@ def child(number, parent, name, start, end):
 def test_work_is_linear_in_the_depth_of_a_chain(verify, monkeypatch, name):
     def lookups(depth):
         monkeypatch.setattr(span_states, "use_of", counted := Mock(wraps=use_of))
+        monkeypatch.setattr(sections, "use_of", counted)
         links = (child(at + 1, at, name if at % 2 else "hold lock", 10 * at + 1, 10 * at + 5) for at in range(depth))
         verify("".join(links))
         return counted.call_count

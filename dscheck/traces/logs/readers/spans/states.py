@@ -7,20 +7,21 @@ node all have the attribute `lock`:
     release lock   5 to 6    a *release*: the lock is free from 5, when the call begins
     hold lock      8 to 9    a *section*: the span is the critical section itself, from 8 to 9
 
-A *record* is a span or span event that mentions a lock or a role, and its *use* is the pair of its node and its lock.
+A *record* (a `Mention`) is a span or span event that mentions a lock or a role, and its *use* is the pair of its node
+and its lock. A *moment* is the start, the end or an event of a span; each becomes an event of the trace.
+
 `names` has the words by which a record is classified. A span with any other name, such as `write`, is a section too,
 unless its use has acquires or releases. A span named just `lock` acquires if the trace has releases, and may otherwise
 be a section. A nested span with the same use extends the section of its ancestor; together they are a *family*.
+`sections` joins such spans into one hold, and `roles` has the rules for roles.
 
 A name is only a guess at the meaning. So ambiguous names, simultaneous roles without terms, and dropped events or
 attributes are reported as *doubts*, which make the result unknown.
 """
 
-from bisect import bisect_left
 from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
-from itertools import chain, pairwise
+from itertools import chain
 from typing import Any, NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
@@ -55,7 +56,6 @@ from dscheck.traces.logs.readers.spans.names import (
     is_release,
     is_vague,
     may_change_role,
-    only_holds,
     only_mentions_lock,
     succeeds,
     time_of,
@@ -75,6 +75,13 @@ from dscheck.traces.logs.readers.spans.roles import (
     unconfirmed_claim,
     ungrouped_end,
     without_terms,
+)
+from dscheck.traces.logs.readers.spans.sections import (
+    ancestors_of,
+    begun_at_entries,
+    families_of,
+    is_own_section,
+    overlapping,
 )
 
 _ANY_TERM = lazy_pattern(r"(?:.*[._])?(?:term|epoch|ballot)|.*[a-z](?:Term|Epoch|Ballot)")
@@ -193,14 +200,16 @@ class SpanStates:
         records = without_repeated_steps(with_releases_by_holders(without_vain_steps(records)))
         released = {record.fields["lock"] for record in records if is_release(record)}
         found = self._read_acquires_and_releases(records, released)
-        sections = [one for one in found.sections if _is_own_section(one, found.changes.get(use_of(one), ()))]
+        sections = [one for one in found.sections if is_own_section(one, found.changes.get(use_of(one), ()))]
         parents = {span.key: span.causes[0] for span in spans if span.parent and span.causes} if sections else {}
 
         self._doubt_verb(records, released)
         self._doubt_unclear([one for one in found.unclear if use_of(one) not in found.changes], sections, parents)
         self._doubt_section(sections, parents)
         if found.entries:
-            sections = self._with_entries(sections, found.entries, parents)
+            sections, unmatched = begun_at_entries(sections, found.entries, parents)
+            for entry in unmatched:
+                self._set(entry.last, lock=entry.fields["lock"], hold=True)
         self._read_sections(sections, parents)
         self._doubt_lock_ids(records)
 
@@ -244,45 +253,6 @@ class SpanStates:
             remedy = "Name the attribute in a mapping file: `lock = NAME`."
             self.doubts.append(SpanDoubt(Cause.AMBIGUOUS, problem, remedy, records[0].span.place))
 
-    def _with_entries(
-        self, sections: Sequence[Mention], entries: Sequence[Mention], parents: Mapping[str, str]
-    ) -> list[Mention]:
-        """Begin each section at the acquire before it. Any further acquire that is not nested stays an acquire."""
-        by_use: dict[tuple[str, str], list[Mention]] = {}
-        for section in sorted(sections, key=lambda section: (end_of(section.span), section.span.start)):
-            by_use.setdefault(use_of(section), []).append(section)
-        roots = {one.last: family[0].last for family in _families(sections, parents) for one in family}
-        nested = _nested(entries, sections, parents)
-        entered = set[Moment]()  # the roots whose acquire is known
-        closing = set[Moment]()  # the first section to end after each acquire
-        passed = Counter[tuple[str, str]]()  # the number of sections that have ended
-        for entry in sorted(entries, key=lambda entry: time_of(entry.span, entry.last)):
-            use = use_of(entry)
-            of_use = by_use.get(use, [])
-            time = time_of(entry.span, entry.last)
-            if entry.first != entry.last and entry.span.end is None:
-                continue
-            at = bisect_left(of_use, True, key=lambda section: end_of(section.span) >= time)
-            if entry.first not in nested:
-                at = max(at, passed[use])
-                # A section that ends at this time is an earlier one, unless it began with this acquire.
-                starts = time, time_of(entry.span, entry.first)
-                while at < len(of_use) and of_use[at].span.end == time:
-                    if roots[of_use[at].last] not in entered and of_use[at].span.start in starts:
-                        break
-                    at += 1
-                passed[use] = at
-            if at == len(of_use) or (entry.first not in nested and roots[of_use[at].last] in entered):
-                self._set(entry.last, lock=entry.fields["lock"], hold=True)
-                continue
-            if entry.first not in nested:
-                entered.add(roots[of_use[at].last])
-            if entry.first not in nested or time < of_use[at].span.start:
-                closing.add(of_use[at].last)
-            if time < of_use[at].span.start:
-                of_use[at] = of_use[at]._replace(first=entry.last, span=replace(of_use[at].span, start=time))
-        return [section for of_use in by_use.values() for section in _until_held(of_use, closing)]
-
     def _doubt_verb(self, records: Sequence[Mention], released: Container[str]) -> None:
         """Report a span such as `publish release` or `try payment`, which may name the work done under the lock.
 
@@ -320,7 +290,7 @@ class SpanStates:
         """Report a record that may or may not hold its lock, unless it lies within the section of an ancestor."""
         sections = {(record.span.key, *use_of(record)): record.span for record in records}
         for record in unclear:
-            keys = chain([record.span.key], _ancestors(record.span.key, parents))
+            keys = chain([record.span.key], ancestors_of(record.span.key, parents))
             start, end = (time_of(record.span, moment) for moment in (record.first, record.last))
             outer = filter(None, (sections.get((key, *use_of(record))) for key in keys))
             if not any(span.start <= start and end <= end_of(span) for span in outer):
@@ -332,15 +302,15 @@ class SpanStates:
 
     def _read_sections(self, records: Sequence[Mention], parents: Mapping[str, str]) -> None:
         """Make each span a critical section, which includes the nested spans of its node and lock."""
-        for family in _families(records, parents):
-            for first, last in _overlapping(family):
+        for family in families_of(records, parents):
+            for first, last in overlapping(family):
                 self._set(first.first, lock=first.fields["lock"], hold=True)
                 self._set(last.last, lock=last.fields["lock"], hold=False)
 
     def _doubt_section(self, records: Sequence[Mention], parents: Mapping[str, str]) -> None:
         """Report a span such as `lock` that has no ancestor with its lock, or that begins a section."""
-        for family in _families(records, parents):
-            for one in (family[0], *(first for first, _ in _overlapping(family))):
+        for family in families_of(records, parents):
+            for one in (family[0], *(first for first, _ in overlapping(family))):
                 if "lock" in one.words and one.words.isdisjoint(HOLDS) and "hold" not in one.fields:
                     problem = f"The span {shortened(one.name)} ({one.span.place}) may hold its lock or only acquire it."
                     remedy = "Record the releases too or, if the span is the critical section, map `hold = true`."
@@ -348,6 +318,11 @@ class SpanStates:
                     return
 
     def _read_roles(self, records: Sequence[Mention]) -> None:
+        """Set `role` and `term`, and doubt the leaders whose terms or times are unclear.
+
+        If only leaders record their role, nothing says when it ends. A span such as `lead` is then a *tenure*, at whose
+        end the node resigns. A span such as `become leader` only changes the role.
+        """
         roles = [record.fields["role"] for record in records if "role" in record.fields]
         records_other_roles = any(attribute_value("role", "role", role) and not may_lead(role) for role in roles)
         # If only `--word` can name the leader's role, all but one of the roles are others.
@@ -387,7 +362,7 @@ class SpanStates:
             self.doubts += filter(None, (contested_leader_span(timed),))
         self.doubts += filter(None, (ungrouped_end(tenures),))
         for of_node in tenures.values():
-            for _, record in _overlapping(of_node):
+            for _, record in overlapping(of_node):
                 self._set(record.last, role=RESIGNED, **record.fields)
 
     def _doubt_unread_term(self, records: Iterable[Mention]) -> None:
@@ -403,111 +378,8 @@ class SpanStates:
                     return
 
 
-def _until_held(sections: Sequence[Mention], closing: Container[Moment]) -> Iterator[Mention]:
-    """Continue an acquire through spans such as `write` to a `hold lock`, unless another acquire comes first."""
-    starts = [at for at, section in enumerate(sections) if at == 0 or section.last in closing]
-    for start, stop in pairwise((*starts, len(sections))):
-        run = sections[start:stop]
-        _, _, at = min((not only_holds(one), one.words.isdisjoint(HOLDS), at) for at, one in enumerate(run))
-        if run[0].last in closing and at and end_of(run[0].span) < run[at].span.start:
-            first = min(run[:at], key=lambda section: section.span.start)
-            yield run[at]._replace(first=first.first, span=replace(run[at].span, start=first.span.start))
-            run = run[at + 1 :]
-        yield from run
-
-
 def _wins_one_term(span: Span, fields: Mapping[str, Any]) -> bool:
     """Whether a span with these fields ends as the leader of a term, and its events name no other."""
     if "term" not in fields or not may_lead(fields.get("role", "")) or words_in(span.name).isdisjoint(CHANGES_ROLE):
         return False
     return all(field != "term" for _, _, own in span.events for _, field, _ in filter(None, map(meaning_of, own)))
-
-
-def _is_own_section(record: Mention, changes: Sequence[tuple[int, bool]]) -> bool:
-    """Whether a span is a critical section, given the sorted acquires and releases of its node and lock.
-
-    If there are any, it must say that it holds the lock, and lie wholly outside the periods that they enclose.
-    """
-    if not changes:
-        return True
-    at = bisect_left(changes, (record.span.start, False))
-    follows_acquire = at > 0 and changes[at - 1][1]
-    meets_next = at < len(changes) and (changes[at][0] <= time_of(record.span, record.last) or not changes[at][1])
-    return not (follows_acquire or meets_next or record.words.isdisjoint(HOLDS))
-
-
-def _ancestors(key: str, parents: Mapping[str, str]) -> Iterator[str]:
-    seen = {key}
-    while (key := parents.get(key, key)) not in seen:
-        seen.add(key)
-        yield key
-
-
-def _outermost(
-    records: Iterable[Mention], candidates: Iterable[Mention], parents: Mapping[str, str]
-) -> dict[tuple[str, str, str], Mention]:
-    """Map the span, node and lock of each record to its outermost ancestor among the candidates of that node and lock.
-
-    One depth-first search serves all records, since a context that is passed on for ever makes one deep chain.
-    """
-    wanted: dict[str, set[tuple[str, str]]] = {}
-    offered: dict[str, dict[tuple[str, str], Mention]] = {}
-    children: dict[str, list[str]] = {}
-    for record in records:
-        wanted.setdefault(record.span.key, set()).add(use_of(record))
-    for record in candidates:
-        offered.setdefault(record.span.key, {})[use_of(record)] = record
-    for key, parent in parents.items():
-        children.setdefault(parent, []).append(key)
-    found: dict[tuple[str, str, str], Mention] = {}
-    above: dict[tuple[str, str], Mention] = {}  # in order of depth
-    stack = [(key, 0) for key in children if key not in parents]  # each with the size of `above` at its parent
-    while stack:
-        key, size = stack.pop()
-        while len(above) > size:
-            above.popitem()
-        found |= {(key, *use): above[use] for use in wanted.pop(key, ()) if use in above}
-        above |= {use: record for use, record in offered.get(key, {}).items() if use not in above}
-        stack += [(child, len(above)) for child in children.get(key, ())]
-    for key, uses in wanted.items():  # No root leads to a cycle of parents.
-        for ancestor in _ancestors(key, parents):
-            found |= {(key, *use): record for use, record in offered.get(ancestor, {}).items() if use in uses}
-    return found
-
-
-def _nested(entries: Sequence[Mention], sections: Sequence[Mention], parents: Mapping[str, str]) -> set[Moment]:
-    """Return the acquires that are events of a section, or descend from a section or an acquire of their lock."""
-    outer = _outermost(entries, (one for one in (*sections, *entries) if one.first != one.last), parents)
-    own = {(one.first[0], *use_of(one)) for one in sections}
-    return {
-        entry.first
-        for entry in entries
-        if (entry.first[0], *use_of(entry)) in own or (entry.span.key, *use_of(entry)) in outer
-    }
-
-
-def _families(records: Sequence[Mention], parents: Mapping[str, str]) -> Iterable[list[Mention]]:
-    """Group the spans by their outermost ancestor of the same node and lock, which comes first in its group."""
-    roots = _outermost(records, records, parents)
-    families: dict[Moment, list[Mention]] = {}
-    for record in records:
-        root = roots.get((record.span.key, *use_of(record)), record)
-        family = families.setdefault(root.first, [root])
-        if root is not record:
-            family.append(record)
-    return families.values()
-
-
-def _overlapping(records: Sequence[Mention]) -> Iterator[tuple[Mention, Mention]]:
-    """Yield the spans that start and end each set of overlapping spans. One without an end covers all later ones."""
-    first, *others = sorted(records, key=lambda record: record.span.start)
-    last = first
-    for record in others:
-        if last.span.end is None:
-            break
-        if record.span.start > last.span.end:
-            yield first, last
-            first = last = record
-        elif end_of(record.span) > end_of(last.span) or record.span.start == last.span.end:
-            last = record
-    yield first, last
