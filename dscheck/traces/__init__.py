@@ -1,7 +1,7 @@
 """Readers for the logs of real systems, and the checks that run on them. Nothing here imports a model or an engine.
 
-`logs` turns files into `events`, to which the runner applies the `checks` and `rules`. The single modules beside these
-packages define what programs see: options, errors, findings with their accounts, reports, and the recorder.
+`logs` turns files into `events`, to which `verification` applies the `checks` and `rules`. The single modules beside
+these packages define what programs see: options, errors, findings with their accounts, reports, and the recorder.
 
 Events are stored as columns, and all checks share one order: `causality.known_order` combines sequence numbers,
 messages, vector clocks and timestamps once per trace. For a long trace, the C runtime scans lines and searches for

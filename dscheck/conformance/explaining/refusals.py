@@ -9,11 +9,15 @@ miss*, with a distance from that step, and several may be equally to blame. Supp
     unsent message  (of a delivery) None was sent.   "0 receives Reply, but no such message from 1 should be in flight"
     nearest step    Its guard `idle` is false.       "1 sends Reply to 0, but should do so only if `idle`"
 
+The last has two special cases, in which the search has placed another send of the node wrongly:
+`_as_second_occurrence` and `_as_conflict_with_later_send`.
+
 The plain verb states the log, and "should" states the spec. If the spec leaves several possibilities, the headline says
 only that the node "may not do so here", and the details list them.
 
 A step of the spec sends all its messages atomically, but a program logs them one by one. A message is *pending* if the
 spec has sent it and its line has not come yet. A *lone send* is a send whose line does not say which step made it.
+The step *behind* a send is the earlier step that has sent it or could have, such as the delivery of a request.
 """
 
 from collections.abc import Iterable, Sequence
@@ -108,14 +112,14 @@ class RefusedStep:
         self._text = self._matcher.text
         self._deed = self._text.deed(item)
         self._kinds = frozenset(item.first.message.kinds or ()) if item.first.message else frozenset[str]()
-        self._views = [NearMisses(search.moves, item, source.configuration) for source in sources]
+        self._misses_by_source = [NearMisses(search.moves, item, source.configuration) for source in sources]
         follows_handler = step_behind_surplus(search, sources[0], item) is not None
         candidates = []
-        for view, source in zip(self._views, sources, strict=True):
-            candidates += [_Candidate(miss, source) for miss in view.all(follows_handler=follows_handler)]
+        for misses, source in zip(self._misses_by_source, sources, strict=True):
+            candidates += [_Candidate(miss, source) for miss in misses.all(follows_handler=follows_handler)]
         self._in_spec_order = candidates.copy()
         candidates.sort(key=lambda one: one.miss.distance)
-        self.kind = candidates[0].miss.kind
+        self.kind = candidates[0].miss.kind  # It can change a verdict, so the next line's order must not affect it.
         self._candidates = sorted(candidates, key=lambda one: self._is_unrelated(one.miss))
         self._source = self._candidates[0].source
 
@@ -180,7 +184,11 @@ class RefusedStep:
         return refusal
 
     def _steps_with_other_sends(self) -> list[_Candidate]:
-        """Return the nearest steps that differ in their message. Those with unfinished sends exclude the others."""
+        """Return the nearest steps that would have sent another message in place of the logged one.
+
+        A step with a pending message that the send replaces is the best explanation, since the log shows that it was
+        taken. Only without one do the steps count that are merely enabled.
+        """
         best = self._candidates[0].miss
         if (best.pending or best.step) and not best.differs_in_message:
             return []
@@ -193,14 +201,21 @@ class RefusedStep:
         return [one for one in found if one.miss.distance == found[0].miss.distance]
 
     def _is_replaced(self, candidate: _Candidate, withholding: DecidingStep | None) -> bool:
-        """Return whether the send takes the place of a pending message, which is not merely logged later."""
+        """Return whether the send takes the place of a pending message, which is not merely logged later.
+
+        Take `1 sends Reply to 0`, while `Reply to 2` is pending. If the handler of 0's request has sent that message,
+        the receiver is wrong. If another step has, and the next Reply of 1 does go to 2, this send is surplus instead.
+
+        Args:
+            withholding: the recent step that could have made the logged send, but has not.
+        """
         miss, source = candidate
         if (pending := miss.pending) is None:
             return False
         behind = step_behind_missing(self._search, source, pending)
         if withholding and behind and behind.item.index == withholding.item.index:
             return True
-        if self._is_unrelated(miss):
+        if self._is_unrelated(miss):  # The pending message is of another kind.
             return pending.is_required and not self._is_logged_next(pending, source)
         has_other_receiver = any(one.what == "the receiver" for one in miss.mismatches)
         return not (withholding and has_other_receiver and self._is_logged_next(pending, source))
@@ -278,8 +293,8 @@ class RefusedStep:
 
     def _as_unsent_message(self) -> Refusal | None:
         """Explain a delivery by why its sender has not sent the message."""
-        sender = self._views[0].silent_sender()
-        if sender is None or not all(view.silent_sender() for view in self._views):
+        sender = self._misses_by_source[0].silent_sender()
+        if sender is None or not all(misses.silent_sender() for misses in self._misses_by_source):
             return None
         name = self._text.process(sender)
         refusal = Refusal(f"{self._deed}, but no such message from {name} should be in flight")
@@ -287,8 +302,8 @@ class RefusedStep:
         if step := step_behind_unsent(self._search, self._sources[0], self._item, sender):
             refusal.add_step(self._search, step, self._sources[0], "only ")
             return refusal
-        pairs = zip(self._views, self._sources, strict=True)
-        candidates = [_Candidate(miss, source) for view, source in pairs if (miss := view.of_sender(sender))]
+        pairs = zip(self._misses_by_source, self._sources, strict=True)
+        candidates = [_Candidate(miss, source) for misses, source in pairs if (miss := misses.of_sender(sender))]
         if not candidates:
             return None
         miss, source = min(candidates, key=lambda one: one.miss.distance)

@@ -1,6 +1,9 @@
 """What dscheck's own processes must know of a clock that skips idle time. In any other run, none of it has an effect.
 
-The timekeeper sees only the threads of the run. A process that waits for anything else must *hold* the clock:
+That clock is the true time plus an offset in a shared file. *The library*, `runtime/wall_clock`, is preloaded into each
+process, and adds the offset to its readings. The `timekeeper` process raises it whenever all threads of the run sleep.
+
+It sees only those threads. So a process that waits for anything outside the run must *hold* the clock:
 
     with held():
         reply = main_process.receive()
@@ -20,7 +23,7 @@ from dscheck.base.record import record
 NANOSECONDS = 10**9  # per second
 
 
-class RunFile(ctypes.Structure):
+class ClockFile(ctypes.Structure):
     """The start of `struct run_file` in runtime/wall_clock/run_clock.h, which describes the fields."""
 
     _fields_ = (
@@ -36,7 +39,7 @@ class JoinedClock:
     """The clock that this process follows."""
 
     path: Path
-    file: RunFile
+    file: ClockFile
 
 
 _joined: list[JoinedClock] = []  # It has at most one item, which a fork inherits.
@@ -49,14 +52,14 @@ def preloaded_library() -> ctypes.CDLL | None:
     return functions if hasattr(functions, "dscheck_join_run") else None
 
 
-def join(path: Path) -> RunFile:
+def join(path: Path) -> ClockFile:
     """Let this process and its forks follow the clock in a file, and return its fields.
 
     Raises:
         OSError: the file cannot be mapped.
     """
     with path.open("r+b") as opened:
-        file = RunFile.from_buffer(mmap.mmap(opened.fileno(), 0))
+        file = ClockFile.from_buffer(mmap.mmap(opened.fileno(), 0))
     library = preloaded_library()
     assert library is not None
     if not library.dscheck_join_run(os.fsencode(path)):

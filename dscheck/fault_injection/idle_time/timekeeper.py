@@ -44,7 +44,7 @@ class Timekeeper:
             _keep_time(self._path, other_end, child, self._cleanup)
         other_end.close()
         self.folder = self._library.parents[1]
-        self._file = run_clock.RunFile()
+        self._file = run_clock.ClockFile()
 
     def start(self) -> None:
         """Let this process, and all that it starts from now on, follow the clock and be watched."""

@@ -22,6 +22,7 @@ class Tally:
         nodes: those that the clients use.
 
     Attributes:
+        other_replies: the latest replies that were not understood, which may show that the store still works.
         malformed: the first reply to a read that has a damaged value, with its node and key; or empty.
         have_all_answered: at some time, all nodes answered simultaneously. The store then has no followers that refuse.
     """
@@ -31,9 +32,9 @@ class Tally:
         self._lock = Lock()
         self._attempted: Counter[str] = Counter()
         self._answered: Counter[str] = Counter()
-        self._others: Counter[str] = Counter()
+        self._error_counts: Counter[str] = Counter()  # by the operation and its masked reply
         self._last_answers: dict[str, float] = {}
-        # Of the nodes whose latest operation was answered: when its unbroken answers began, and the latest request.
+        # A *streak* is a node's answers since its last error. Each has the times of its first answer and last request.
         self._streaks: dict[str, tuple[float, float]] = {}
         self.other_replies = OtherReplies()
         self.malformed = ""
@@ -49,6 +50,7 @@ class Tally:
             self._streaks[node] = first_answer, start_time
             if not self.have_all_answered and len(self._streaks) == self._node_count:
                 first_answers, latest_requests = zip(*self._streaks.values(), strict=True)
+                # The streaks must overlap. After a failover, an old leader's streak ends before the new one's begins.
                 self.have_all_answered = max(first_answers) < min(latest_requests)
 
     def add_error(self, node: str, operation: str, key: str, error: Unanswered) -> None:
@@ -60,13 +62,13 @@ class Tally:
             self._streaks.pop(node, None)
             if isinstance(error, Malformed) and not self.malformed:
                 self.malformed = f"node {node}, {operation} {key}: {error}"
-            if text in self._others or len(self._others) < _MAX_OTHER_REPLIES:
-                self._others[text] += 1
+            if text in self._error_counts or len(self._error_counts) < _MAX_OTHER_REPLIES:
+                self._error_counts[text] += 1
 
     def counts(self) -> tuple[Counter[str], Counter[str], Counter[str]]:
         """Return the answered and the attempted operations by node, and how often each unknown reply came."""
         with self._lock:
-            return self._answered.copy(), self._attempted.copy(), self._others.copy()
+            return self._answered.copy(), self._attempted.copy(), self._error_counts.copy()
 
     def last_answer_of(self, node: str) -> float:
         """Return when a node last answered, by `time.monotonic`; minus infinity if it never has."""

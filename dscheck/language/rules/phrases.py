@@ -1,4 +1,4 @@
-"""Where a *phrase*, the `{job...}` of a message template, ends.
+"""Decides where a *phrase* ends: a capture of several words, such as the `{job...}` of a message template.
 
 A template's regular expression gives a phrase the shortest text that fits, or the rest of the line if nothing follows
 it. That is not always the value:
@@ -56,9 +56,17 @@ def further_lines(message: str, end: int) -> str:
 
 
 class Splits:
-    """Finds the other ways in which a message can be split among the holes of a template."""
+    """Finds the other ways in which a message can be split among the captures of a template.
+
+    A phrase's *tail* is the template from that phrase on. If the tail matches again in the text after the phrase, the
+    phrase could also end there. For `starts {job...} on {worker}` and `starts turn on lights on w1`:
+
+        the match                                      job = turn, worker = lights
+        `{job...} on {worker}` in `on lights on w1`    job = turn on lights, worker = w1
+    """
 
     def __init__(self, text: str) -> None:
+        # `{_...}` discards its text, so it has no group to find it by. `_named` is the template with names for those.
         numbers = count()
         named = re.sub(r"\{_\.\.\.\}", lambda _: f"{{_phrase{next(numbers)}...}}", text)
         self._named = None if named == text else re.compile(Translator().for_search(named), re.DOTALL)
@@ -78,12 +86,14 @@ class Splits:
         Each item has the phrase's text in the match, its longer text, and the new values by their names.
         """
         message = match.string
-        first = self._named.search(message) or match if self._named else match
+        first = match
+        if self._named:
+            first = self._named.search(message) or match
         for name, (before, tail) in self._tails.items():
             start, end = first.span(name)
             rest = further_lines(message, end) if "\n" in message else message[end:]
             limit = end + len(rest)
-            while later := tail.match(_START + rest.lstrip()):
+            while later := tail.match(_START + rest.lstrip()):  # Each round extends the phrase to its next end.
                 if end == first.end(name) and _is_enclosed(before, first[name], rest):
                     break
                 rest = later.string[later.end(name) :]

@@ -178,7 +178,7 @@ class Effects:
     """The read and write sets of a loop body.
 
     Attributes:
-        flags: The Boolean locals that have replaced the loop's `break` and `continue`; see `language.jumps`.
+        flags: The Boolean locals that have replaced the loop's `break` and `continue`; see `shorthands.jumps`.
         live_branches: Returns the branches of an `if` that can run.
         writes: The writes to each variable. A timer counts as a variable named `timer t`.
         sends: The writes to each channel, named `messages to P`. They conflict only if the network keeps their order.

@@ -1,6 +1,6 @@
 """Decides when the proof from histories runs beside the searches of a check, and when its result ends them.
 
-That proof, in `engines.histories`, asks a SAT solver about the steps of each process, and stores no states. It is a
+That proof, in `engines.sat_proofs`, asks a SAT solver about the steps of each process, and stores no states. It is a
 *lane*: it runs side by side with the searches, in a child process. If it decides the check, they end with `CUTOFF`:
 
     search   small search . . . | larger search . . . . . . . . . | cutoff

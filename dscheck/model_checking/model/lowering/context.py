@@ -60,7 +60,7 @@ class Lowering:
         expired: For each timer whose timeout can wait although time is ignored, the flag that says that it does.
         is_monotone: Whether a mailbox keeps all that was ever sent, even to a process that is Byzantine or has crashed,
             and one guard accepts both honest and Byzantine signatures. The result is fit only for invariants, without
-            recovery, and if `said` reads no signature that a guard tests; see `engines.histories`.
+            recovery, and if `said` reads no signature that a guard tests; see `engines.sat_proofs`.
         link_format_1: Whether to divide the steps into rules as format 1 of explorer links does. Such a system has
             the same steps, but is unfit for verdicts; see `verdicts.link_formats`.
         link_format_2: Likewise for format 2, which takes a retry for useful after a few replies or iterations.
