@@ -106,8 +106,10 @@ class Calls:
             case "fcntl":
                 self._write_through(_descriptor_path(thread, first), is_synced=False)
             case "truncate":
-                return partial(self._resized, _path(thread, _AT_FDCWD, first))
-            case "ftruncate" | "fallocate":
+                return self._truncate(_path(thread, _AT_FDCWD, first), second)
+            case "ftruncate":
+                return self._truncate(_descriptor_path(thread, first), second)
+            case "fallocate":
                 return partial(self._resized, _descriptor_path(thread, first))
             case "rename" | "link":
                 return self._name(call, _path(thread, _AT_FDCWD, first), _path(thread, _AT_FDCWD, second))
@@ -170,6 +172,12 @@ class Calls:
         self._folder.has_hidden_syncs = True
         if file := self._file(path, is_synced=is_synced):
             self._folder.write_through(file)
+
+    def _truncate(self, path: str, size: int) -> _Sequel | None:
+        status = _status(path)
+        if status and 0 < size == status.st_size:  # The habit `seek(0); write(…); truncate()` makes nothing durable.
+            return None
+        return partial(self._resized, path)
 
     def _resized(self, path: str, result: int) -> None:
         if result < 0 or not self._folder.has_copies:

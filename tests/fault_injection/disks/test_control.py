@@ -28,6 +28,7 @@ CASES = {
     "rename without a sync of the folder": (REPLACE, UNDONE),
     "rename without a sync of the file": ("put('t', b'new'); os.rename('t', 'f'); fsync()", NEW),
     "rename to a new name": ("put('t', b'new'); os.rename('t', 'g'); fsync()", OLD | {"g": b""}),
+    "truncation to the present size": ("put('f', b'newer', flags=0); os.ftruncate(os.open('f', os.O_RDWR), 5)", OLD),
     "rewrite": ("put('f', b'new')", {"f": b""}),
     "hard link outside": ("os.link('f', '../outside'); put('f', b'new', flags=0)", NEW),
     "io_uring": (f"{LIBC}; assert libc.syscall(425, 1, ctypes.create_string_buffer(120)) == -1", OLD),

@@ -35,7 +35,9 @@ def punch(path, offset, length):
     file = os.open(path, os.O_WRONLY)
     if ctypes.CDLL(None).fallocate(file, 3, ctypes.c_long(offset), ctypes.c_long(length)):
         os.pwrite(file, bytes(length), offset)
-        os.truncate(path, os.path.getsize(path))
+        size = os.path.getsize(path)
+        os.truncate(path, size + 1)
+        os.truncate(path, size)
 """
 
 
@@ -119,8 +121,9 @@ class Model:
                 self.sync(file)
             return f"store({path!r}, {offset}, {text}, {is_synced})"
         if kind == "resize":
-            size = random.choice((0, random.randint(0, size), size + length))
-            self.resize(file, file.data[:size].ljust(size, b"\0"))
+            size = random.choice((0, random.randint(0, size), size, size + length))
+            if size == 0 or size != len(file.data):
+                self.resize(file, file.data[:size].ljust(size, b"\0"))
             return f"os.truncate({path!r}, {size})"
         if kind == "rewrite":
             self.resize(file, b"")
