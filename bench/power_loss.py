@@ -3,10 +3,11 @@
     python bench/power_loss.py [--writes 1000] [SERVER ...]
 
 Each server runs twice in one `dscheck run`, as a victim and as a node that is spared, and a client writes to both in
-turn. The run has a private network, so no port of this machine is used. PostgreSQL refuses to run as root.
+turn. The run has a private network, so no port of this machine is used. For root, PostgreSQL runs as `nobody`.
 """
 
 import argparse
+import os
 import shutil
 import sys
 import tempfile
@@ -17,6 +18,8 @@ from processes import completed, machine
 DSCHECK = (sys.executable, "-m", "dscheck")
 CLIENTS = Path(__file__).parents[1] / "tests/fault_injection/disks/servers/clients.py"
 MEGABYTES = (10, 1000)
+# PostgreSQL refuses to run as root.
+AS_NOBODY = "chown 65534 . && setpriv --reuid 65534 --regid 65534 --clear-groups" if os.geteuid() == 0 else ""
 
 # The class of each client, and a command that listens on port 700$NAME.
 SERVERS = {
@@ -33,8 +36,8 @@ SERVERS = {
         "PostgreSQL",
         (
             "PATH=$PATH:$(ls -d /usr/lib/postgresql/*/bin | tail -n 1);"
-            " initdb --pgdata data --username test --auth trust --no-sync --no-locale &&"
-            ' postgres -D data -h 127.0.0.1 -p 700$NAME -k "" -c dynamic_shared_memory_type=mmap'
+            f" {AS_NOBODY} initdb --pgdata data --username test --auth trust --no-sync --no-locale &&"
+            f' {AS_NOBODY} postgres -D data -h 127.0.0.1 -p 700$NAME -k "" -c dynamic_shared_memory_type=mmap'
         ),
     ),
 }
@@ -100,6 +103,7 @@ time.sleep(600)
 def result_of(node: str, other: str, client: str) -> list[float]:
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
+        folder.chmod(0o755)  # for `nobody`
         run_file = RUN.format(node=node, other=other, client=client)
         for file, text in {
             "bench.run.toml": run_file,
