@@ -175,11 +175,14 @@ class Storage:
         lost_files: the files that have lost data, relative to their node's folder; the largest loss first.
         outside_files: some files elsewhere that a node has synced, or opened with O_SYNC or O_DSYNC. They lose nothing.
         has_changed: a node has changed a file in its folder since the first fault.
+        untested_files: the changed files in a node's folder that lose nothing although their writes may need a sync,
+            since they were opened with O_DIRECT, or both with and without O_DSYNC.
     """
 
     lost_files: tuple[str, ...]
     outside_files: tuple[str, ...]
     has_changed: bool
+    untested_files: tuple[str, ...] = ()
 
 
 @record

@@ -107,6 +107,7 @@ class Calls:
                 self._write_through(_descriptor_path(thread, first), is_synced=True)
             case "fcntl":
                 self._write_through(_descriptor_path(thread, first), is_synced=False)
+                self._check_writers(thread, _descriptor_path(thread, first))
             case "truncate":
                 return self._truncate(_path(thread, _AT_FDCWD, first), second)
             case "ftruncate":
@@ -162,6 +163,7 @@ class Calls:
             self._write_through(path, is_synced=bool(flags & os.O_DSYNC))
         elif file := self._file(path):
             self._folder.cache(file)
+        self._check_writers(thread, path)
         if empties:
             self._resized(path, 0)
 
@@ -169,6 +171,15 @@ class Calls:
         self._folder.has_hidden_syncs = True
         if file := self._file(path, is_synced=is_synced):
             self._folder.write_through(file)
+
+    def _check_writers(self, thread: int, path: str) -> None:
+        """Note whether a file that loses nothing can still get writes that need a sync.
+
+        LMDB opens its file twice, and uses O_DSYNC only for the header. O_DIRECT needs a sync too.
+        """
+        file = self._file(path)
+        if file and self._folder.is_written_through(file):
+            self._folder.set_needs_syncs(file, needs_syncs=_has_writer_without_dsync(thread, file.status()))
 
     def _truncate(self, path: str, size: int) -> _Sequel | None:
         status = _status(path)
@@ -237,6 +248,18 @@ class Calls:
 def _descriptor_path(thread: int, descriptor: int) -> str:
     number = ctypes.c_int(descriptor).value
     return f"/proc/{thread}/cwd" if number == _AT_FDCWD else f"/proc/{thread}/fd/{number}"
+
+
+def _has_writer_without_dsync(thread: int, file: os.stat_result) -> bool:
+    """Return whether a thread has a file open for writing, but without O_DSYNC."""
+    for entry in Path(f"/proc/{thread}/fd").iterdir():
+        status = _status(str(entry))
+        if status and os.path.samestat(status, file):
+            fields = Path(f"/proc/{thread}/fdinfo/{entry.name}").read_bytes().split()
+            flags = int(fields[fields.index(b"flags:") + 1], 8)
+            if flags & os.O_ACCMODE != os.O_RDONLY and not flags & os.O_DSYNC:
+                return True
+    return False
 
 
 def _path(thread: int, base: int, address: int) -> str:

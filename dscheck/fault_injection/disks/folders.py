@@ -55,6 +55,7 @@ class DurableFolder:
     Attributes:
         has_hidden_syncs: the node may commit without a call that is seen, as by a write with O_DSYNC.
         has_changed: the node has changed a file since the first `save_all`, as far as the last `lose` has seen.
+        untested: the paths within the folder of the changed files that need syncs, but which `lose` had to spare.
     """
 
     def __init__(self, path: str, spared_path: str) -> None:
@@ -63,11 +64,13 @@ class DurableFolder:
         self._files: dict[tuple[int, int], DurableFile] = {}  # by their device and inode
         self._cached: set[DurableFile] = set()
         self._written_through: dict[DurableFile, tuple[int, int]] = {}  # each with an earlier `_version`
+        self._needing_syncs: set[DurableFile] = set()  # some of those that are written through
         self._files_to_prune = _MIN_FILES_TO_PRUNE
         self._replacement: _Replacement | None = None
         self._writeback_time = inf
         self.has_hidden_syncs = False
         self.has_changed = False
+        self.untested: set[str] = set()
 
     @property
     def has_copies(self) -> bool:
@@ -118,6 +121,17 @@ class DurableFolder:
             self._written_through[file] = _version(file)
             self._cached.discard(file)
             file.drop_copy()
+
+    def is_written_through(self, file: DurableFile) -> bool:
+        """Return whether `write_through` has spared a file."""
+        return file in self._written_through
+
+    def set_needs_syncs(self, file: DurableFile, *, needs_syncs: bool) -> None:
+        """Note whether a file that is written through can also get writes that only a sync makes durable."""
+        if needs_syncs:
+            self._needing_syncs.add(file)
+        else:
+            self._needing_syncs.discard(file)
 
     def replace_by(self, file: DurableFile) -> None:
         """Note a replacement: `file` is about to be renamed over another, or has just been emptied."""
@@ -174,6 +188,8 @@ class DurableFolder:
         name_counts = Counter(present.values())
         losses = list(_changes_of_names(surviving, present))
         for file, path in _files_of(surviving).items():
+            if file in self._needing_syncs and self._written_through[file] != _version(file):
+                self.untested.add(os.path.relpath(path, self._path))
             has_name_outside = file.status().st_nlink > name_counts[file]
             if file not in self._cached or has_name_outside:
                 continue
@@ -199,6 +215,7 @@ class DurableFolder:
         self._files.clear()
         self._cached.clear()
         self._written_through.clear()
+        self._needing_syncs.clear()
         self._replacement = None
         self.has_hidden_syncs = False
         self._writeback_time = time.monotonic() + WRITEBACK_SECONDS
@@ -222,6 +239,7 @@ class DurableFolder:
             if file.status().st_nlink or file in restorable:
                 continue
             self._cached.discard(file)
+            self._needing_syncs.discard(file)
             if version := self._written_through.pop(file, None):
                 self.has_changed |= self.has_copies and version != _version(file)
             del self._files[key]

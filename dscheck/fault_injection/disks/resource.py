@@ -105,11 +105,18 @@ class Disks(Resource):
             lost_files=tuple(path for path, _ in self._lost_bytes.most_common()),
             outside_files=tuple(dict.fromkeys(path for one in activities.values() for path in one.outside)),
             has_changed=any(one.has_changed for one in activities.values()),
+            untested_files=tuple(dict.fromkeys(path for one in activities.values() for path in one.untested)),
         )
         warnings = list(verdict.warnings)
         if storage.outside_files:
             paths = _paths(storage.outside_files, _MAX_LISTED)
             warnings.append(f"Files outside a node's folder lose nothing, but it syncs {paths}. Keep its data inside.")
+        if storage.untested_files:
+            warnings.append(
+                f"A missing sync of {_paths(storage.untested_files, _MAX_LISTED)} cannot be found. A file loses "
+                "nothing once it is opened with O_DIRECT, O_SYNC or O_DSYNC, even if other writes to it need a sync. "
+                "If the program has a setting that avoids these flags, use it."
+            )
         return replace(verdict, storage=storage, warnings=tuple(warnings), assumptions=(*verdict.assumptions, _MILDER))
 
     def advice(self, verdict: RunVerdict, faults: Sequence[InjectedFault]) -> list[str]:
@@ -126,7 +133,9 @@ class Disks(Resource):
     def is_idle_safe(cls, runs: Sequence[RunResult]) -> bool:
         """Return whether there was nothing to lose only because the nodes make each write durable, as with O_DSYNC."""
         storages = [run.verdict.storage for run in runs if run.verdict.storage]
-        return any(one.has_changed for one in storages) and not any(one.outside_files for one in storages)
+        if any(one.outside_files or one.untested_files for one in storages):
+            return False
+        return any(one.has_changed for one in storages)
 
     @classmethod
     def notes_on_coverage(cls, runs: Sequence[RunResult]) -> list[str]:

@@ -39,10 +39,11 @@ class Refusal(NamedTuple):
 
 
 class Activity(NamedTuple):
-    """Whether the node has changed a file in its folder since the first fault, and what it has synced elsewhere."""
+    """What the node has done with files. See the attributes of `DurableFolder` and `Calls` with these names."""
 
     has_changed: bool
     outside: tuple[str, ...]
+    untested: tuple[str, ...]
 
 
 def serve(folder: DurableFolder, requests: int, replies: int) -> NoReturn:
@@ -138,7 +139,8 @@ class Tracer:
 
     def activity(self) -> Activity:
         """Return what the node has done with files."""
-        return Activity(self._folder.has_changed, tuple(dict.fromkeys(self._calls.outside.values())))
+        outside = tuple(dict.fromkeys(self._calls.outside.values()))
+        return Activity(self._folder.has_changed, outside, tuple(sorted(self._folder.untested)))
 
     # --- Stopped threads ---
 

@@ -171,6 +171,25 @@ def test_activity_tells_why_nothing_was_lost(disk, folder, script, has_changed, 
     assert (activity.has_changed, [Path(path).name for path in activity.outside]) == (has_changed, outside)
 
 
+PLAIN, DSYNC = "p = os.open('f', os.O_RDWR)", "d = os.open('f', os.O_WRONLY | os.O_DSYNC)"
+WRITERS = [
+    (f"{PLAIN}; {DSYNC}; os.write(p, b'newer')", ("f",)),
+    (f"{DSYNC}; {PLAIN}; os.write(p, b'newer')", ("f",)),
+    (f"{PLAIN}; {LIBC}; libc.fcntl(p, 4, os.O_DIRECT); os.ftruncate(p, 9)", ("f",)),
+    (f"{PLAIN}; {DSYNC}", ()),
+    (f"{PLAIN}; os.close(p); {DSYNC}; os.write(d, b'newer')", ()),
+    (f"os.open('f', os.O_RDONLY); {DSYNC}; os.write(d, b'newer')", ()),
+]
+
+
+@pytest.mark.parametrize(
+    ("script", "untested"), [WRITERS[0], *(pytest.param(*case, marks=pytest.mark.second_tier) for case in WRITERS[1:])]
+)
+def test_spared_file_is_untested_if_its_writes_need_a_sync(disk, folder, script, untested):
+    run_traced(disk, folder, script)
+    assert (disk.lose(1), disk.activity().untested) == ([], untested)
+
+
 @pytest.mark.second_tier
 def test_what_another_process_writes_survives(disk, folder):
     (folder / "f").write_bytes(b"client")

@@ -91,6 +91,7 @@ def test_all_victims_go_down_before_any_returns(tmp_path, kind):
         ("echo x | dd of=log oflag=dsync,append conv=notrunc status=none", 0, "had no effect"),
         ("echo x >> log; sync log; echo x >> ../data; sync ../data", 3, "run-1/data`"),
         ("echo x >> log; echo x >> ../data; sync ../data", 0, "run-1/data`"),
+        ("exec 3>> db; echo x >&3; dd if=/dev/null of=db oflag=dsync conv=notrunc; echo x >&3", 3, "sync of `db`"),
         ("true", 3, "had no effect"),
     ],
 )
@@ -106,6 +107,7 @@ def test_pass_says_what_it_has_reached(tmp_path, work, code, named):
         ([Storage((), (), has_changed=True)], True),
         ([Storage((), (), has_changed=False)], False),
         ([Storage((), (), has_changed=True), Storage((), ("/var/lib/data",), has_changed=True)], False),
+        ([Storage((), (), has_changed=True, untested_files=("data.mdb",))], False),
     ],
 )
 def test_faults_without_effect_pass_only_if_the_data_was_within_reach(tmp_path, storages, is_tested):
