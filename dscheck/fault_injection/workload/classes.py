@@ -20,10 +20,11 @@ from functools import partial
 from queue import Empty
 from typing import Any, TypeVar
 
-from dscheck.fault_injection.config.workload import CAS, SETUP, TRANSACTION
+from dscheck.fault_injection.config.workload import CAS, READ, SETUP, TRANSACTION
 from dscheck.fault_injection.workload.instances import AsyncInstance, BlockingInstance, Instance
 from dscheck.fault_injection.workload.replies import (
     NOTHING_FOUND,
+    UNUSED_KEY,
     VALUE_MASK,
     Reply,
     Request,
@@ -109,6 +110,8 @@ class ClassConnection:
             return Reply(None, f"returns {bool(result)}")
         if request.operation not in NOTHING_FOUND:  # Some libraries report a failure by returning False.
             return Reply(None, "returns False" if result is False else "returns")
+        if request.operation == READ and _is_empty_text(result):
+            await _require_connection(instance)
         if result is None:
             values: tuple[Value, ...] = ()
         elif self._reads_collections and isinstance(result, Iterable):
@@ -151,6 +154,20 @@ class ClassConnection:
 def _is_async(method: Any) -> bool:
     """Return whether a method is `async def`, also below `asynccontextmanager`."""
     return inspect.iscoroutinefunction(method) or inspect.isasyncgenfunction(inspect.unwrap(method))
+
+
+def _is_empty_text(result: Any) -> bool:
+    return isinstance(result, str | bytes) and not result
+
+
+async def _require_connection(instance: Instance) -> None:
+    """Tell an empty value in the store from the empty text that a socket returns once its peer has closed it.
+
+    Raises:
+        ConnectionError: the read of a missing key is empty too. Any exception of that read also passes through.
+    """
+    if _is_empty_text(await instance.invoke(READ, UNUSED_KEY)):
+        raise ConnectionError("every read returns an empty text")
 
 
 def _value_of(result: Any) -> Value:

@@ -26,6 +26,7 @@ from dscheck.verification.runner.explaining.excerpts.masking import masked
 FIRST_VALUE = 7_000_001  # Few other numbers in a reply have seven digits.
 LAST_VALUE = 9_999_999
 VALUE_MASK = "$VALUE"
+UNUSED_KEY = "none0000"  # as long as the other keys, and never written
 # The meanings of replies, besides the plain success of each operation. `cas` is compare-and-set.
 MISSING = "read of a missing key"
 EMPTY = "dequeue from an empty queue"

@@ -7,6 +7,7 @@ import weakref
 from contextlib import asynccontextmanager, contextmanager, suppress
 from pathlib import Path
 from threading import Event, get_ident
+from unittest.mock import Mock
 
 import pytest
 
@@ -73,7 +74,6 @@ def connection_to(reads_collections=False, **methods):
         (False, b"7000001", (7000001,)),
         (False, 0, (0,)),
         (False, None, ()),
-        (False, b"", ("b''",)),
         (False, {"value": 7}, ("{'value': 7}",)),
         (True, [9, "x", 7], (9, "'x'", 7)),
         (True, ["7000001", b"42"], (7000001, 42)),
@@ -83,6 +83,20 @@ def connection_to(reads_collections=False, **methods):
 def test_read_passes_through_int(is_set, result, values):
     reply = connection_to(is_set, read=lambda *_: result)[0].send(READ, LONG)
     assert (reply.text, reply.values) == ("returns $VALUE" if values else "returns None", values)
+
+
+@pytest.mark.parametrize("empty", ["", b""])
+def test_empty_value_of_one_key_is_a_value(empty):
+    connection, _ = connection_to(read=lambda _, key: empty if key == READ.key else None)
+    assert connection.send(READ, LONG).values == (repr(empty),)
+
+
+@pytest.mark.parametrize("is_set", [False, True])
+@pytest.mark.parametrize("next_read", [b"", ConnectionRefusedError()])
+def test_empty_result_of_a_lost_connection_is_indeterminate(is_set, next_read):
+    connection, _ = connection_to(is_set, read=Mock(side_effect=[b"", next_read]))
+    with pytest.raises(Indeterminate):
+        connection.send(READ, LONG)
 
 
 def test_update_that_returns_false_has_another_reply():
