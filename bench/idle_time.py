@@ -1,9 +1,10 @@
 """Measures what `skip_idle_time` gains: whole commands with the key and without, in turn, on the same seeds.
 
-    python bench/idle_time.py [--baseline OTHER/bin/dscheck] [--runs 3] [--only TEXT] [RUN_FILE ...]
+    python bench/idle_time.py [--baseline OTHER/bin/dscheck] [--runs 3] [--rows PATTERN ...] [RUN_FILE ...]
 
 The rows are the shipped examples, the table of `lock_run`, a program that cannot skip, and the given run files. With
-`--baseline`, that program performs the runs in true time. It needs user namespaces, `ip`, and an idle machine.
+`--baseline`, that program performs the runs in true time. CPU times include the program under test. It needs user
+namespaces, `ip`, `perf`, and an idle machine.
 """
 
 import argparse
@@ -12,10 +13,11 @@ import statistics
 import sys
 import tempfile
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from fnmatch import fnmatch
 from pathlib import Path
 
-from processes import Program, ProgramFailed, completed, machine, measured
+from processes import Cost, Program, ProgramFailed, completed, machine, measured
 
 DSCHECK = (sys.executable, "-m", "dscheck")
 EXAMPLES = ("lock", "election", "replication", "ledger", "clock", "multicast", "store")
@@ -53,13 +55,23 @@ def copied(folder: Path, name: str) -> Path:
     return file
 
 
-def seconds_of(row: Row, program: Sequence[str], setting: str, seed: int) -> float:
+def cost_of(row: Row, program: Sequence[str], setting: str, seed: int) -> Cost:
     options = ["--runs", "1", "--seed", str(seed)] if row.command == "run" else []
     command = [*program, row.command, row.file, *options, "--set", setting]
-    cost = measured(Program(command, row.file.parent, row.environment))
-    if cost.status != 0:
-        raise ProgramFailed(f"{row.title}: {cost.end()}")
-    return cost.wall
+    # `wait` reports no CPU time for the workers, which the kernel reaps, so `perf` counts it.
+    with tempfile.NamedTemporaryFile("r", encoding="utf-8") as counters:
+        perf = ["perf", "stat", "--event", "task-clock", "--field-separator", ";", "--output", counters.name, "--"]
+        cost = measured(Program([*perf, *command], row.file.parent, row.environment))
+        if cost.status != 0:
+            raise ProgramFailed(f"{row.title}: {cost.end()}")
+        (milliseconds,) = re.findall(r"^([\d.]+);msec;task-clock", counters.read(), re.MULTILINE)
+    return replace(cost, cpu=float(milliseconds) / 1000)
+
+
+def compared(true_time: Sequence[float], skipping: Sequence[float]) -> str:
+    """Return three cells of the table: both means, and their ratio."""
+    slow, fast = statistics.mean(true_time), statistics.mean(skipping)
+    return f"{slow:.1f} | {fast:.1f} | {slow / fast:.2f}"
 
 
 def main() -> None:
@@ -67,22 +79,23 @@ def main() -> None:
     parser.add_argument("files", nargs="*", type=Path, metavar="RUN_FILE", help="of further programs, without the key")
     parser.add_argument("--baseline", help="another installation's dscheck, for the runs in true time")
     parser.add_argument("--runs", type=int, default=3, help="each figure is the mean of so many seeds")
-    parser.add_argument("--only", default="", help="only the rows whose title has this text")
+    parser.add_argument("--rows", nargs="+", default=["*"], metavar="PATTERN", help="only the rows with these titles")
     options = parser.parse_args()
     baseline = [options.baseline] if options.baseline else DSCHECK
     print(machine(), end="\n\n")
-    print("| | true time (s) | skipping (s) | speed-up |")
-    print("|---|--:|--:|--:|")
+    print("| | seconds: true time | skipping | ratio | CPU seconds: true time | skipping | ratio |")
+    print("|---|--:|--:|--:|--:|--:|--:|")
     with tempfile.TemporaryDirectory() as name:
         for row in rows(Path(name), options.files):
-            if options.only not in row.title:
+            if not any(fnmatch(row.title, pattern) for pattern in options.rows):
                 continue
             slow, fast = [], []
             for seed in range(1, options.runs + 1):
-                slow.append(seconds_of(row, baseline, "private_network=true", seed))
-                fast.append(seconds_of(row, DSCHECK, "skip_idle_time=true", seed))
-            true_time, skipping = statistics.mean(slow), statistics.mean(fast)
-            print(f"| {row.title} | {true_time:.1f} | {skipping:.1f} | {true_time / skipping:.2f} |", flush=True)
+                slow.append(cost_of(row, baseline, "private_network=true", seed))
+                fast.append(cost_of(row, DSCHECK, "skip_idle_time=true", seed))
+            wall = compared([cost.wall for cost in slow], [cost.wall for cost in fast])
+            cpu = compared([cost.cpu for cost in slow], [cost.cpu for cost in fast])
+            print(f"| {row.title} | {wall} | {cpu} |", flush=True)
 
 
 if __name__ == "__main__":
