@@ -27,6 +27,7 @@ from dscheck.fault_injection.judging.histories import is_unread, lines_before, t
 from dscheck.fault_injection.messages import LOG_NAME, Verification, VerifyRequest, Violation
 from dscheck.language.rules.templates import Template
 from dscheck.report.text.assumptions import WARNING, caveats_of_passes
+from dscheck.traces.checks import CHECKS
 from dscheck.traces.errors import TraceError
 from dscheck.traces.finding import (
     ALL_EXCUSED,
@@ -50,6 +51,7 @@ from dscheck.verification.runner.unexamined_options import END_NOT_CHECKED, EXAM
 from dscheck.verification.runner.verification import verify
 
 _ORDER_OPTIONS = ("--order", "total", "--skew", "0")  # One socket orders the lines, and one clock dates them.
+_CHECKS_OF_EVENTS = frozenset(check.name for check in CHECKS if not check.of_history)
 _OUTCOMES = {
     TraceOutcome.ACCEPTED: RunOutcome.ACCEPTED,
     TraceOutcome.REJECTED: RunOutcome.FAILED,
@@ -66,6 +68,7 @@ class Verifier:
 
     def __init__(self, parse: Callable[[Sequence[str]], VerifyOptions]) -> None:
         self._parse = parse
+        self._tried: set[tuple[str, ...]] = set()
 
     def templates(self, arguments: Sequence[str], *, has_trace: bool) -> tuple[Template, ...]:
         """Validate the options and the files that they name, and return the line patterns of the rule file.
@@ -83,14 +86,20 @@ class Verifier:
         except OSError as error:
             remedy = "paths in the file are relative to it; `dscheck examples lock_rules` copies a rule file"
             raise UserError(f"cannot read {options.rules}: {(error.strerror or '').lower()}", remedy) from None
-        with TemporaryDirectory() as folder:  # Some options are examined only when there is a log.
+        if tuple(arguments) not in self._tried:  # All rows of a sweep may have the same options.
+            self._try_on_empty_log(options)
+            self._tried.add(tuple(arguments))
+        return templates
+
+    def _try_on_empty_log(self, options: VerifyOptions) -> None:
+        """Raise `UserError` for an invalid option that is examined only when there is a log."""
+        with TemporaryDirectory() as folder:
             log = Path(folder, LOG_NAME)
             log.write_text(f"2000-01-01T00:00:00.000000Z [{RUNNER}] {EXACT_ORDER}\n", "utf-8")
             for problem in verify([str(log)], options).errors:
                 if problem.file != str(log):
                     place = f"{problem.file}:{problem.line}" if problem.line else problem.file
                     raise UserError(f"{place}: {problem.message}", problem.help)
-        return templates
 
     def require_constants(self, arguments: Sequence[str], names: Sequence[str], *, has_own_trace: bool) -> None:
         """Raise `UserError` if a `--set NAME=VALUE` would have no effect, since nothing can have that constant.
@@ -155,7 +164,7 @@ class Verifier:
         if config.trace:
             return self._with_faults(verification, path, self._parse(config.verify), request.fault_times)
         passed = (finding for finding in _findings(report) if finding.outcome is TraceOutcome.ACCEPTED)
-        if report.ok and not all(map(is_of_rule, passed)):  # The clients may have printed a history.
+        if report.ok and any(map(_may_be_of_history, passed)):  # The clients may have printed one.
             placed = self._with_faults(verification, path, self._parse(arguments[1:]), request.fault_times)
             return replace(verification, is_unread=placed.is_unread)
         return verification
@@ -207,6 +216,10 @@ def _verdict(report: TraceReport, arguments: tuple[str, ...]) -> RunVerdict:
         warnings=tuple(caveat.text.removeprefix(WARNING) for caveat in caveats if caveat.is_warning),
         assumptions=tuple(caveat.text for caveat in caveats if not caveat.is_warning),
     )
+
+
+def _may_be_of_history(finding: TraceFinding) -> bool:
+    return not is_of_rule(finding) and finding.check not in _CHECKS_OF_EVENTS
 
 
 def _with_findings(report: TraceReport, revise: Callable[[TraceFinding], TraceFinding | None]) -> TraceReport:

@@ -1,6 +1,7 @@
 """The keys that may follow `as`, and the types of their values."""
 
 from collections.abc import Iterator, Mapping
+from functools import lru_cache
 from typing import Any
 
 from dscheck.base.diagnostics import Diagnostic, SpecError
@@ -58,7 +59,12 @@ def read_rule_file(source: SourceFile, overrides: Mapping[str, str] | None = Non
     Raises:
         SpecError: it is invalid.
     """
-    rules = read_rules(source, overrides)
+    return _checked_rule_file(source, tuple((overrides or {}).items()))
+
+
+@lru_cache(maxsize=16)  # `dscheck run` verifies a log many times, and a short one is read faster than its rule file.
+def _checked_rule_file(source: SourceFile, overrides: tuple[tuple[str, str], ...]) -> RuleFile:
+    rules = read_rules(source, dict(overrides))
     if errors := tuple(error for template in rules.templates for error in _errors_in(template)):
         raise SpecError(source, errors)
     return rules
