@@ -11,8 +11,12 @@ from dscheck.model_checking.engines.native.library import runtime_library
 from dscheck.model_checking.engines.native.model import NativeModel
 from dscheck.model_checking.engines.reductions.permutations import Symmetry
 from dscheck.model_checking.engines.reductions.symmetry import symmetric_sets
+from dscheck.model_checking.model.domains import Set, members
+from dscheck.model_checking.model.layout import layout_of
 from dscheck.model_checking.search.queries import queries_of
+from dscheck.model_checking.semantics.step import initial_states
 from tests.support.fixtures.native import checks_of_specs, lowered, system_of, without_graph
+from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.generators.protocols import FEATURE_SETS, random_spec
 from tests.support.oracles.unreduced_search import random_protocol
 
@@ -60,14 +64,19 @@ process A[9]:
 """
 
 
-def walk(system, *, steps, threads=1):
-    """Compare all successors along random runs. Returns how many were permuted, and the final width of a state."""
+def engines_for(system, threads):
+    """Return the reference's symmetry and stepper, and the native model to compare with them."""
     system = without_graph(system)
     symmetry = Symmetry(system, symmetric_sets(system, 1))
     queries = queries_of(system)
     reference = InterpreterStepper(system, queries.formulas)
     compiled = compile_system(system, queries, reference.initial()[0], symmetry)
-    model = NativeModel(runtime_library(), compiled, threads, MAX_BYTES)
+    return symmetry, reference, NativeModel(runtime_library(), compiled, threads, MAX_BYTES)
+
+
+def walk(system, *, steps, threads=1):
+    """Compare all successors along random runs. Returns how many were permuted, and the final width of a state."""
+    symmetry, reference, model = engines_for(system, threads)
     random, permuted, state, width = Random(0), 0, None, 0
     for _ in range(steps):
         if state is None or random.random() < 0.03:
@@ -117,6 +126,59 @@ def test_transpositions_are_applied_in_the_reference_order():
 @pytest.mark.parametrize("steps", [12, pytest.param(60, marks=pytest.mark.second_tier)])
 def test_stages_follow_the_new_bits_of_their_slots(steps):
     assert walk(system_of(LATE_BITS), steps=steps)[0] > steps
+
+
+def arbitrary_protocol(sizes):
+    """Return a protocol whose only step changes no process, so that its successor is the state's representative."""
+    text = (
+        "protocol Arbitrary\nshared var flag: bool = false\nprocess Clock:\n    action tick:\n        flag = not flag\n"
+    )
+    for number, size in enumerate(sizes):
+        text += f"process A{number}[{size}]:\n    var level: 0..40 = 0\n    var marks: set[0..2] = {{}}\n"
+        text += f"    var to: A{number}? = none\n    var heard: set[A0] = {{}}\n"
+    return text
+
+
+def arbitrary_state(system, random, spread):
+    """Return a state in which about `spread` of the values are not the initial ones. The others leave ties."""
+    state = list(initial_states(system)[0][0])
+    for slot, (variable, indices) in enumerate(layout_of(system).slots):
+        if indices and random.random() < spread:
+            state[slot] = random_value(variable.domain, random)
+    return tuple(state)
+
+
+def random_value(domain, random):
+    if isinstance(domain, Set):
+        return frozenset(random.sample(list(members(domain.element)), 2))
+    return random.choice(list(members(domain)))
+
+
+@pytest.mark.parametrize(
+    ("sizes", "threads"),
+    tiered(
+        [
+            ((8,), 1),  # the most processes of which all pairs are swapped
+            ((9,), THREADS_FOR_TINY_TABLES),
+            default((13,), 1),  # the most that are sorted on packed states
+            ((13,), THREADS_FOR_TINY_TABLES),
+            ((14,), 1),
+            ((8, 8, 4, 2), 1),  # With the identity, 64 permutations: the most that packed states allow.
+            ((8, 8, 4, 2, 2), 1),
+        ]
+    ),
+    ids=str,
+)
+def test_arbitrary_states_have_the_reference_representatives(sizes, threads):
+    symmetry, reference, model = engines_for(system_of(arbitrary_protocol(sizes)), threads)
+    assert sorted(symmetry.sizes.values()) == sorted(sizes)
+    random = Random(0)
+    for spread in [0.05, 0.2, 0.5, 1] * 3:
+        state = arbitrary_state(model.system, random, spread)
+        ((_, successor, _, _),) = reference.edges(state)
+        expected, _ = symmetry.canonical(successor)
+        for _ in range(2):  # The second time, it comes from a cache.
+            assert model.unpack(model.follow(model.pack(state), [0])[0]) == expected
 
 
 @pytest.mark.slow
