@@ -139,7 +139,7 @@ class Calls:
         for row in Path(f"/proc/{thread}/maps").read_bytes().splitlines():
             extent, _, _, _, inode, *name = row.split(maxsplit=5)
             start, end = (int(bound, 16) for bound in extent.split(b"-"))
-            if start <= address + size and address < end and int(inode):
+            if start < address + size and address < end and int(inode):
                 # The name may be gone. The device cannot be compared, since btrfs reports another one here.
                 for file in self._folder.files_with_inode(int(inode)):
                     self._folder.save(file)
@@ -193,8 +193,11 @@ class Calls:
         if file := self._file(path):
             self._folder.commit()
             self._folder.save(file)  # Its new size alone could leave zeros in place of its data.
-            if not file.status().st_size and not self._renaming:
+            if file.status().st_size:
+                return
+            if not self._renaming:
                 self._folder.replace_by(file)
+            self._folder.await_contents(file)
 
     # --- Names ---
 

@@ -67,6 +67,7 @@ class DurableFolder:
         self._needing_syncs: set[DurableFile] = set()  # some of those that are written through
         self._files_to_prune = _MIN_FILES_TO_PRUNE
         self._replacement: _Replacement | None = None
+        self._emptied: set[DurableFile] = set()
         self._writeback_time = inf
         self.has_hidden_syncs = False
         self.has_changed = False
@@ -138,6 +139,13 @@ class DurableFolder:
         self.commit()
         self._replacement = _Replacement(file, self._names(), time.monotonic() + COMMIT_SECONDS)
 
+    def await_contents(self, file: DurableFile) -> None:
+        """Make a file that has just been emptied durable at the first commit that finds data in it.
+
+        ext4 writes that data when the file is closed, even if another thread has caused a commit in between.
+        """
+        self._emptied.add(file)
+
     # --- Becoming durable ---
 
     def save(self, file: DurableFile) -> None:
@@ -150,6 +158,9 @@ class DurableFolder:
         if self._replacement:
             self.save(self._replacement.file)
             self._replacement = None
+        for file in [file for file in self._emptied if file.status().st_size]:
+            self.save(file)
+            self._emptied.remove(file)
 
     def save_all(self) -> None:
         """Make everything durable."""
@@ -216,6 +227,7 @@ class DurableFolder:
         self._cached.clear()
         self._written_through.clear()
         self._needing_syncs.clear()
+        self._emptied.clear()
         self._replacement = None
         self.has_hidden_syncs = False
         self._writeback_time = time.monotonic() + WRITEBACK_SECONDS
@@ -240,6 +252,7 @@ class DurableFolder:
                 continue
             self._cached.discard(file)
             self._needing_syncs.discard(file)
+            self._emptied.discard(file)
             if version := self._written_through.pop(file, None):
                 self.has_changed |= self.has_copies and version != _version(file)
             del self._files[key]

@@ -91,7 +91,7 @@ class Disks(Resource):
         for _, loss in losses:
             self._lost_bytes[loss.path] += loss.bytes
         hit.effect = sum(loss.bytes for _, loss in losses)
-        texts = [f"{loss.action} `{node}/{loss.path}`" for node, loss in losses]
+        texts = [f"{loss.action} `{node}/{printable(loss.path)}`" for node, loss in losses]
         hit.detail = _abridged(texts, _MAX_LISTED, "; ") or "no effect"
 
     def review(self, verdict: RunVerdict, faults: Sequence[InjectedFault]) -> RunVerdict:

@@ -25,6 +25,16 @@ CASES = {
     "O_DSYNC": ("put('f', b'new', flags=os.O_DSYNC)", NEW),
     "mapped": (MAP, OLD),
     "msync": (f"{MAP}; m.flush()", NEW),
+    "msync of the adjacent mapping": (
+        (
+            f"{LIBC}; P = ctypes.c_void_p; libc.mmap.restype = P; put('g', b'old', True)\n"
+            "start = libc.mmap(None, 1 << 17, 0, 0x22, -1, P(0))\n"
+            "for path, address in ('g', start), ('f', start + (1 << 16)):\n"
+            "    ctypes.memmove(libc.mmap(P(address), 1 << 16, 3, 0x11, os.open(path, os.O_RDWR), P(0)), b'new', 3)\n"
+            "assert libc.msync(P(start), 1 << 16, 4) == 0"
+        ),
+        OLD | {"g": b"new"},
+    ),
     "rename without a sync of the folder": (REPLACE, UNDONE),
     "rename without a sync of the file": ("put('t', b'new'); os.rename('t', 'f'); fsync()", NEW),
     "rename to a new name": ("put('t', b'new'); os.rename('t', 'g'); fsync()", OLD | {"g": b""}),
@@ -73,6 +83,8 @@ MORE_CASES = {
         OLD | {"g": b""},
     ),
     "rewrite and a later sync": ("put('f', b'new'); fsync()", NEW),
+    "sync in the middle of a rewrite": ("f = open('f', 'wb'); fsync(); f.write(b'new'); f.close(); fsync()", NEW),
+    "append after a rewrite": ("put('f', b'new'); fsync(); put('f', b'er', flags=os.O_APPEND); fsync()", NEW),
     "deletion": ("os.unlink('f'); put('g', b'new')", {"g": b""}),
     "resizing": ("os.truncate('f', 2)", {"f": b"ol"}),
     "read-only by now": ("put('f', b'new', flags=0); os.chmod('f', 0o400)", OLD),

@@ -65,6 +65,7 @@ class Model:
         self.names = {path: files.setdefault(links[path], File(data)) for path, data in contents.items()}
         self.history = [dict(self.names)]  # the names since the last sync
         self.replacement = None
+        self.emptied = set()  # the files that have had no data at any commit since their truncation
         self.has_hidden_syncs = False
 
     def commit(self):
@@ -72,6 +73,9 @@ class Model:
             file, _ = self.replacement
             file.durable = file.data
         self.replacement = None
+        for file in self.emptied:
+            file.durable = file.data
+        self.emptied = {file for file in self.emptied if not file.data}
 
     def sync(self, file=None):
         self.commit()
@@ -86,6 +90,7 @@ class Model:
         file.durable = data
         if not data:
             self.replacement = (file, dict(self.names))
+            self.emptied.add(file)
 
     def step(self, random):
         statement = self._operation(random)
