@@ -365,6 +365,15 @@ static bool may_have_socket_timeout(struct thread *thread, long number, int desc
     return time.tv_sec || time.tv_usec;
 }
 
+/* A thread that waits for a disk has the state D. One that waits for a FUSE server, as in the shared folders of Docker
+ * Desktop, only sleeps, and in any call or none. The name of the kernel's function tells, or that of its caller. */
+static bool awaits_file_server(struct thread *thread)
+{
+    char name[64];
+    read_file(PATH_OF(thread->process, thread->id, "wchan"), name, sizeof name);
+    return strstr(name, "request_wait_answer") || (strstr(name, "fuse_") && strstr(name, "_request"));
+}
+
 /* Reading `syscall` also waits until the thread has left its processor, which its state does not prove. */
 static bool sleeps_harmlessly(struct watch *watch, struct thread *thread, bool is_stopped)
 {
@@ -384,6 +393,8 @@ static bool sleeps_harmlessly(struct watch *watch, struct thread *thread, bool i
         return obstruct(watch, thread->process, "waits with a timeout that dscheck cannot shorten");
     if (watch->run->has_socket_timeouts && may_have_socket_timeout(thread, number, (int)a[0]))
         return obstruct(watch, thread->process, "waits with a socket timeout that dscheck cannot shorten");
+    if (number != SYS_futex && awaits_file_server(thread))
+        return obstruct(watch, thread->process, "waits for a FUSE file system");
     return true;
 }
 

@@ -6,6 +6,7 @@ import shlex
 import shutil
 import subprocess
 import sys
+from collections.abc import Sequence
 from functools import cache
 from pathlib import Path
 from typing import NamedTuple
@@ -49,11 +50,11 @@ class Outcome(NamedTuple):
         return {name: list(map(float, values)) for name, *values in map(str.split, self.lines)}
 
 
-def kept(*commands: str) -> list[Outcome]:
-    """Run the commands one after another, under one timekeeper."""
+def kept(*commands: str, launcher: Sequence[str] = ()) -> list[Outcome]:
+    """Run the commands one after another, under one timekeeper. It does not watch the `launcher`."""
     require_idle_time()
     done = subprocess.run(
-        [sys.executable, "keep.py", *commands],
+        [*launcher, sys.executable, "keep.py", *commands],
         cwd=PROGRAMS,
         env=os.environ | worker_variables(),
         stdout=subprocess.PIPE,
@@ -167,3 +168,14 @@ print("connect", time.monotonic() - start)
 """
     (outcome,) = kept(f"{PYTHON} -c {shlex.quote(code)}")
     assert outcome.durations()["connect"][0] < LOAD
+
+
+@pytest.mark.second_tier
+def test_wait_for_a_file_system_in_user_space_is_not_idle(tmp_path):
+    launcher = ["unshare", "-Urm", sys.executable, str(PROGRAMS / "slow_folder.py"), str(tmp_path)]
+    if not shutil.which("unshare") or subprocess.run([*launcher, "true"], capture_output=True, check=False).returncode:
+        pytest.skip("FUSE is not available")
+    missing = shlex.quote(str(tmp_path / "missing"))
+    (outcome,) = kept(f"sleep {WAIT} > /dev/null & test -e {missing}; kill $!", launcher=launcher)
+    assert outcome.skipped < 0.1
+    assert "FUSE" in outcome.obstacle
