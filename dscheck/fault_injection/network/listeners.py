@@ -27,7 +27,9 @@ _REQUEST, _DUMP = 0x1, 0x300
 _LOOPBACK_INDEX = 1
 _NO_COOKIE = b"\xff" * 8
 _AWAITING_STATE = {TCP: 10, UDP: 7}  # TCP_LISTEN and TCP_CLOSE: the states of sockets that receive from anybody
-_RETRANSMISSION_TIMER = 1
+_ALL_STATES = 0xFFF
+_SILENT_STATES = 1 << 6 | 1 << 7 | 1 << 10  # TCP_TIME_WAIT, TCP_CLOSE and TCP_LISTEN
+_RETRANSMISSION_TIMER, _WINDOW_PROBE_TIMER = 1, 4
 # The kernel's structures. A request consists of the first four, and a reply of a header and a socket or an error.
 _HEADER = Struct("IHH8x")  # nlmsghdr: the length, the type and the flags
 _SELECTION = Struct("BBxxI")  # inet_diag_req_v2: the family, the protocol and the states
@@ -86,7 +88,7 @@ class SocketTable:
             endpoints = _ENDPOINTS.pack(target_port, source_port, target, source)
         else:
             endpoints = _ENDPOINTS.pack(source_port, target_port, source, target)
-        self._ask(_REQUEST, family, protocol, endpoints)
+        self._ask(_REQUEST, family, protocol, 1 << _AWAITING_STATE[protocol], endpoints)
         reply = self._kernel.recv(_REPLY_BYTES)
         if not _describes_socket(reply, 0):
             return None
@@ -102,17 +104,26 @@ class SocketTable:
         """Return whether a UDP socket without a peer is bound to a port, on any address."""
         return bool(self._listeners(UDP, port))
 
+    def has_undelivered_data(self) -> bool:
+        """Return whether any TCP socket awaits an acknowledgement, or room in the window of its peer."""
+        timers = set()
+        for family in (socket.AF_INET, socket.AF_INET6):
+            self._ask(_REQUEST | _DUMP, family, TCP, _ALL_STATES & ~_SILENT_STATES, _ENDPOINTS.pack(0, 0, b"", b""))
+            timers.update(timer for _, _, timer, *_ in self._listed_sockets())
+        return _RETRANSMISSION_TIMER in timers or _WINDOW_PROBE_TIMER in timers
+
     def _listeners(self, protocol: int, port: int) -> list[Listener]:
         """Return the listeners of a protocol on a port, or on all ports for 0."""
         found = []
+        states = 1 << _AWAITING_STATE[protocol]
         for family, size in ((socket.AF_INET, 4), (socket.AF_INET6, 16)):
-            self._ask(_REQUEST | _DUMP, family, protocol, _ENDPOINTS.pack(port, 0, b"", b""))
+            self._ask(_REQUEST | _DUMP, family, protocol, states, _ENDPOINTS.pack(port, 0, b"", b""))
             for *_, bound_port, address in self._listed_sockets():
                 found.append(Listener(protocol, ip_address(address[:size]), bound_port))
         return found
 
-    def _ask(self, flags: int, family: int, protocol: int, endpoints: bytes) -> None:
-        selection = _SELECTION.pack(family, protocol, 1 << _AWAITING_STATE[protocol])
+    def _ask(self, flags: int, family: int, protocol: int, states: int, endpoints: bytes) -> None:
+        selection = _SELECTION.pack(family, protocol, states)
         request = selection + endpoints + _DEVICE.pack(_LOOPBACK_INDEX, _NO_COOKIE)
         self._kernel.send(_HEADER.pack(_HEADER.size + len(request), _SOCK_DIAG_BY_FAMILY, flags) + request)
 

@@ -7,6 +7,8 @@ that would be wrong in two ways:
   is held until the kernel has sent again whatever a fault has dropped.
 - After 13 s of losses, the kernel would pause for up to 13 s more, and such late messages expose bugs. So the switch
   delays the first retransmission until the kernel would have sent it: 0.2, 0.6, 1.4, 3 s … after the first loss.
+
+A switch that falls behind loses packets too, without any fault. `AccidentalLosses` holds the clock for those.
 """
 
 from collections.abc import Callable
@@ -19,6 +21,8 @@ from dscheck.fault_injection.network.packets import Flow, opposite
 
 _FIRST_PAUSE = 0.2  # seconds; TCP_RTO_MIN of Linux. Each further pause is twice as long,
 _MAX_PAUSE = 120.0  # up to TCP_RTO_MAX.
+_MAX_REPAIR_SECONDS = 2.0  # TCP repeats a connection request after one second, and data sooner.
+POLL_SECONDS = 0.01  # between two looks at the sockets; one that is closed meanwhile sends nothing
 
 
 @mutable
@@ -84,3 +88,35 @@ class Retransmissions:
                 del self._losses[link]
         self._hold.set(is_awaited)
         return is_awaited
+
+
+class AccidentalLosses:
+    """Holds the clock until TCP has repaired what the switch has missed. Times are in seconds of the run's clock.
+
+    On most systems, the switch's buffer has room for six large segments, so one message of a megabyte overflows it.
+    The kernel does not say whose packets it has dropped, so all connections are awaited. One that a fault blocks would
+    never finish, hence the limit.
+
+    Args:
+        has_undelivered_data: returns whether any TCP socket of the run has data that its peer has not acknowledged.
+    """
+
+    def __init__(self, has_undelivered_data: Callable[[], bool]) -> None:
+        self._has_undelivered_data = has_undelivered_data
+        self._deadline = -inf
+        self._next_look = inf
+        self._hold = Hold()
+
+    def note_loss(self, now: float) -> None:
+        """Note that a packet was lost."""
+        self._deadline = now + _MAX_REPAIR_SECONDS
+        self._next_look = now + POLL_SECONDS
+
+    def update(self, now: float) -> bool:
+        """Hold the clock or release it, and return whether it is held."""
+        if now >= self._next_look:
+            is_awaited = now < self._deadline and self._has_undelivered_data()
+            self._next_look = now + POLL_SECONDS if is_awaited else inf
+        is_held = self._next_look < inf
+        self._hold.set(is_held)
+        return is_held

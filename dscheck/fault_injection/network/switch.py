@@ -41,14 +41,13 @@ from dscheck.fault_injection.network.packets import (
     is_on_loopback,
     opposite,
 )
-from dscheck.fault_injection.network.retransmissions import Retransmissions
+from dscheck.fault_injection.network.retransmissions import POLL_SECONDS, AccidentalLosses, Retransmissions
 from dscheck.fault_injection.network.routing import Router
 from dscheck.fault_injection.network.taps import Tap
 from dscheck.host.linux import close_descriptors_except
 from dscheck.host.network_namespaces import enter_network
 
 _TURN = 32  # the packets of one place that are forwarded before the others are looked at
-_RETRANSMISSION_POLL_SECONDS = 0.01  # A connection that is closed meanwhile sends nothing.
 _REPLY_SECONDS = 60  # Only a switch that somebody has stopped takes so long.
 
 _Reply = TypeVar("_Reply")
@@ -67,6 +66,7 @@ class Switch:
         self._router = Router({place: table.receiver_of for place, table in self._tables.items()})
         retransmissions = Retransmissions(self._awaits_acknowledgement) if run_clock.path_of_clock() else None
         self._disturber = Disturber(Random(seed), retransmissions)  # noqa: S311 - it must be repeatable
+        self._accidents = AccidentalLosses(self._has_undelivered_data) if run_clock.path_of_clock() else None
         self._overflow = Overflow(self._taps)
         self._busy: dict[str, Tap] = {}  # the places that have a backlog
         self._group_ports: set[int] = set()
@@ -137,17 +137,23 @@ class Switch:
             return 0
         now = time.monotonic()
         due = self._disturber.next_time()
-        if self._disturber.awaits_retransmission(now):
-            due = min(due or inf, now + _RETRANSMISSION_POLL_SECONDS)
+        awaits_repair = self._accidents is not None and self._accidents.update(now)
+        if self._disturber.awaits_retransmission(now) or awaits_repair:
+            due = min(due or inf, now + POLL_SECONDS)
         return None if due is None else max(0, due - now)
 
     def _awaits_acknowledgement(self, sender: str, flow: Flow) -> bool:
         found = self._tables[sender].receiver_of(opposite(flow))
         return bool(found and found.awaits_acknowledgement)
 
+    def _has_undelivered_data(self) -> bool:
+        return any(table.has_undelivered_data() for table in self._tables.values())
+
     def _read(self, place: str) -> None:
         tap = self._busy[place] = self._taps[place]
         tap.read()
+        if self._accidents and tap.has_dropped_more():
+            self._accidents.note_loss(time.monotonic())
 
     def _forward_backlogs(self) -> None:
         for place, tap in list(self._busy.items()):
@@ -187,8 +193,12 @@ class Switch:
             self._deliver(packet, receiver)
 
     def _deliver(self, packet: Packet, receiver: str) -> None:
-        if not self._taps[receiver].deliver(packet) and flow_of(packet)[0][0] == UDP:
+        if self._taps[receiver].deliver(packet):
+            return
+        if flow_of(packet)[0][0] == UDP:
             self._overflow.undeliverable += 1
+        elif self._accidents:
+            self._accidents.note_loss(time.monotonic())
 
 
 class SwitchError(Exception):

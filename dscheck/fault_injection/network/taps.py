@@ -61,7 +61,7 @@ class Tap:
         self._incoming.bind(("lo", 0))
         self._buffer = bytearray(MAX_PACKET_BYTES)
         self._backlog_bytes = 0
-        self._dropped = 0
+        self._dropped = self._noted_drops = 0
         self.backlog: deque[Packet] = deque()
         self._counter_files = [
             path.open("rb", buffering=0) for path in Path("/proc/self/net").glob("snmp*") if path.is_file()
@@ -104,6 +104,12 @@ class Tap:
         _, dropped = struct.unpack("II", self._outgoing.getsockopt(_SOL_PACKET, _PACKET_STATISTICS, 8))
         self._dropped += int(dropped)  # Reading resets the kernel's count.
         return self._dropped
+
+    def has_dropped_more(self) -> bool:
+        """Return whether `dropped_packets` has grown since the previous call of this method."""
+        earlier = self._noted_drops
+        self._noted_drops = self.dropped_packets()
+        return self._noted_drops > earlier
 
     def udp_counter(self, name: str) -> int:
         """Return one of the kernel's counters for UDP, such as `OutDatagrams`, summed over IPv4 and IPv6."""

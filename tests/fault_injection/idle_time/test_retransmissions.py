@@ -8,7 +8,7 @@ import pytest
 from dscheck.fault_injection.network.disturbing import Disturber
 from dscheck.fault_injection.network.links import Action, Disturbance
 from dscheck.fault_injection.network.packets import flow_of
-from dscheck.fault_injection.network.retransmissions import Retransmissions
+from dscheck.fault_injection.network.retransmissions import AccidentalLosses, Retransmissions
 from tests.support.generators.packets import tcp
 
 LINK = ("1", "2")
@@ -59,3 +59,12 @@ def test_reset_is_awaited_during_the_fault():
     connection = Connection(Action.RESET)
     assert sum(connection.send(0) for _ in range(20)) == 20
     assert connection.disturber.awaits_retransmission(0)
+
+
+@pytest.mark.parametrize(("is_undelivered", "now", "is_held"), [(True, 1, True), (False, 1, False), (True, 3, False)])
+def test_accidental_loss_holds_the_clock_until_it_is_repaired(is_undelivered, now, is_held):
+    losses = AccidentalLosses(lambda: is_undelivered)
+    assert not losses.update(0)
+    losses.note_loss(0)
+    assert losses.update(0)
+    assert losses.update(now) == is_held

@@ -54,6 +54,24 @@ while True:
     print("works" if time.monotonic() - start < float(sys.argv[2]) else "goes wrong")
     time.sleep(100)
 """
+# Node 2 stops the switch, the first child of the worker, and fills its buffer. So a connection request is lost.
+BURST = """\
+import os, select, signal, socket, sys, time
+if os.environ["NAME"] == "1":
+    server = socket.create_server(("127.0.0.1", 5001))
+else:
+    time.sleep(50)
+    switch = int(open(f"/proc/{sys.argv[1]}/task/{sys.argv[1]}/children").read().split()[0])
+    datagrams, peer = socket.socket(type=socket.SOCK_DGRAM), socket.socket(type=socket.SOCK_STREAM | os.O_NONBLOCK)
+    os.kill(switch, signal.SIGSTOP)
+    for size in [60_000] * 300 + [1] * 300:
+        datagrams.sendto(bytes(size), ("127.0.0.1", 5001))
+    peer.connect_ex(("127.0.0.1", 5001))
+    os.kill(switch, signal.SIGCONT)
+    print("works" if select.select([], [peer], [], 30)[1] else "goes wrong")
+print("ready")
+signal.pause()
+"""
 
 
 @pytest.fixture(autouse=True)
@@ -114,6 +132,13 @@ def test_timers_of_tcp_do_not_look_slower(tmp_path, address, kind, count, limit)
     run = one_run(tmp_path, **LONG | {"rest": "50s"}, progress="works", nodes=nodes, faults=faults)
     assert run.verdict.outcome is RunOutcome.ACCEPTED
     assert all(fault.effect for fault in run.faults)
+
+
+def test_packet_that_the_switch_has_missed_is_repeated_in_time(tmp_path):
+    (tmp_path / "peer.py").write_text(BURST, "utf-8")
+    nodes = dict.fromkeys("12", f"{PYTHON} $HERE/peer.py {WORKER}")
+    run = one_run(tmp_path, **LONG, nodes=nodes, faults={"script": "pause of 1, loss of 1"})
+    assert run.verdict.outcome is RunOutcome.ACCEPTED
 
 
 def test_obstacle_is_named_once(tmp_path):
