@@ -31,6 +31,7 @@ _OBSTRUCTED_SHARE = 0.5  # of a run's true duration, from which the obstacle is 
 _BUSY_SECONDS = 5  # A longer run that has skipped less than a second says why.
 _LONG_SECONDS = 30  # A longer run in true time may suggest skipping,
 _SLEEPY_SHARE = 0.05  # if its processes have used less than this share of one core.
+_WITHOUT_LIBRARY = "without LD_PRELOAD"  # the end of that obstacle in runtime/wall_clock/idleness.c
 _NETWORK_TOOL = re.compile(r"\b(tc|ip|ip6?tables|nft)\s")
 _SUGGESTION = "The processes mostly slept. With `skip_idle_time = true` in the run file, such a run takes seconds."
 
@@ -92,6 +93,8 @@ class Skipping:
                 obstacle = "the processes hardly ever slept all at once"
         extent = "Not all idle time could be" if skipped >= 1 else "Idle time could not be"
         note = f"{extent} skipped: {printable(obstacle)}." if obstacle else ""
+        if skipped >= 1 and obstacle.endswith(_WITHOUT_LIBRARY):
+            note += " Its clock may have been behind by the skipped time, which `skip_idle_time = false` avoids."
         return replace(result, skipped_seconds=round(skipped, 3), time_note=note)
 
 

@@ -142,12 +142,13 @@ def test_packet_that_the_switch_has_missed_is_repeated_in_time(tmp_path):
 
 
 def test_obstacle_is_named_once(tmp_path):
-    node = "exec env -i /bin/sh -c 'echo works; echo ready; read line'"
+    node = "sleep 20; exec env -i /bin/sh -c 'echo works; echo ready; read line'"
     file = write_run_file(tmp_path, skip_idle_time=True, rest="3s", nodes={"1": node}, faults={"kinds": ["pause"]})
     first, second = perform(file, tmp_path / "runs", runs=2, jobs=2).runs
     assert {first.verdict.outcome, second.verdict.outcome} == {RunOutcome.ACCEPTED}
     assert "without LD_PRELOAD" in first.time_note
     assert "without LD_PRELOAD" in text_of(first)
+    assert "behind" in first.time_note
     assert not second.time_note
 
 
