@@ -11,6 +11,7 @@ from dscheck.model_checking.engines.generated.stepper import source_of
 from dscheck.model_checking.engines.registry import ENGINES, UnknownEngine, engine_named, stepper_of
 from dscheck.model_checking.search.queries import queries_of
 from dscheck.model_checking.search.stepper import Formulas
+from tests.support.fixtures.native import system_of
 from tests.support.fixtures.systems import ricart_agrawala
 from tests.support.fixtures.unusual_systems import ZOO
 
@@ -65,3 +66,23 @@ def test_without_formulas_nothing_is_violated() -> None:
     stepper = stepper_of(ENGINES[0], ZOO["no rules"], Formulas())
     state = stepper.initial()[0][0]
     assert (stepper.violations(state), stepper.step_violations(state, state), stepper.edges(state)) == (0, 0, [])
+
+
+@pytest.mark.parametrize(
+    ("comprehension", "expected"),
+    [
+        ("{x for x in some}", {0, 1}),
+        ("{x for x in some if x > 0}", {1}),
+        ("{x for x in some if false}", set()),
+        ("{k for x in some}", {2}),
+        ("{x for x in items}", {1}),
+    ],
+)
+def test_only_a_copy_of_a_set_is_replaced_by_that_set(comprehension, expected):
+    system = system_of(
+        "protocol Copies\nprocess P:\n    var made: set[0..2] = {}\n    var some: set[0..2] = {0, 1}\n"
+        f"    var items: list[0..2, 2] = [1, 1]\n    action go(k in {{2}}):\n        made = {comprehension}\n"
+    )
+    stepper = stepper_of(ENGINES[0], system, Formulas())
+    ((_, successor, _, _),) = stepper.edges(stepper.initial()[0][0])
+    assert successor[0] == expected

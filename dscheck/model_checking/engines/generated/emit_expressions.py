@@ -97,6 +97,8 @@ class Expressions:
                 function = "all" if kind == "forall" else "any"
                 ordered = self.simplifier.can_fail(body)
                 return f"{function}({text(body)} for {name} in {self.iterable(over, states, ordered=ordered)})"
+            case Collected(over=over) if _copies_a_set(expression):
+                return text(over)
             case Collected():
                 return self._collected(expression, states)
             case Let(name, value, body):
@@ -247,6 +249,14 @@ class Expressions:
                 return _TEXTS[operator].format(*arguments)
             case _:
                 return f"{self.names.operator(application)}({listed})"
+
+
+def _copies_a_set(comprehension: Collected) -> bool:
+    """Return whether it is `{x for x in a_set}`, as a quorum's matching votes are if they have no common field."""
+    match comprehension:
+        case Collected("set", name, over, None | Literal(True), Bound(element)):
+            return element == name and isinstance(over.domain, Set)
+    return False
 
 
 def emit_formula(names: Names, function: str, expression: Expression) -> str:
