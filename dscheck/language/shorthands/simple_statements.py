@@ -277,6 +277,10 @@ class SimpleStatements:
         receiver, arguments = self._receiver_and_arguments(call.member.base, call.arguments, into)
         if any(isinstance(part, syntax.MemberCall) for part in _bases(receiver)):
             return None  # An inner `setdefault` has an error.
+        if is_result_used and call.member.name.name == "setdefault" and arguments:
+            # The result is read from the entry after the change, which must not move that entry.
+            receiver = self._place(receiver, call, into)
+            arguments = (self._kept(arguments[0], call, into), *arguments[1:])
         mutation = Mutation(self._environment, into, receiver, call.member.name, call.span)
         return mutation.rewrite(arguments, is_result_used=is_result_used)
 
