@@ -35,7 +35,7 @@ from dscheck.traces.survival_results import SurvivalRow
 _OF_RUNS = ("runs", "jobs", "seed", "timeout")
 _OF_BOTH = ("files", "varied", "constants", "form", "output", "opens", "quiet")
 _RENDERERS = {"text": survival_as_text, "csv": survival_as_csv, "json": report_as_json, "html": survival_as_html}
-_NAME_WIDTH = 13  # Rows are printed as they finish, so their first column has a fixed width, which fits `long pause`.
+_NAME_WIDTH = 15  # Rows are printed as they finish, so the first column has a fixed width. It fits `power_loss_all`.
 
 
 def sweep_run_file(
