@@ -25,6 +25,7 @@ from typing import IO, NamedTuple
 
 PAGE = 4096  # ext4 writes whole pages, so a write can be torn only at a multiple of this.
 _CHUNK = 16 * PAGE  # Two of these fit in the processor's cache while they are compared.
+_ZEROS = bytes(_CHUNK)
 _TORN_SHARE = 0.5
 
 
@@ -136,7 +137,8 @@ class DurableFile:
         for offset in self._offsets_to_compare(size):
             length = min(_CHUNK, size - offset)
             new = os.pread(self._descriptor, length, offset).ljust(length, b"\0")
-            old = (os.pread(copy.fileno(), length, offset) if copy else b"").ljust(length, b"\0")
+            old = os.pread(copy.fileno(), length, offset) if copy else b""
+            old = old.ljust(length, b"\0") if old else _ZEROS[:length]  # PostgreSQL's log is mostly zeros.
             if old != new:
                 yield _Difference(offset, old, new)
 
