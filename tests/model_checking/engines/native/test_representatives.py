@@ -129,13 +129,16 @@ def test_stages_follow_the_new_bits_of_their_slots(steps):
 
 
 def arbitrary_protocol(sizes):
-    """Return a protocol whose only step changes no process, so that its successor is the state's representative."""
+    """Return a protocol whose only step changes no process, so that its successor is the state's representative.
+
+    Sets of IDs come first and fill several stages, which makes the result depend on the order of the transpositions.
+    """
     text = (
         "protocol Arbitrary\nshared var flag: bool = false\nprocess Clock:\n    action tick:\n        flag = not flag\n"
     )
     for number, size in enumerate(sizes):
-        text += f"process A{number}[{size}]:\n    var level: 0..40 = 0\n    var marks: set[0..2] = {{}}\n"
-        text += f"    var to: A{number}? = none\n    var heard: set[A0] = {{}}\n"
+        text += f"process A{number}[{size}]:\n    var heard: set[A0] = {{}}\n"
+        text += f"    var level: 0..40 = 0\n    var to: A{number}? = none\n"
     return text
 
 
