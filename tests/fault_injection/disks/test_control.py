@@ -282,6 +282,12 @@ def test_forbidden_mechanism_is_refused(folder, monkeypatch, call):
         assert_unsupported(disk.require_support)
 
 
+def test_call_of_another_architecture_is_refused(folder, monkeypatch):
+    monkeypatch.setattr("dscheck.host.tracing._ARCHITECTURE", 0)
+    with disk_of(folder) as disk:
+        assert_unsupported(disk.require_support)
+
+
 def test_program_that_hides_from_its_tracer_is_refused(disk, folder):
     if os.geteuid() == 0:
         pytest.skip("nothing is hidden from root")

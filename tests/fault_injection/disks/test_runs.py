@@ -118,15 +118,18 @@ def test_faults_without_effect_pass_only_if_the_data_was_within_reach(tmp_path, 
 
 
 @pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")  # pytest-xdist has a thread.
-def test_acceptance_names_files_outside_and_needs_the_tracer(tmp_path):
+def test_acceptance_names_files_out_of_reach_and_needs_the_tracer(tmp_path):
     accepted, faults = RunVerdict(RunOutcome.ACCEPTED), [InjectedFault("power_loss", "1", 0, None, 1, effect=0)]
     (tmp_path / "1").mkdir()
     with closing(Disks(Job(config_of(tmp_path, faults=TWICE), 1, tmp_path), None)) as disks:
         disks.before_faults()
-        run_traced(disks.of_node["1"], tmp_path / "1", "put('../data', b'x', True)")
+        opens_twice = "os.open('db', os.O_CREAT | os.O_RDWR); put('db', b'x', flags=os.O_DSYNC)"
+        run_traced(disks.of_node["1"], tmp_path / "1", f"put('../data', b'x', True); {opens_twice}")
+        disks.of_node["1"].lose(1)
         verdict = disks.review(accepted, faults)
-        assert verdict.storage == Storage((), (str(tmp_path.resolve() / "data"),), has_changed=False)
+        assert verdict.storage == Storage((), (str(tmp_path.resolve() / "data"),), True, untested_files=("db",))
         assert "data`" in verdict.warnings[0]
+        assert "`db`" in verdict.warnings[1]
         os.kill(disks.of_node["1"].pid, signal.SIGKILL)
         with pytest.raises(RunEnded):
             disks.review(accepted, faults)
