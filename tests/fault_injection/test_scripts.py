@@ -104,6 +104,8 @@ def test_script_is_verified_before_its_kill_and_never_omits_it(tmp_path):
         "kill of 1, pause of 1",
         "pause of 1 after work",
         "pause of 1 after works for 2s",
+        "pause of 1 after works, restart 2",
+        "pause of 1 after works; restart of 3",
         [1.5],
     ],
 )

@@ -17,7 +17,6 @@ from dscheck.traces.run_results import ALL_NODES, InjectedFault
 SCRIPT = "script"
 _EXAMPLE = "pause of 3 for 2s after acked"
 _ENTRY = re.compile(r"(?P<kind>\S+) of (?P<nodes>.+?)(?: for (?P<duration>.+?))?(?: after (?P<trigger>.+))?")
-_SEPARATOR = re.compile(r",(?=\s*(?:\S+ of |$))")  # The template of a trigger may contain commas too.
 
 
 def read_script(table: Table, kinds: Mapping[str, Kind], nodes: Collection[str]) -> tuple[ScriptedFault, ...]:
@@ -27,7 +26,7 @@ def read_script(table: Table, kinds: Mapping[str, Kind], nodes: Collection[str])
         UserError: an entry is malformed, or names an unknown kind or node.
     """
     value = table.values.get(SCRIPT)
-    entries = _SEPARATOR.split(value) if isinstance(value, str) else table.strings(SCRIPT, (), _EXAMPLE)
+    entries = _split(value, kinds) if isinstance(value, str) else table.strings(SCRIPT, (), _EXAMPLE)
     script = []
     killed: set[str] = set()
     for entry in filter(None, map(str.strip, entries)):
@@ -38,6 +37,12 @@ def read_script(table: Table, kinds: Mapping[str, Kind], nodes: Collection[str])
             killed.update(fault.victims)
         script.append(fault)
     return tuple(script)
+
+
+def _split(text: str, kinds: Collection[str]) -> list[str]:
+    """Split a string where an entry seems to begin. The template of a trigger may contain commas too."""
+    names = "|".join(map(re.escape, kinds))
+    return re.split(rf"[,;](?=\s*(?:\S+ of |(?:{names})\b|$))", text)
 
 
 def _fault(table: Table, entry: str, kinds: Mapping[str, Kind], nodes: Collection[str]) -> ScriptedFault:

@@ -140,7 +140,9 @@ def script_as_toml(script: Sequence[str]) -> str:
 
 def _shrunk(report: RunReport, style: Style) -> Iterator[str]:
     if shrunk := report.shrunk:
-        size = f"{counted(len(shrunk.script), 'fault')} instead of {shrunk.original_count}"
+        size = counted(len(shrunk.script), "fault")
+        if len(shrunk.script) < shrunk.original_count:
+            size += f" instead of {shrunk.original_count}"
         summary = f"{size}: this failed in {shrunk.failures} of {counted(shrunk.runs, 'run')}. Put it into [faults]:"
         yield _rows("shrunk", [summary, printable(script_as_toml(shrunk.script))], style)
 
