@@ -18,6 +18,8 @@ only that the node "may not do so here", and the details list them.
 A step of the spec sends all its messages atomically, but a program logs them one by one. A message is *pending* if the
 spec has sent it and its line has not come yet. A *lone send* is a send whose line does not say which step made it.
 The step *behind* a send is the earlier step that has sent it or could have, such as the delivery of a request.
+A logged send is compared both with each enabled transition, which a near miss then has as its `step`, and with each
+pending message, which it has as `pending`.
 """
 
 from collections.abc import Iterable, Sequence
@@ -119,7 +121,8 @@ class RefusedStep:
             candidates += [_Candidate(miss, source) for miss in misses.all(follows_handler=follows_handler)]
         self._in_spec_order = candidates.copy()
         candidates.sort(key=lambda one: one.miss.distance)
-        self.kind = candidates[0].miss.kind  # It can change a verdict, so the next line's order must not affect it.
+        self.kind = candidates[0].miss.kind  # It can change a verdict, so it depends on the distance alone.
+        # The wording prefers a step that sends the logged kind of message, even if another is nearer.
         self._candidates = sorted(candidates, key=lambda one: self._is_unrelated(one.miss))
         self._source = self._candidates[0].source
 
@@ -203,8 +206,13 @@ class RefusedStep:
     def _is_replaced(self, candidate: _Candidate, withholding: DecidingStep | None) -> bool:
         """Return whether the send takes the place of a pending message, which is not merely logged later.
 
-        Take `1 sends Reply to 0`, while `Reply to 2` is pending. If the handler of 0's request has sent that message,
-        the receiver is wrong. If another step has, and the next Reply of 1 does go to 2, this send is surplus instead.
+        Suppose that the log says `1 sends Reply to 0`, and the spec has a pending message of node 1:
+
+            pending                                                    replaced?
+            `Reply to 2`, from the handler of 0's request              yes: the receiver is wrong
+            `Grant to 0`                                               yes, if it must be sent and is not logged next
+            `Reply to 2`, from another step, and logged next           no: the send to 0 is surplus
+            `Reply to 2`, from another step, and never logged          yes
 
         Args:
             withholding: the recent step that could have made the logged send, but has not.
@@ -218,7 +226,8 @@ class RefusedStep:
         if self._is_unrelated(miss):  # The pending message is of another kind.
             return pending.is_required and not self._is_logged_next(pending, source)
         has_other_receiver = any(one.what == "the receiver" for one in miss.mismatches)
-        return not (withholding and has_other_receiver and self._is_logged_next(pending, source))
+        is_only_late = withholding is not None and has_other_receiver and self._is_logged_next(pending, source)
+        return not is_only_late
 
     def _is_logged_next(self, pending: SentMessage, source: Explanation) -> bool:
         """Return whether the node's next send of that kind records one of the pending messages."""

@@ -3,6 +3,9 @@
 Each kind is one row of the table `BUILT_IN`, which says how it begins and ends, and what it needs. A kind that must set
 something up before the nodes start also has a module with its `Resource`, as `clock` has `clocks`. Other modules work
 from the table. `injector` decides when to begin a fault, and on which nodes, its *victims*.
+
+A simple kind needs only a name and two functions: `Kind("pause", _pause, _resume)`. The docstrings of `fault.Kind` and
+`fault.Need` explain each further column.
 """
 
 from collections.abc import Iterable
@@ -152,7 +155,11 @@ DEFAULT_KINDS = (RESTART.name, PAUSE.name)
 
 
 def known_kinds(settings: FaultSettings) -> dict[str, Kind]:
-    """Return the built-in kinds and those of the run file, which replace any of the same name."""
+    """Return the built-in kinds and those of the run file.
+
+    The latter replace any of the same name, so that a new built-in kind breaks no run file. Only a name that
+    `is_reserved` cannot be redefined; reading the file has refused that.
+    """
     return BUILT_IN | {name: Kind(name, _begin_own, _end_own) for name in settings.commands}
 
 

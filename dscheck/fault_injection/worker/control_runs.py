@@ -29,5 +29,6 @@ def _without(resource: type[Resource], faults: FaultSettings, seconds: float) ->
     faults = replace(faults, kinds=names or (PAUSE.name,), script=script, count=len(script) or faults.count)
     if any(kind.end for kind in kinds):
         return faults
-    # The program works for `gap` after the faults, and so for as long as in the failed run.
+    # At most `kill` is left, which comes only once. The program works for `gap` after the faults, and so for as long as
+    # in the failed run.
     return replace(faults, count=len(script) or min(faults.count, len(kinds), 1), gap=seconds)

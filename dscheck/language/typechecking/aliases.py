@@ -7,7 +7,8 @@ changed in place, and the other is used afterwards:
     draft.append(n)         Python changes `log`, which later steps use.
 
 A forward data-flow analysis tracks which names may share an object. A change through one makes the other *stale*, and
-reading a stale name is an error. Only plain locals share: `var` and variables of the state always copy.
+reading a stale name is an error. Only a *plain local* shares, which is one declared by a bare `name = value`. Locals
+declared with `var`, and variables of the state, always copy.
 
 A *depth* counts the indices and fields that lead from a name to an object. `a = m[k]` links depth 0 of `a` with depth 1
 of `m`, so `m[k].add(x)` makes `a` stale, but `m[k] = {}` does not.
@@ -41,7 +42,14 @@ _MAX_DEPTH = 8
 
 
 class _Share(NamedTuple):
-    """The object at `depth` of the name `root` may be at `position`, a depth within some value."""
+    """Says that the value of an expression contains an object that also belongs to the name `root`.
+
+    Attributes:
+        depth: where the object lies within `root`.
+        position: its depth within the value.
+
+    The expression `m[k]` gives ("m", 1, 0), `[m]` gives ("m", 0, 1), and `[m[k]]` gives ("m", 1, 1).
+    """
 
     root: str
     depth: int
@@ -154,11 +162,9 @@ class _Analysis:
         for root, root_depth, position in shares:
             if name not in self._plain and root not in self._plain:
                 continue
-            links.add(_Link(name, depth + position, root, root_depth, value.span))
-            for link in (link for link in state.links if link.name == root):
-                deeper = link.depth - root_depth
-                own_depth, other_depth = depth + position + max(deeper, 0), link.other_depth + max(-deeper, 0)
-                links.add(_Link(name, own_depth, link.other, other_depth, value.span))
+            direct = _Link(name, depth + position, root, root_depth, value.span)
+            links.add(direct)
+            links.update(_composed(direct, onward) for onward in state.links if onward.name == root)
         if _is_flat_collection(tables.type_of.get(id(value), Unknown())) and _is_postfix(value):
             self._copyable.add(value.span)
         if is_rebinding:
@@ -198,6 +204,17 @@ class _Analysis:
             advice=advice,
             fix=fix,
         )
+
+
+def _composed(first: _Link, second: _Link) -> _Link:
+    """Return the link that follows from two links through one name. They meet at the deeper of its two objects.
+
+    After `a = m[k]` and `b = a[i]`, depth 0 of `b` is depth 1 of `a`, and so depth 2 of `m`.
+    """
+    meeting_depth = max(first.other_depth, second.depth)
+    depth = first.depth + meeting_depth - first.other_depth
+    other_depth = second.other_depth + meeting_depth - second.depth
+    return _Link(first.name, depth, second.other, other_depth, first.value)
 
 
 def _depth_of(target: syntax.Expression) -> int:

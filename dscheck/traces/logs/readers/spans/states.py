@@ -131,10 +131,16 @@ class SpanStates:
         self._read_locks([record for record in records if "lock" in record.fields], spans)
         if any("role" in record.fields for record in records):
             self._read_roles(records)
+        self._doubt_unread_parts(records)
+
+    def _doubt_unread_parts(self, records: Sequence[Mention]) -> None:
+        """Report the first span in which a lock or a role may have been missed, as in its dropped events."""
+        spans = self._spans
         has_unix_times = any(span.start > UNIX_TIME for span in spans)
+        # If nothing was read, the trace is not about locks or roles, except where a span has a list of locks.
         suspects = spans if self.fields else filter(lists_locks, spans)
-        timed = {id(record.span) for record in records if record.first != record.last}
-        parts = (unread_part(span, has_state=id(span) in timed, has_unix_times=has_unix_times) for span in suspects)
+        stateful = {id(record.span) for record in records if record.first != record.last}  # not only by an event
+        parts = (unread_part(span, has_state=id(span) in stateful, has_unix_times=has_unix_times) for span in suspects)
         if doubt := next(filter(None, parts), None):
             self.doubts.append(doubt)
 
@@ -256,8 +262,13 @@ class SpanStates:
     def _doubt_verb(self, records: Sequence[Mention], released: Container[str]) -> None:
         """Report a span such as `publish release` or `try payment`, which may name the work done under the lock.
 
-        It is an acquire if a node that uses this name releases the lock. It is a release if its other words are those
-        of an acquire of its node, as in `Redlock.acquire` and `Redlock.release`. A false `hold` needs an acquire too.
+        The other records can settle what it means. These are the three cases, in the order of the code:
+
+            span                              it is what it seems if
+            `cleanup` with `hold=false`       its node acquires that lock, and its name does not say `hold`
+            `Redlock.release`                 its node has an acquire with the other words: `Redlock.acquire`
+            `try payment`                     a node that uses this name releases the lock; or nobody does, and the
+                                              name has no object besides the lock
         """
         releasing = {use_of(record) for record in records if is_release(record)}
         paired = {record.words for record in records if use_of(record) in releasing}
@@ -323,17 +334,14 @@ class SpanStates:
         If only leaders record their role, nothing says when it ends. A span such as `lead` is then a *tenure*, at whose
         end the node resigns. A span such as `become leader` only changes the role.
         """
-        roles = [record.fields["role"] for record in records if "role" in record.fields]
-        records_other_roles = any(attribute_value("role", "role", role) and not may_lead(role) for role in roles)
-        # If only `--word` can name the leader's role, all but one of the roles are others.
-        records_other_roles |= len(set(roles)) > 1 and not any(map(may_lead, roles))
+        records_other_roles = _has_other_roles(records)
         # With one group, a role without a group belongs to it.
         groups = {group_of(record) for record in records if "role" in record.fields or "term" in record.fields}
         has_groups = len(groups - {None}) > 1
         attempts = attempts_in(records, has_groups=has_groups)
         tenures: dict[tuple[str, str | None], list[Mention]] = {}
-        elections: dict[str | None, list[TimedRole]] = {}
-        first_terms: dict[tuple[str, str | None], int] = {}
+        elections: dict[str | None, list[TimedRole]] = {}  # the roles of all nodes, by group
+        first_terms: dict[tuple[str, str | None], int] = {}  # when each node first states a term, by node and group
         for record in records:
             group = {name: value for name, value in record.fields.items() if name in GROUP_NAMES}
             election = group_of(record) if has_groups else None
@@ -350,6 +358,16 @@ class SpanStates:
             elections.setdefault(election, []).append((time, record))
             if not (is_change or records_other_roles or record.first == record.last):
                 tenures.setdefault((record.span.node, election), []).append(record._replace(fields=group))
+        self._doubt_elections(elections, first_terms)
+        self.doubts += filter(None, (ungrouped_end(tenures),))
+        for of_node in tenures.values():
+            for _, record in overlapping(of_node):
+                self._set(record.last, role=RESIGNED, **record.fields)
+
+    def _doubt_elections(
+        self, elections: Mapping[str | None, list[TimedRole]], first_terms: Mapping[tuple[str, str | None], int]
+    ) -> None:
+        """Report a leader that is not confirmed, and one without a term whose time of leading is unclear."""
         self.doubts += filter(None, map(unconfirmed_claim, elections.values()))
         for timed in without_terms(elections, first_terms):
             self._doubt_unread_term(record for _, record in timed if "term" not in record.fields)
@@ -360,10 +378,6 @@ class SpanStates:
                     "Record terms, or use a name such as `lead` or `become leader`.",
                 )
             self.doubts += filter(None, (contested_leader_span(timed),))
-        self.doubts += filter(None, (ungrouped_end(tenures),))
-        for of_node in tenures.values():
-            for _, record in overlapping(of_node):
-                self._set(record.last, role=RESIGNED, **record.fields)
 
     def _doubt_unread_term(self, records: Iterable[Mention]) -> None:
         """Report an attribute of a leader that may be its term, since leaders of one term need not overlap."""
@@ -376,6 +390,15 @@ class SpanStates:
                     remedy = f"If that is its term, pass a mapping file with `term = {key}`."
                     self.doubts.append(SpanDoubt(Cause.AMBIGUOUS, problem, remedy, record.span.place))
                     return
+
+
+def _has_other_roles(records: Sequence[Mention]) -> bool:
+    """Whether some record has a role that does not lead, such as `follower`."""
+    roles = [record.fields["role"] for record in records if "role" in record.fields]
+    if any(attribute_value("role", "role", role) and not may_lead(role) for role in roles):
+        return True
+    # If only `--word` can name the leader's role, all but one of the roles are others.
+    return len(set(roles)) > 1 and not any(map(may_lead, roles))
 
 
 def _wins_one_term(span: Span, fields: Mapping[str, Any]) -> bool:
