@@ -4,8 +4,6 @@ Many calls have a *sequel*, which is applied when they return:
 
     openat(…, "f", O_WRONLY | O_TRUNC)     before: does f exist?     after: it is cached, and has been replaced
 
-A sync has none. It promises only what was written before it began, so the copy is made then, and it costs one stop.
-
 The tracer reaches the node's files through /proc, so its own working folder and descriptors do not matter.
 """
 
@@ -89,11 +87,11 @@ class Calls:
         first, second, third, fourth, *_ = call.arguments
         match call.name:
             case "fsync" | "fdatasync":
-                self._sync(_descriptor_path(thread, first))
+                return self._sync(_descriptor_path(thread, first))
             case "msync":
                 self._sync_mapped(thread, first, second)
             case "sync" | "syncfs":
-                self._sync_all()
+                self._sync_all(0)
             case "open":
                 return self._open(thread, _AT_FDCWD, first, second)
             case "creat":
@@ -124,13 +122,18 @@ class Calls:
 
     # --- Syncs ---
 
-    def _sync(self, path: str) -> None:
+    def _sync(self, path: str) -> _Sequel | None:
         self._folder.commit()
         if file := self._file(path, is_synced=True):
             self._folder.save(file)
+            return None
+        status = _status(path)
+        if status and (stat.S_ISREG(status.st_mode) or stat.S_ISDIR(status.st_mode)):
+            return None
+        return self._sync_all  # The call is in progress, so another thread may have closed its descriptor.
 
-    def _sync_all(self) -> None:
-        if self._folder.has_copies:
+    def _sync_all(self, result: int) -> None:
+        if result == 0 and self._folder.has_copies:
             self._folder.save_all()
 
     def _sync_mapped(self, thread: int, address: int, size: int) -> None:

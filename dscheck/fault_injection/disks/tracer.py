@@ -168,13 +168,18 @@ class Tracer:
             self._calls.forget(thread)
 
     def _begin(self, call: Call) -> None:
-        if call.name in SYNCS:
-            self._syncs_until_stall -= 1
-            if self.has_stalled():
-                self._stall_hold.set(True)  # The thread only seems to be idle.
-                return
-        has_sequel = self._attempt(self._calls.begin, call)
-        tracing.resume(call.thread, until_return=bool(has_sequel))
+        if call.name not in SYNCS:
+            has_sequel = self._attempt(self._calls.begin, call)
+            tracing.resume(call.thread, until_return=bool(has_sequel))
+            return
+        self._syncs_until_stall -= 1
+        if self.has_stalled():
+            self._stall_hold.set(True)  # The thread only seems to be idle.
+            return
+        # The copy is made while the kernel syncs, but the thread cannot write again before both are done.
+        # Copying first would save the second stop, but that stop takes less time than the copy.
+        tracing.resume(call.thread, until_return=True)
+        self._attempt(self._calls.begin, call)
 
     def _attempt(self, function: Callable[..., Any], *arguments: object) -> Any:
         """Return the result of a function. After an error, return None, and refuse to lose power from now on."""
