@@ -59,6 +59,19 @@ def cases(rows):
     return [pytest.param(spec(row) if isinstance(row, str) else spec(*row), id=str(row)[:60]) for row in rows]
 
 
+# The rewriting must keep the order of effects in these. A mistake would change their meaning without an error.
+ORDERED = cases(
+    [
+        "n = m.setdefault(len(m), 7)\nassert n == 7 and m == {0: 5, 1: 7}",
+        "c = {1: {0: 0}, 2: {1: 8}}\nn = c[len(c[1])].setdefault(1, 7)\nassert n == 7",
+        "m[1] = 6\nfor k, v in list(m.items()):\n    del m[k]\n    n += v - 4\nassert m == {} and n == 3",
+        ("h()\nassert n == 2", "def h():\n    for x in l:\n        n = x\n        if x == 2: return\n    n = 9"),
+        ("n += take()\nassert n == 1", TAKE),
+        ("m[n] = take()\nassert m[1] == 1", TAKE),
+        ("m[n] += take()\nassert m[0] == 6", TAKE),
+        ("x = find(3)\nassert x == 1 and n == 5\nn = 0\nassert [find(0), find(7)] == [0, none]", FIND),
+    ]
+)
 ACCEPTED = cases(
     [
         "x = 1\nx += 1\nlet y = x\ny = y * 2\nassert y == 4",
@@ -75,9 +88,7 @@ ACCEPTED = cases(
         "x = low\nif n == 0: x = high\nassert x == high",
         "c = {}\nfor x in l:\n    c[x] = c.get(x, 0) + 1\nassert c == {1: 2, 2: 1}",
         "c = {}\nfor x in l:\n    c.setdefault(x, []).append(x)\nassert c == {1: [1, 1], 2: [2]}",
-        "n = m.setdefault(len(m), 7)\nassert n == 7 and m == {0: 5, 1: 7}",
         "rows.setdefault(len(rows), []).append(len(rows))\nassert rows == {0: [1], 1: [2]}",
-        "c = {1: {0: 0}, 2: {1: 8}}\nn = c[len(c[1])].setdefault(1, 7)\nassert n == 7",
         "c = set()\nc.update(l)\nassert c == s",
         "x: 0..3 = 1\nx *= 3\nx //= 2\nx %= 2\nassert x == 1",
         "a, (b, _) = 1, (2, true)\n_, c = (low, 3)\nassert a + b + c == 6",
@@ -92,12 +103,10 @@ ACCEPTED = cases(
         "s.remove(1)\ns.discard(7)\ns |= {3}\ns &= {3, 4}\ns.add(0)\nassert s == {0, 3}",
         "l.clear()\ns.clear()\nm.clear()\nassert l == [] and s == {} and m == {}",
         "for p in Node:\n    ids.remove(p)\n    del ages[p]\nassert ids == {} and ages == {}",
-        "m[1] = 6\nfor k, v in list(m.items()):\n    del m[k]\n    n += v - 4\nassert m == {} and n == 3",
         "x = [p for p, age in ages.items() if age == 0]\nfor p in x: del ages[p]\nassert ages == {}",
         "s.discard(o)\nm.pop(o, 0)\nassert s == {1, 2} and m == {0: 5}",
         "x: list[int] = []\nfor _ in range(2):\n    for _ in range(2): x.append(1)\nassert len(x) == 4",
         "x = 0\nassert all(x > 0 for x in l) and x == 0",
-        ("h()\nassert n == 2", "def h():\n    for x in l:\n        n = x\n        if x == 2: return\n    n = 9"),
         "for p in Node:\n    if p in ids: return\nassert false",
         "g.append(2)\ng.remove(1)\ng.pop()\nassert g == []",
         "for x in l:\n    if x == 2:\n        l.remove(x)\n        break\nassert l == [1, 1]",
@@ -106,11 +115,7 @@ ACCEPTED = cases(
         "row = rows.pop(0)\nrow.append(2)\nrows[1] = row\nassert rows == {1: [1, 2]}",
         "var x = l\nx.append(1)\nassert l == [1, 2, 1]",
         ("self.n = 1\nself.l.append(self.take())\nassert self.l[-1] == 2", TAKE),
-        ("n += take()\nassert n == 1", TAKE),
-        ("m[n] = take()\nassert m[1] == 1", TAKE),
-        ("m[n] += take()\nassert m[0] == 6", TAKE),
         ("take()\nif take() == 2: n = 7\nassert n == 7", TAKE),
-        ("x = find(3)\nassert x == 1 and n == 5\nn = 0\nassert [find(0), find(7)] == [0, none]", FIND),
         ("x = 2\nassert f(x) + x == 5", "def f(y: 0..3) -> int:\n    x = y + 1\n    n = x\n    return x"),
         ("assert front() == 1 and true\nassert l == [2, 1]", "def front() = l.pop(0)"),
         ("a, b = f(0)\nassert b == 1 and f(1) == none and a == 0", "def f(x):\n    if x == 0:\n        return x, 1"),
@@ -167,6 +172,11 @@ REFUSED = {
     ],
     "DS0444": [
         "for x in l: l.append(x)",
+        "for x in l:\n    l.append(x)\n    if x == 1: continue\n    break",
+        "for x in (rows[0] if done else l): l.append(x)",
+        "for v in m.values(): m[v] = 1",
+        "for i, x in enumerate(l, 1): l[i] = x",
+        "for k, v in m.items(): m = {0: v}",
         "for k in m: del m[k]",
         "for k, v in m.items(): m[1] = v",
         "for i, x in enumerate(l): l += [x]",
@@ -176,6 +186,11 @@ REFUSED = {
 }
 
 
+@pytest.mark.parametrize("text", ORDERED)
+def test_effects_and_returns_happen_in_the_order_of_python(text):
+    assert outcome(text) == set()
+
+
 @pytest.mark.second_tier
 @pytest.mark.parametrize("text", ACCEPTED)
 def test_statements_have_their_meaning_in_python(text):
@@ -183,7 +198,7 @@ def test_statements_have_their_meaning_in_python(text):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("text", ACCEPTED + FAILING)
+@pytest.mark.parametrize("text", ORDERED + ACCEPTED + FAILING)
 def test_the_interpreter_and_the_formatter_agree(text):
     assert agrees_with_oracle(text, 100)
     assert parse(SourceFile("", format_spec(SourceFile("", text)))) == parse(SourceFile("", text))

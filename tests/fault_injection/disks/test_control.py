@@ -39,6 +39,15 @@ CASES = {
     "rename without a sync of the file": ("put('t', b'new'); os.rename('t', 'f'); fsync()", NEW),
     "rename to a new name": ("put('t', b'new'); os.rename('t', 'g'); fsync()", OLD | {"g": b""}),
     "truncation to the present size": ("put('f', b'newer', flags=0); os.ftruncate(os.open('f', os.O_RDWR), 5)", OLD),
+    "calls that do not sync": (
+        (
+            f"{MAP}; {LIBC}; import fcntl; f = os.open('f', os.O_RDWR)\n"
+            "assert libc.ftruncate(os.open('f', os.O_RDONLY), 1) == -1\n"
+            "assert libc.msync(ctypes.byref(ctypes.c_char.from_buffer(m)), 3, 1) == 0  # MS_ASYNC\n"
+            "os.pwritev(f, [b'new'], 0, os.RWF_HIPRI); fcntl.fcntl(f, fcntl.F_SETFL, os.O_NONBLOCK)"
+        ),
+        OLD,
+    ),
     "rewrite": ("put('f', b'new')", {"f": b""}),
     "hard link outside": ("os.link('f', '../outside'); put('f', b'new', flags=0)", NEW),
     "io_uring": (f"{LIBC}; assert libc.syscall(425, 1, ctypes.create_string_buffer(120)) == -1", OLD),

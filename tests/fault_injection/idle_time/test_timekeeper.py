@@ -4,6 +4,7 @@ import json
 import os
 import shlex
 import shutil
+import socket
 import subprocess
 import sys
 from collections.abc import Sequence
@@ -13,8 +14,10 @@ from typing import NamedTuple
 
 import pytest
 
+from dscheck.fault_injection.messages import Finished
 from dscheck.fault_injection.preloading import worker_variables
-from tests.support.fixtures.run_files import needs_linux, require_idle_time
+from dscheck.traces.run_results import RunOutcome, RunVerdict
+from tests.support.fixtures.run_files import config_of, needs_linux, require_idle_time
 
 pytestmark = needs_linux
 
@@ -153,6 +156,28 @@ def test_program_without_the_library_keeps_the_run_in_true_time(tmp_path):
     (outcome,) = kept(f"mkfifo {fifo}; ({shell}) & read line < {fifo}; {true_clock}; sleep 0.2; {true_clock}; kill $!")
     assert float(outcome.lines[1]) - float(outcome.lines[0]) > 0.18
     assert outcome.obstacle == f"`sh` {UNLOADED}"
+
+
+@pytest.mark.parametrize(
+    ("has_died", "skipped", "expected"),
+    [(True, 5, RunOutcome.UNKNOWN), (True, 0, RunOutcome.ACCEPTED), (False, 5, RunOutcome.ACCEPTED)],
+)
+def test_death_of_the_timekeeper_after_a_jump_withdraws_the_verdict(tmp_path, monkeypatch, has_died, skipped, expected):
+    from dscheck.fault_injection.worker import skipping  # It needs Linux.
+
+    near, far = socket.socketpair()
+
+    def connect_without_forking(keeper):
+        keeper._connection, keeper._file = near, skipping.run_clock.ClockFile()
+
+    monkeypatch.setattr(skipping.Timekeeper, "__init__", connect_without_forking)
+    monkeypatch.setattr(skipping.run_clock, "skipped_seconds", lambda: skipped)
+    time = skipping.Skipping(config_of(tmp_path))
+    time.config, time._timekeeper = config_of(tmp_path, skip_idle_time=True), skipping.Timekeeper()
+    with near, far:
+        if has_died:
+            far.close()
+        assert time.annotated(Finished(RunVerdict(RunOutcome.ACCEPTED)), None).verdict.outcome is expected
 
 
 @pytest.mark.second_tier

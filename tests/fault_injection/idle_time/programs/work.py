@@ -44,6 +44,28 @@ def exchange_messages():
     os.waitpid(child, 0)
 
 
+def take_turns_among_idle_threads():
+    """Examining the idle threads takes so long that the turn changes between the looks at the two workers."""
+    near, far = socket.socketpair()
+    child = os.fork()
+    has_ended = threading.Event()
+    for _ in range(50):
+        threading.Thread(target=has_ended.wait).start()
+    own = near if child else far
+    if child:
+        own.send(b"x")
+    for turn in range(ROUNDS):
+        own.recv(1)
+        if child and turn % 50 == 0:
+            time.sleep(0.1)  # After a jump, the timekeeper looks most often.
+        sum(range(5000))
+        own.send(b"x")
+    if not child:
+        os._exit(0)
+    os.waitpid(child, 0)
+    has_ended.set()
+
+
 def start_threads():
     for _ in range(ROUNDS // 5):
         thread = threading.Thread(target=sum, args=[range(1000)])
@@ -84,6 +106,7 @@ for work in (
     compute,
     compute_without_reading_a_clock,
     exchange_messages,
+    take_turns_among_idle_threads,
     start_threads,
     start_orphans,
     write_to_disk,

@@ -43,6 +43,7 @@ ONCE = "rule once: forall a, b in ran: a.job == b.job implies a == b"
         ("ran {job...} on {worker}", "@# ran 'turn on lamp #' on w1", "accepted"),
         ("ran {_...} on {job}", "@# ran turn on lamp# on w1", "unreadable"),
         ("ran {_...} on ... as {job}", "@# ran turn on lamp on w1 as j#", "accepted"),
+        ("ran {_...} on ... as {job}", f"@# ran{' a on' * 9} w1 as j# on w1 as mail", "unreadable"),
         ("ran '{job...}'", "@# ran 'job #' for 'ann'", "accepted"),
         ("ran '{job...}'", "@# ran 'ann's job #'", "unreadable"),
         ("ran [{job...}]", "@# ran [job #] for [ann]", "accepted"),
