@@ -191,7 +191,6 @@ def test_effects_and_returns_happen_in_the_order_of_python(text):
     assert outcome(text) == set()
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("text", ACCEPTED)
 def test_statements_have_their_meaning_in_python(text):
     assert outcome(text) == set()
