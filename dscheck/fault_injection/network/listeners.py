@@ -106,7 +106,7 @@ class SocketTable:
 
     def has_undelivered_data(self) -> bool:
         """Return whether any TCP socket awaits an acknowledgement, or room in the window of its peer."""
-        timers = set()
+        timers: set[int] = set()
         for family in (socket.AF_INET, socket.AF_INET6):
             self._ask(_REQUEST | _DUMP, family, TCP, _ALL_STATES & ~_SILENT_STATES, _ENDPOINTS.pack(0, 0, b"", b""))
             timers.update(timer for _, _, timer, *_ in self._listed_sockets())
