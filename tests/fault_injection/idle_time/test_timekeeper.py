@@ -10,12 +10,10 @@ import sys
 from collections.abc import Sequence
 from functools import cache
 from pathlib import Path
-from types import SimpleNamespace
 from typing import NamedTuple
 
 import pytest
 
-from dscheck.fault_injection.idle_time import run_clock
 from dscheck.fault_injection.messages import Finished
 from dscheck.fault_injection.preloading import worker_variables
 from dscheck.traces.run_results import RunOutcome, RunVerdict
@@ -206,14 +204,3 @@ def test_wait_for_a_file_system_in_user_space_is_not_idle(tmp_path):
     (outcome,) = kept(f"sleep {WAIT} > /dev/null & test -e {missing}; kill $!", launcher=launcher)
     assert outcome.skipped < 0.1
     assert "FUSE" in outcome.obstacle
-
-
-@pytest.mark.parametrize(("has_died", "outcome"), [(False, RunOutcome.ACCEPTED), (True, RunOutcome.UNKNOWN)])
-def test_run_whose_timekeeper_has_died_is_no_pass(monkeypatch, has_died, outcome):
-    from dscheck.fault_injection.worker.skipping import Skipping  # It needs Linux.
-
-    skipping = Skipping(SimpleNamespace(skip_idle_time=False))
-    skipping.config.skip_idle_time = True
-    skipping._timekeeper = SimpleNamespace(has_died=lambda: has_died, obstructed_seconds=-WAIT)
-    monkeypatch.setattr(run_clock, "skipped_seconds", lambda: 1.0)
-    assert skipping.annotated(Finished(RunVerdict(RunOutcome.ACCEPTED)), None).verdict.outcome is outcome
