@@ -15,6 +15,10 @@ TIMES = {"rest": "100ms", "patience": "300ms"}
 EXCUSING = RULES.replace("or cut_short", "or (exists d in down: a -> d) or cut_short")
 COUNTING = RULES + "rule faults: count(d in down) == 1\nrule killed: exists d in down: true\n"
 ABOUT_THE_LAST_LINE = RULES + "rule killed: forall s in stopped: exists d in down: d -> s\n"
+MESSAGES = """\
+event asks = "asks for {id}" as "kind=send msg={id}"
+event gets = "gets {id}" as "kind=recv msg={id}"
+"""
 
 
 def perform(tmp_path, monkeypatch, node, rules=RULES, kinds=("pause", "kill"), gap="10ms", **keys):
@@ -44,6 +48,13 @@ def test_run_is_verified_before_the_kill(tmp_path, monkeypatch, node, rules, out
 def test_restart_does_not_hide_a_violation(tmp_path, monkeypatch):
     verdict, faults, _ = perform(tmp_path, monkeypatch, "ready | asks for 1; ready", EXCUSING, ["restart"])
     assert (verdict.outcome, len(faults)) == (FAILED, 1)
+
+
+@pytest.mark.parametrize(("receipt", "outcome", "count"), [("", FAILED, 1), ("; gets b", ACCEPTED, 2)])
+def test_built_in_check_is_verified_before_the_kill(tmp_path, monkeypatch, receipt, outcome, count):
+    node = f"asks for a; gets a; asks for b{receipt}; ready"
+    verdict, faults, _ = perform(tmp_path, monkeypatch, node, MESSAGES, verify="--rules rules.dsc --delivery lossless")
+    assert (verdict.outcome, len(faults)) == (outcome, count)
 
 
 def test_system_that_rests_is_delayed_by_one_rest(tmp_path, monkeypatch):
