@@ -124,12 +124,12 @@ def test_paused_sleeper_neither_stops_the_clock_nor_wakes_early():
 @pytest.mark.parametrize(
     ("program", "way", "obstacle"),
     [
+        ("c", "setitimer", TIMER),
         *tiered(
             pytest.mark.second_tier,
             ("c", "sigtimedwait", "waits with a timeout"),
             ("c", "stdio", "waits with a socket timeout"),
             ("c", "alarm", TIMER),
-            ("c", "setitimer", TIMER),
             ("c", "timer", TIMER),
             ("c", "timerfd", TIMER),
             ("c", "sigurg", "uses the signal SIGURG"),
