@@ -5,7 +5,7 @@ the literal `0`, which fits both, and for what is no number. A collection has th
 and a variable or field that of the bounds of its type.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import field, replace
 
 from dscheck.base.diagnostics import Label
@@ -32,6 +32,7 @@ class _Scope:
     process: str = ""
     names: Mapping[str, Dimension] = field(default_factory=dict)
     results: list[tuple[syntax.Expression, Dimension]] = field(default_factory=list)
+    is_timing: bool = False  # In a timing block, `C(e)` is the reading of a clock.
 
     def bind(self, name: syntax.Identifier, dimension: Dimension) -> "_Scope":
         return replace(self, names={**self.names, name.name: dimension})
@@ -89,7 +90,7 @@ class Dimensions:
                 value = self._definitions[node.name]
                 advice = f"give its value, {format_expression(value)}, a unit such as `s` or `ms`"
                 related = (Label(value.span, "its value"),) if value.span != syntax.NOWHERE else ()
-            elif not isinstance(node, syntax.Number | syntax.Interval):
+            elif not isinstance(node, syntax.Number | syntax.Decimal | syntax.Interval | syntax.ListOf):
                 advice = "multiply it by a duration, or give units to its constants and types, as in `0..8s`"
         elif found == DURATION and wanted == PLAIN:
             message = f"`{text}` is a duration, but a number without a unit is needed"
@@ -136,7 +137,7 @@ class Dimensions:
             case syntax.Function() | syntax.Helper() | syntax.Schedule() | syntax.Schedules():
                 pass  # A body is checked at its calls, and a schedule has no time.
             case syntax.Timing():
-                self._without_durations(node)
+                self.check_timing(node)
             case syntax.Constant(name, _, bounds):
                 self._expect(self._definitions[name.name], self._of(bounds, scope), scope)
             case syntax.Process(name, size, _, members):
@@ -177,17 +178,64 @@ class Dimensions:
             case _:
                 self._all(children(node), scope)
 
-    def _without_durations(self, node: object) -> None:
-        """Report the durations in a timing block, whose numbers and results have no units, except those in ratios."""
+    # --- Timing blocks ---
+
+    def check_timing(self, block: syntax.Timing) -> Mapping[str, Dimension] | None:
+        """Check a block, and return the dimensions of its params, lets and queries.
+
+        Return None for a block without units, whose only durations are in ratios such as `TTL / 1ms`.
+        """
+        parts = list(self._durations_and_ratios(block))
+        if all(isinstance(part, syntax.Binary) for part in parts):
+            for ratio in parts:
+                self.check_setting(ratio, PLAIN)
+            return None
+        dimensions = self._timing_lines(block, frozenset())
+        durations: frozenset[str] = frozenset()
+        for line in block.lines:  # Only its uses tell whether a param that is declared as 0 is a duration.
+            if isinstance(line, syntax.Param) and dimensions[line.name.name] is None:
+                trial = Dimensions(self._spec, self._definitions)
+                found = trial._timing_lines(block, durations | {line.name.name})
+                if not trial.findings.errors():
+                    durations |= {line.name.name}
+                    dimensions = found
+        return dimensions
+
+    def _timing_lines(self, block: syntax.Timing, durations: frozenset[str]) -> Mapping[str, Dimension]:
+        """Check a block with units, given that the params named in `durations` are durations."""
+        scope = replace(self._top, is_timing=True)
+        for line in block.lines:
+            scope = self._timing_line(line, scope)
+            if isinstance(line, syntax.Param) and line.name.name in durations:
+                scope = scope.bind(line.name, DURATION)
+        return scope.names
+
+    def _durations_and_ratios(self, node: object) -> Iterator[syntax.Expression]:
+        """Yield the outermost divisions by a constant duration, and the constant durations outside them."""
         match node:
             case syntax.Binary("/", _, divisor) if self.of_setting(divisor) == DURATION:
-                self.check_setting(node, PLAIN)
+                yield node
             case syntax.Duration() | syntax.Name() if self.of_setting(node) == DURATION:
-                advice = f"divide it by the unit of the block, as in `{format_expression(node)} / 1ms`"
-                self.findings.error("DS0330", "the numbers of a timing block have no units", node.span, advice=advice)
+                yield node
             case _:
                 for child in children(node):
-                    self._without_durations(child)
+                    yield from self._durations_and_ratios(child)
+
+    def _timing_line(self, line: syntax.TimingLine, scope: _Scope) -> _Scope:
+        match line:
+            case syntax.Param(name, value, low, high):
+                return scope.bind(name, self._common(filter(None, (value, low, high)), scope))
+            case syntax.Let(name, value) | syntax.Query(name=name, subject=value):
+                return scope.bind(name, self._of(value, scope))
+            case syntax.DriftingClock(_, drift, offset):
+                self._expect(drift, PLAIN, scope)
+                self._expect(offset, DURATION, scope)
+            case syntax.At(after=predecessors):
+                for predecessor in predecessors:
+                    self._expect(predecessor.delay, DURATION, scope)
+            case _:
+                self._all(children(line), scope)
+        return scope
 
     # --- Expressions and types ---
 
@@ -213,6 +261,8 @@ class Dimensions:
             case syntax.Attribute(base):
                 self._of(base, scope)
                 return self._of(self._declared_type(node, scope), self._top)
+            case syntax.Call(function, arguments) if scope.is_timing:
+                return self._common(arguments, scope) if function.name in ("min", "max", "abs") else DURATION
             case syntax.Call() | syntax.CallHelper():
                 return self._of_call(node, scope)
             case _:
@@ -278,7 +328,7 @@ class Dimensions:
     def _of_name(self, name: str, scope: _Scope) -> Dimension:
         if name in scope.names:
             return scope.names[name]
-        if declared := self._declared_type(syntax.Name(name), scope):
+        if not scope.is_timing and (declared := self._declared_type(syntax.Name(name), scope)):
             return self._of(declared, self._top)
         return self.of_constant(name) if name in self._spec.constants else None
 

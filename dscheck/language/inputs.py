@@ -14,6 +14,7 @@ from dscheck.host.terminal import dscheck_command
 from dscheck.language import syntax
 from dscheck.language.block_options import POLICY_SETTINGS
 from dscheck.language.grammar.layout import is_rule_file
+from dscheck.language.grammar.node_builders import quantity
 from dscheck.language.omitted_features import variant_hint
 from dscheck.language.parser import is_another_tools, is_spec
 
@@ -187,8 +188,9 @@ def _parse_value(key: str, text: str) -> syntax.Expression:
         return syntax.Number(int(text))
     if re.fullmatch(r"-?[0-9]+(\.[0-9]+(e-[0-9]{1,2})?|e-[0-9]{1,2})", text):  # Python prints 0.00001 as `1e-05`.
         return syntax.Decimal(text)
-    if match := re.fullmatch(r"(-?)([0-9]+(?:\.[0-9]+)?[A-Za-z]+)", text):
-        return syntax.Unary("-", syntax.Quantity(match[2])) if match[1] else syntax.Quantity(text)
+    if match := re.fullmatch(r"(-?)([0-9]+(?:\.[0-9]+)?(?:[A-Za-z]+|%))", text):
+        amount = quantity(match[2], span=syntax.NOWHERE)
+        return syntax.Unary("-", amount) if match[1] else amount
     if match := re.fullmatch(r"(-?\w+(?:\.[0-9]+[a-z]+)?)\s*(\.\.|/)\s*(-?\w+(?:\.[0-9]+[a-z]+)?)", text):
         left, right = _parse_value(key, match[1]), _parse_value(key, match[3])
         return syntax.Interval(left, right) if match[2] == ".." else syntax.Binary("/", left, right)

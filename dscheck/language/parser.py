@@ -1,5 +1,6 @@
 """Parses a spec one declaration at a time, so that a single run reports every independent syntax error."""
 
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -10,7 +11,6 @@ from dscheck.language import syntax
 from dscheck.language.grammar.indentation import MAX_BLOCKS, DedentError, DepthError, Indenter
 from dscheck.language.grammar.layout import (
     RULE_DECLARATION,
-    WORD,
     Chunk,
     chunks,
     find_mixed_indentation,
@@ -31,6 +31,7 @@ MAX_BRACKETS = 100
 MAX_REPARSE_LENGTH = 20_000  # characters; a longer process reports only its first error, as reparsing is slow
 MAX_LEVELS = 150
 """The maximum tree depth. Later stages recurse over the tree, and Python's default limit is 1,000 frames."""
+_SPEC_START = re.compile(r"protocol\b|timing[ \t]+\w+[ \t]*:", re.ASCII)
 
 
 @gc_paused()
@@ -75,9 +76,8 @@ def is_another_tools(head: str) -> bool:
 
 
 def is_spec(head: str) -> bool:
-    """Return whether the first word of `head` is `protocol`."""
-    word = WORD.match(head, skip_blank(head, 0))
-    return word is not None and word.group() == "protocol"
+    """Return whether the first word of `head` is `protocol`, or it begins with a `timing` block."""
+    return _SPEC_START.match(head, skip_blank(head, 0)) is not None
 
 
 def _parse_declaration(text: str, chunk: Chunk) -> tuple[syntax.Declaration, ...] | Diagnostic:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from dscheck.base.time_units import RESOLUTIONS, time_text
 from dscheck.results.counterexample import Counterexample
 
-_NUMBER = re.compile(r"\d+(\.\d+|/[1-9]\d*)?")
+_NUMBER = re.compile(r"-?\d+(\.\d+|/[1-9]\d*)?")
 _PLACES = 3
 
 

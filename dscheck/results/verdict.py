@@ -264,7 +264,7 @@ class FileResult:
 
     Attributes:
         path: the path as the user gave it.
-        protocol: the protocol's name; empty if the file could not be read.
+        protocol: the protocol's name; empty if the file could not be read, or has no `protocol` line.
         source: the file's text; None if it could not be read.
         checks: one result per selected check, in source order.
         diagnostics: errors and warnings. A file with errors has no check results.

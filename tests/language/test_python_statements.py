@@ -246,7 +246,6 @@ def test_statements_that_would_differ_from_python_are_refused(text, code):
             "x = 1, 2\nassert x == (1, 2)",
             "const x = 1\nassert x == 1",
             "broadcast Put(1) to P",
-            "send Put(1) to every P",
             ("h(1)", "def h(self, x): n = x"),
             ("h()", "def h(self): n = 1"),
             ("start t in 5", "timer t\non timeout t: pass"),

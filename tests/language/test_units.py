@@ -157,7 +157,7 @@ def test_a_plain_number_is_no_duration(statement, right, wrong):
     assert errors_of(BODY.format(statement=statement.format(wrong))) == ["DS0330"]
 
 
-def test_a_timing_block_takes_a_duration_only_as_a_ratio():
+def test_a_timing_block_without_units_takes_a_duration_only_as_a_ratio():
     block = WATCH + "timing b:\n    at x\n    at y after x by {}\n    expect T(y) - T(x) == 1.021\n"
     assert errors_of(block.format("TIMEOUT")) == ["DS0330"]
     assert report_of(block.format("TIMEOUT / 1s")).ok

@@ -62,7 +62,9 @@ def format_operand(expression: syntax.Expression, min_precedence: int) -> str:
 def _format_bare(expression: syntax.Expression) -> tuple[str, int]:
     """Return the text of `expression` without outer parentheses, and its precedence."""
     match expression:
-        case syntax.Decimal(text) | syntax.Quantity(text) | syntax.Duration(text=text):
+        case (
+            syntax.Percentage(written=text) | syntax.Decimal(text) | syntax.Quantity(text) | syntax.Duration(text=text)
+        ):
             return text, ATOM
         case syntax.Scaled(text=text):
             return text, PRODUCT

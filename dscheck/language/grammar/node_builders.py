@@ -77,6 +77,15 @@ def digits(token: Token) -> str:
     return str(token)
 
 
+def quantity(text: str, *, span: Span) -> syntax.Quantity | syntax.Percentage:
+    """Build the node for a number with a unit or a percent sign."""
+    if not text.endswith("%"):
+        return syntax.Quantity(text, span=span)
+    whole, _, fraction = text.removesuffix("%").partition(".")
+    whole = whole.zfill(3)
+    return syntax.Percentage(f"{whole[:-2]}.{whole[-2:]}{fraction}", text, span=span)
+
+
 def integer(token: Token | None) -> int | None:
     """Convert a token to an integer, passing None through."""
     return None if token is None else int(digits(token))

@@ -7,7 +7,7 @@ from typing import Protocol
 
 from dscheck.base.time_units import UNITS
 from dscheck.language.grammar.indentation import NEWLINE, NEWLINE_BEFORE_OPERATOR
-from dscheck.language.grammar.layout import PIECE, is_rule_file
+from dscheck.language.grammar.layout import PIECE, is_rule_file, skip_blank
 from dscheck.language.grammar.trees import Token
 from dscheck.language.keywords import HARD_KEYWORDS
 
@@ -30,6 +30,14 @@ _CALL = re.compile(r"[ \t]*\((?![\w\s,()]*\)[ \t]*in\b)")  # `choose(x)`, but no
 _EOL = re.compile(r"[ \t]*[#\n]")  # In `send M to all`, a word on the next line is not the name of a process.
 _TO = re.compile(r"[ \t]*to\b")
 _UNIT = re.compile(r"[A-Za-z]\w*", re.ASCII)
+_PROCESS_SET = re.compile(r"[ \t]+(?P<name>[A-Za-z_]\w*)")
+# What follows a percentage, and cannot be the right operand of a remainder.
+_NO_OPERAND = re.compile(
+    r"[ \t]*(?:[)\]},:*/+<>=!]|\.\.|(?:and|or|implies|iff|in|if|else|for|when)\b"
+    r"|expect[ \t]+(?:holds|violates|deadlock|chance|mean)\b)"
+)
+_CLOCK_DRIFT = re.compile(r"[ \t]*clock[ \t]+(?:\w+[ \t]+)?drift\b")
+_CLOCK_OFFSET = re.compile(_CLOCK_DRIFT.pattern + r"[^#\n]*%[ \t]*offset\b")
 _LOOKAHEAD = 80  # characters
 _TEMPORAL_WORDS = ("always", "eventually")
 # Evidence that a word is a name: a declaration, a binder, a membership test or an enum value.
@@ -78,8 +86,10 @@ def tokens(
         ParseError: The text contains an invalid character.
     """
     is_scenario = text.startswith("scenario", start)
+    is_timing = text.startswith("timing", start)
     is_progress = text.startswith(("progress", "always"), start)
     is_in_rules = text.startswith(("rule", "const", "def"), start) and is_rule_file(text)
+    has_percentages = not is_in_rules and not text.startswith(("network", "faults"), start)  # `loss 10%` is no rate.
     while start < end:
         if is_scenario and "LINE_TEXT" in parser.accepted() and (line := _LINE_TEXT.match(text, start, end)):
             start = line.end()
@@ -118,6 +128,8 @@ def tokens(
                     or (lexeme == "timeout" and _is_quorum_size(text, start - len(lexeme)))
                 ):
                     kind = "NAME"
+            elif lexeme in ("every", "each") and _precedes_recipients(text, start, end, parser):
+                kind = "ALL"
         elif kind in ("NUMBER", "DECIMAL") and (unit := _UNIT.match(text, start, end)):
             # A spec may omit the space in `1if` and `on 2Ack`.
             is_keyword = unit[0] in terminals and unit[0] not in UNITS
@@ -125,11 +137,36 @@ def tokens(
                 kind = "QUANTITY"
                 lexeme += unit[0]
                 start = unit.end()
+        elif kind in ("NUMBER", "DECIMAL") and text.startswith("%", start) and has_percentages:
+            if "QUANTITY" in parser.accepted() and _is_percent_sign(text, start, end, is_timing=is_timing):
+                kind = "QUANTITY"
+                lexeme += "%"
+                start += 1
         elif lexeme == "(" and "_TUPLE_LPAR" in parser.accepted() and _encloses_comma(text, start, end):
             kind = "_TUPLE_LPAR"
         elif kind == "sign":
             kind = _operator_terminal(lexeme, terminals, parser.accepted(), start - len(lexeme))
         yield Token(kind, lexeme, start - len(lexeme), start)
+
+
+def _is_percent_sign(text: str, offset: int, end: int, *, is_timing: bool) -> bool:
+    """Return whether the `%` at `offset`, directly after a number, makes it a percentage rather than a dividend."""
+    line_start = text.rfind("\n", 0, offset) + 1
+    after = offset + 1
+    if _NO_OPERAND.match(text, after, end) or _CLOCK_OFFSET.match(text, line_start, end):
+        return True
+    if not _EOL.match(text, after, end):
+        return is_timing and text[after:end].lstrip(" \t").startswith("-")  # A timing block has no remainders.
+    is_last = skip_blank(text, after) >= end
+    return is_last or is_timing or _CLOCK_DRIFT.match(text, line_start, end) is not None
+
+
+def _precedes_recipients(text: str, start: int, end: int, parser: Parser) -> bool:
+    """Return whether the word that ends at `start` stands where `all` does in `send M to all Node`."""
+    following = _PROCESS_SET.match(text, start, end)
+    if following is None or following["name"] in HARD_KEYWORDS:
+        return False
+    return "ALL" in parser.accepted() and "NAME" in parser.accepted_after("ALL")
 
 
 def _is_quorum_size(text: str, offset: int) -> bool:

@@ -21,6 +21,7 @@ from dscheck.language.grammar.node_builders import (
     identifier,
     integer,
     only_child,
+    quantity,
     quoted,
     span_of,
 )
@@ -629,7 +630,7 @@ BUILDERS: dict[str, Builder] = {
     "optional_event": build(syntax.EventTemplate, identifier, None, True),
     "event_fields": build(syntax.EventFields, quoted),
     "rule": build(syntax.Rule, identifier, _node),
-    "quantity": build(syntax.Quantity, digits),
+    "quantity": build(quantity, digits),
     "swept_set": build(syntax.SweptSet, _node),
     # types
     "named_type": build(syntax.NamedType, str),

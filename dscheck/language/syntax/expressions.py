@@ -38,6 +38,13 @@ class Decimal(Node):
 
 
 @record
+class Percentage(Decimal):
+    """`1%`: the decimal that it stands for, and its text as written"""
+
+    written: str
+
+
+@record
 class Quantity(Node):
     """`5min` or `0x1f`, as written"""
 

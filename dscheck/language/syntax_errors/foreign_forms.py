@@ -111,11 +111,6 @@ _FORMS = (
         "the message declares its type", "write `on Vote(yes):`",
     ),
     _form(
-        r"\s+(?:.*: *)?send .* to (?P<edit>(?P<it>every|each) )$", r"\w",
-        "a set of recipients needs no quantifier", "remove this",
-        "write `send M to Node` for all of a process set, or `send M to others`", suggestion="",
-    ),
-    _form(
         rf".*\b{FOLD_NAMES.pattern}\((?:.*, *)?(?P<it>lambda) *$", r"\w", "there is no fold",
         "a function is not a value", FOLD, member=None,
     ),
@@ -140,8 +135,8 @@ _FORMS = (
         "write `cut up to 2 of Node drop`",
     ),
     _form(
-        r"\s*clock .*\bdrift [\d.]+ ?(?P<it>%).*$", r"", "a drift is a fraction", "not a percentage",
-        "write one percent as `0.01`",
+        r"\s*clock .*\bdrift [\d.]+ (?P<it>%).*$", r"", "a percent sign follows its number without a space",
+        "separate from the number", "write `1%` or `0.01`",
     ),
     _form(
         r"\s*(?P<it>else )$", r"if\b", "write `elif` instead of `else if`", "`else` has no condition",
@@ -189,6 +184,10 @@ _FORMS = (
     _form(
         r"\s+\w+:(?:.*,)? *(?P<it>sends) +$", r"\w", "each event needs a name", "its name is missing",
         "write `b sends m to Q`, where `b` names the event",
+    ),
+    _form(
+        r"\s+\w+:(?:.*,)? *(?P<it>receives) +\w+ *$", r"[,#\n]|from\b", "each event needs a name",
+        "its name is missing", "write `b receives m`, where `b` names the event",
     ),
     _form(
         r"\s+(?P<it>)$", r"return +[^\s#]", "a function with `=` has no `return`", "remove this",

@@ -32,7 +32,8 @@ def protocol_problems(text: str, words: list[tuple[str, int]]) -> list[Diagnosti
     places = [start for word, start in words if word == "protocol"]
     first = Label(_word_at(text, places[0]), "the first one") if places else None
     problems = []
-    if not words or words[0][0] != "protocol":
+    has_only_timing = {word for word, _ in words} - {"const"} == {"timing"}
+    if not words or (words[0][0] != "protocol" and not has_only_timing):
         start = words[0][1] if words else skip_blank(text, 0)
         problems.append(
             Diagnostic(

@@ -53,5 +53,14 @@ def refuse_decimal(ctx: Context, node: syntax.Decimal | syntax.Name) -> Type:
     text = ctx.text(node)
     message = f"the decimal `{text}` is allowed only in a factor, a drift or a `timing` block"
     advice = f"multiply by it, as in `{text} * TTL`; a constant takes decimals if it is declared with one, such as 0.0"
+    if _is_in_weights(ctx, node):
+        advice = "use integer weights: `{lost: 1, delivered: 3}` gives the probabilities 1/4 and 3/4"
     ctx.findings.error("DS0783", message, node.span, "an integer is needed here", advice=advice)
     return Unknown()
+
+
+def _is_in_weights(ctx: Context, node: syntax.Expression) -> bool:
+    """Return whether `node` is part of the set of a `choose … by chance`."""
+    processes = tuple(process.declaration for process in ctx.declarations.processes.values())
+    draws = (part for part in walk(processes) if isinstance(part, syntax.Choose) and part.by_chance)
+    return any(part is node for draw in draws for part in walk(draw.binder))

@@ -11,9 +11,12 @@ from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning, Tables, walk_with_callees
 from dscheck.language.findings import Findings
 from dscheck.language.scopes import Context, Scope
-from dscheck.language.syntax.traversal import is_temporal, walk
+from dscheck.language.syntax.traversal import children, is_temporal, walk
 from dscheck.language.typechecking.expectations import bind_all, check, check_condition
 from dscheck.language.types import Bool, Type, Unknown
+
+_IMPLIED_OPERATORS = {"invariant": "always", "mean": "eventually", "chance": "eventually", "reachable": "eventually"}
+"""The operator that a kind of property applies to its condition."""
 
 
 def check_leads_to(ctx: Context, node: syntax.Progress) -> None:
@@ -76,12 +79,17 @@ def _check_formula(ctx: Context, node: syntax.Expression) -> None:
 
 def refuse_temporal(ctx: Context, node: syntax.Temporal) -> Type:
     """Report a temporal operator where a value of a single state is needed."""
+    advice = "use it in `progress NAME: …`, under `not`, `and`, `or`, `implies`, `iff`, `forall` and `exists` only"
+    for declared in ctx.declarations.properties.values():
+        kind = syntax.kind_of(declared)
+        if _IMPLIED_OPERATORS.get(kind) == node.operator and any(part is node for part in children(declared)):
+            advice = f"remove `{node.operator}`, which `{kind}` already implies"
     ctx.findings.error(
         "DS0427",
         f"the temporal operator `{node.operator}` is not allowed here",
         node.span,
         "a value of a single state is needed",
-        advice="use it in `progress NAME: …`, under `not`, `and`, `or`, `implies`, `iff`, `forall` and `exists` only",
+        advice=advice,
     )
     return Unknown()
 

@@ -83,7 +83,7 @@ def with_parameters(
     ]
     changed = [block for name, block in blocks.items() if block is not checked.blocks[name]]
     try:
-        analyse(checked.source, syntax.Spec((checked.spec.declarations[0], *definitions, *changed)))
+        analyse(checked.source, syntax.Spec((*definitions, *changed)))
     except SpecError as error:
         given = ", ".join(f"{key} = {format_expression(value)}" for key, value in parameters.items())
         advice = "choose another value, or change the block"

@@ -42,9 +42,12 @@ def _definitions(checked: CheckedSpec, overrides: Sequence[Override]) -> dict[st
 def unit_errors(checked: CheckedSpec, overrides: Sequence[Override]) -> list[Diagnostic]:
     """Report the settings that mix durations and plain numbers."""
     definitions = _definitions(checked, overrides)
+    parameters = _timing_parameters(checked) - definitions.keys()
     errors: list[Diagnostic] = []
     for override in overrides:
         dimensions = Dimensions(checked, definitions)
+        if override.name in parameters:
+            continue  # Its block is checked again with the new value.
         if override.name not in definitions:
             is_duration = sets_time(override.key) and override.key[:2] != ("clock", "drift")
             dimensions.check_setting(override.value, DURATION if is_duration else PLAIN)
@@ -60,6 +63,16 @@ def unit_errors(checked: CheckedSpec, overrides: Sequence[Override]) -> list[Dia
     dimensions = Dimensions(checked, definitions)  # Only its uses tell what a constant is that was declared as 0.
     dimensions.check_spec()
     return [replace(one, span=None) if one.span == syntax.NOWHERE else one for one in dimensions.findings.errors()]
+
+
+def _timing_parameters(checked: CheckedSpec) -> set[str]:
+    """Return the keys that set a `param` of a block with units."""
+    keys: set[str] = set()
+    for name, block in checked.blocks.items():
+        if isinstance(block, syntax.Timing) and Dimensions(checked).check_timing(block) is not None:
+            parameters = [line.name.name for line in block.lines if isinstance(line, syntax.Param)]
+            keys.update(parameters, (f"{name}.{parameter}" for parameter in parameters))
+    return keys
 
 
 def duration_constants(

@@ -50,6 +50,7 @@ def family_of(
         Undecided: The time limit was reached, or no exact method applies.
     """
     block = problem.block
+    unit = problem.units.of(name)
     markers: dict[str, Value | Undecided] = {
         line.name.name: unknown(_marker(line)) if line.kind in {"max", "min"} and line.parameter is None else _NO_NUMBER
         for line in block.lines
@@ -75,8 +76,8 @@ def family_of(
         if query.kind == "possible"
         else union((*intersection(intervals, within), *nowhere))
     )
-    note = f"the constraints contradict each other for {text_of(nowhere, name)}" if nowhere else ""
-    return text_of(intervals, name, within), contains(intervals, current), note
+    note = f"the constraints contradict each other for {text_of(nowhere, name, unit=unit)}" if nowhere else ""
+    return text_of(intervals, name, within, unit=unit), contains(intervals, current), note
 
 
 def _marker(query: syntax.Query) -> str:

@@ -21,6 +21,7 @@ from dscheck.model_checking.timing.polynomial import constant_of, value_at
 from dscheck.model_checking.timing.quantities import Undecided, Value
 from dscheck.model_checking.timing.scope import BlockScope, Results, events_of, readings_of
 from dscheck.model_checking.timing.solver import NONLINEAR_CPU_SECONDS, Model, QueryDeadline, Solver, all_linear
+from dscheck.model_checking.timing.units import Units
 
 
 class SolverCache:
@@ -49,6 +50,7 @@ class Problem:
     constraints: tuple[Constraint, ...]
     timeout: float | None
     cache: SolverCache
+    units: Units = Units()
 
     def formulas(self) -> list[Formula]:
         """Return the constraints and the auxiliary definitions so far, without the lazily added rate constraints."""

@@ -19,9 +19,11 @@ from dscheck.model_checking.timing.problem import Problem, confirmed, plain_of
 from dscheck.model_checking.timing.quantities import Undecided, Value, formula_of, quantity_of
 from dscheck.model_checking.timing.scope import events_of
 from dscheck.model_checking.timing.solver import Model
+from dscheck.model_checking.timing.units import number_text
 from dscheck.model_checking.timing.unsat_cores import excluded_by
 from dscheck.results.claims import claim_of
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind
+from dscheck.results.times_with_units import with_unit
 from dscheck.results.verdict import ClaimKind, ClaimResult
 
 QueryResult = tuple[Value | Undecided, ClaimResult]
@@ -76,16 +78,17 @@ def _search(
 def _optimum(problem: Problem, query: syntax.Query) -> QueryResult:
     description = f"what is the {'greatest' if query.kind == 'max' else 'least'} `{format_expression(query.subject)}`?"
     goal = quantity_of(query.subject, problem.scope)
+    unit = problem.units.of(query.name.name)
     fixed = goal if isinstance(goal, float) else constant_of(goal)
     if isinstance(goal, float) or fixed is not None:
-        fields = _number(fixed or Fraction(0))
+        fields = _number(fixed or Fraction(0), unit)
         return goal, claim_for(problem.source, query, True, "the same in every schedule", **fields)
     best = optimum(problem, goal, query.kind, description)
-    fields = _number(best.value)
+    fields = _number(best.value, unit)
     if isinstance(best.value, float):
         note = f"it is not bounded from {'above' if best.value > 0 else 'below'}"
         return best.value, claim_for(problem.source, query, True, note, **fields)
-    title = f"{'' if best.attained else 'near '}{query.name.name} = {best.value}"
+    title = f"{'' if best.attained else 'near '}{query.name.name} = {number_text(best.value, unit)}"
     fields |= _witness_fields(problem, best.model, query.subject, best.value if best.attained else None, title)
     if not best.attained:
         bound = "least upper" if query.kind == "max" else "greatest lower"
@@ -123,7 +126,7 @@ def _witness_fields(
     actual = evaluate(subject, run)
     if expected is not None and actual != expected:
         raise NotConfirmed(f"`{format_expression(subject)}` is {actual} in the schedule that z3 found, not {expected}")
-    return {"diagrams": (diagram_of(problem.block, run, title),), "note": ""}
+    return {"diagrams": (diagram_of(problem.block, run, title, problem.units.time),), "note": ""}
 
 
 def claim_for(
@@ -135,27 +138,32 @@ def claim_for(
     return claim_of(source, line.span, kind, met, name=name, text=format_node(line), note=note, **fields)
 
 
-def _number(value: Fraction | float) -> dict[str, Any]:
+def _number(value: Fraction | float, unit: str) -> dict[str, Any]:
     """Return the text and JSON forms of an optimum."""
     if isinstance(value, float):
         return {"value": "unbounded", "value_json": "unbounded"}
-    whole = value.denominator == 1
-    return {"value": str(value), "value_json": int(value) if whole else str(value)}
+    text = number_text(value, unit)
+    is_integer = value.denominator == 1 and not unit
+    return {"value": text, "value_json": int(value) if is_integer else text}
 
 
 def _values_in(problem: Problem, condition: syntax.Expression) -> str:
     """Format the values of the queries that a condition mentions, such as `worst = 614/99`."""
     queries = {line.name.name for line in problem.block.lines if isinstance(line, syntax.Query)}
     named = dict.fromkeys(node.name for node in walk(condition) if isinstance(node, syntax.Name))
-    values = {name: plain_of(problem.scope.named(name)) for name in named if name in queries}
-    return ", ".join(f"{name} = {setting_text(value)}" for name, value in values.items())
+    return ", ".join(f"{name} = {_result_text(problem, name)}" for name in named if name in queries)
+
+
+def _result_text(problem: Problem, query: str) -> str:
+    value = plain_of(problem.scope.named(query))
+    return number_text(value, problem.units.of(query)) if isinstance(value, Fraction) else setting_text(value)
 
 
 def _sentence(*parts: str) -> str:
     return "; ".join(part for part in parts if part)
 
 
-def diagram_of(block: syntax.Timing, run: Run, title: str) -> Diagram:
+def diagram_of(block: syntax.Timing, run: Run, title: str, unit: str) -> Diagram:
     """Draw a schedule with one lane per `on` and one arrow per `after` that crosses lanes."""
     events = _in_order(block, run)
     elsewhere = block.name.name
@@ -164,7 +172,7 @@ def diagram_of(block: syntax.Timing, run: Run, title: str) -> Diagram:
     index = {event.name.name: number for number, event in enumerate(events)}
     arrows = tuple(
         Arrow(
-            str(run.times[event.name.name] - run.times[predecessor.event.name]),
+            _time_text(run.times[event.name.name] - run.times[predecessor.event.name], unit),
             index[predecessor.event.name],
             index[event.name.name],
             delay=True,
@@ -178,12 +186,18 @@ def diagram_of(block: syntax.Timing, run: Run, title: str) -> Diagram:
             name=event.name.name,
             lane=lanes.index(lane_of[event.name.name]),
             kind=_kind(index[event.name.name], arrows),
-            values={clock: str(shown) for (clock, at), shown in run.readings.items() if at == event.name.name},
-            time=str(run.times[event.name.name]),
+            values={
+                clock: _time_text(shown, unit) for (clock, at), shown in run.readings.items() if at == event.name.name
+            },
+            time=_time_text(run.times[event.name.name], unit),
         )
         for event in events
     ]
     return Diagram(title, lanes, tuple(drawn), arrows)
+
+
+def _time_text(time: Fraction, unit: str) -> str:
+    return with_unit(str(time), unit)
 
 
 def _kind(event: int, arrows: tuple[Arrow, ...]) -> EventKind:

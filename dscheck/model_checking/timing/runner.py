@@ -15,6 +15,7 @@ from dscheck.model_checking.timing.problem import Problem, find, problem_of, sol
 from dscheck.model_checking.timing.quantities import Undecided, Value, formula_of
 from dscheck.model_checking.timing.queries import claim_for, evaluate_expect, evaluate_query
 from dscheck.model_checking.timing.scope import events_of
+from dscheck.model_checking.timing.units import Units
 from dscheck.model_checking.timing.unsat_cores import excluded_by
 from dscheck.results.claims import block_of, claim_of
 from dscheck.results.verdict import BlockResult, Caution, ClaimResult
@@ -23,7 +24,9 @@ _CONSISTENT = "do the lines of the block contradict each other?"
 _Antecedents = tuple[syntax.Expression, ...]
 
 
-def check_timing(source: SourceFile, block: syntax.Timing, constants: Numbers, limits: Limits) -> BlockResult:
+def check_timing(
+    source: SourceFile, block: syntax.Timing, constants: Numbers, limits: Limits, units: Units
+) -> BlockResult:
     """Solve one timing block.
 
     Args:
@@ -31,10 +34,11 @@ def check_timing(source: SourceFile, block: syntax.Timing, constants: Numbers, l
         block: A block without static errors.
         constants: The values of the spec's constants.
         limits: Its `timeout` limits each query, in seconds. A query that reaches it is UNKNOWN.
+        units: Those in which the results are written.
     """
     results: dict[str, Value | Undecided] = {}
     try:
-        problem = problem_of(source, block, constants, results, limits.timeout)
+        problem = replace(problem_of(source, block, constants, results, limits.timeout), units=units)
         contradiction = _contradiction(problem)
     except Undecided as reason:
         return _all_skipped(source, block, _satisfiability_result(source, block, None, str(reason)))

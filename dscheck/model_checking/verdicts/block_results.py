@@ -179,8 +179,9 @@ def _evaluate(checked: CheckedSpec, block: Block, constants: Numbers, options: C
             return check_all_schedules(checked.source, block, above, options.limits)
         case syntax.Timing():
             from dscheck.model_checking.timing.runner import check_timing
+            from dscheck.model_checking.timing.units import units_of
 
-            return check_timing(checked.source, block, constants, options.limits)
+            return check_timing(checked.source, block, constants, options.limits, units_of(checked, block))
 
 
 def _interrupted_result(block: Block, reason: str) -> BlockResult:

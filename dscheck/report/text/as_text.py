@@ -10,7 +10,20 @@ from dscheck.report.text.assumptions import caveats_of_passes, notes_on_files
 from dscheck.report.text.columns import WIDTH, display_width, flow, printable, sentence_lines
 from dscheck.report.text.met_results import met_lines, setting_words, usual_settings
 from dscheck.report.text.run_ending import deciding_first, deciding_run, with_length
-from dscheck.report.text.status import KEY, LEFT, STATUS, Line, TextOptions, duration, headline, keyed, remarks, status
+from dscheck.report.text.status import (
+    ANSWERED,
+    KEY,
+    LEFT,
+    STATUS,
+    Line,
+    TextOptions,
+    duration,
+    headline,
+    keyed,
+    label,
+    remarks,
+    status,
+)
 from dscheck.report.text.style import Style, plain
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import (
@@ -83,6 +96,8 @@ def _heading(file: FileResult, words: Sequence[str], style: Style) -> list[str]:
     """Name the file and its protocol, followed by the `words` of the usual settings."""
     path, protocol = printable(file.path), printable(file.protocol)
     beside = "  ".join(filter(None, (protocol, " ".join(words))))
+    if not beside:
+        return [style("heading", path)]
     if display_width(f"{path}  {beside}") <= WIDTH:
         return [f"{style('heading', path)}  {style('dim', beside)}"]
     below = (" " * LEFT + style("dim", line) for line in flow(words, WIDTH - LEFT, " "))
@@ -316,8 +331,8 @@ def statistics_line(statistics: Statistics, engine: str) -> str:
 
 def summary_line(report: Report, *, style: Style = plain) -> str:
     """Format the totals, such as `5 checks and 2 schedules: 6 met, 1 not met`, and count the unchecked files."""
-    words = [status(result) for file in report.files for result in file.questions]
-    numbers = [(words.count(step), step) for step in STATUS.values()]
+    words = [label(result) for file in report.files for result in file.questions]
+    numbers = [(words.count(step), step) for step in (*STATUS.values(), ANSWERED)]
     parts = [style(role, f"{number} {word.lower()}") for number, (word, role) in numbers if number]
     invalid_files = sum(1 for file in report.files if any(d.severity is Severity.ERROR for d in file.diagnostics))
     texts = [f"{_result_counts(report)}: {', '.join(parts)}"] if words else []

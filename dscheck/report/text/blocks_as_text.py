@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 from dscheck.base.wording import counted
 from dscheck.report.text.columns import WIDTH, display_width, flow, pad, printable, sentence_lines
+from dscheck.report.text.decimal_times import beside_fractions, with_decimals
 from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.report.text.status import KEY, LEFT, Line, TextOptions, duration, keyed, remarks
 from dscheck.report.text.style import Role, Style
@@ -13,14 +14,14 @@ from dscheck.results.verdict import BlockResult, ClaimResult, FileResult, Outcom
 
 _MAX_CLAIM_WIDTH = 52
 _MAX_TIME_LINES = 2
-_FRACTION = re.compile(r"(-?)(\d+)/(\d+)")
-_DIGITS = 3  # Decimal places in the approximation printed next to a fraction.
+_VERDICTS = frozenset({"possible", "impossible", "always", "not always"})
 
 
 def block_lines(file: FileResult, block: BlockResult, options: TextOptions) -> Iterator[Line]:
     """Yield the lines for each claim, followed by the block's notes and statistics."""
     if block.met is not True:
-        yield from ((None, line) for line in sentence_lines(block.reason, WIDTH - LEFT))
+        reason = _with_decimals(block.reason)
+        yield from ((None, line) for line in sentence_lines(reason, WIDTH - LEFT))
     column = min(_MAX_CLAIM_WIDTH, max((display_width(printable(claim.text)) for claim in block.claims), default=0))
     for claim in block.claims:
         yield from _claim(file, block, claim, column, full=options.shows_met)
@@ -31,7 +32,7 @@ def block_lines(file: FileResult, block: BlockResult, options: TextOptions) -> I
 def block_summary(block: BlockResult) -> list[str]:
     """Return the phrases of the short form: each answer, the number of claims that hold, and what was examined."""
     answers = [one for one in block.claims if _key_of(one)[0] == "answer" or (one.kind == "solve" and one.value)]
-    phrases = [_value_text(claim) + (f" ({printable(claim.note)})" if claim.note else "") for claim in answers]
+    phrases = [_value_text(claim) + (f" ({_with_decimals(claim.note)})" if claim.note else "") for claim in answers]
     if held := len(block.claims) - len(answers):
         phrases.append("1 claim holds" if held == 1 else f"{held:,} claims hold")
     return [*filter(None, phrases), *_counted(block)] or [str(block.kind)]
@@ -50,9 +51,8 @@ def _claim(file: FileResult, block: BlockResult, claim: ClaimResult, column: int
     """Yield a claim's source text with its result beside it and its explanation below."""
     key, role = _key_of(claim)
     room = WIDTH - LEFT - KEY
-    result_text = "; ".join(
-        part for part in (_value_text(claim), printable(claim.note)) if part and part != block.reason
-    )
+    note = "" if claim.note == block.reason else _with_decimals(claim.note)
+    result_text = "; ".join(filter(None, (_value_text(claim), note)))
     location = f"{printable(file.path)}:{claim.line}" if claim.met is not True and claim.line else ""
     text = sentence_lines(claim.text, room) or [""]
     more = list[str]()
@@ -88,25 +88,24 @@ def _value_text(claim: ClaimResult) -> str:
     value = printable(claim.value)
     if not value:
         return ""
-    if fraction := _FRACTION.fullmatch(value):
-        value += f" ≈ {fraction[1]}{_decimal(int(fraction[2]), int(fraction[3]))}"
     name = claim.name
     if claim.kind == "ask":
         name = re.sub(r"\?\s*==|==\s*\?", "", claim.text.removeprefix("expect")).strip()
-    is_verdict = value in {"possible", "impossible"} or re.search("[<>=]", value)  # `x = 1 <= y` would mislead.
+    is_verdict = value in _VERDICTS or re.search("[<>=]|^for ", value)  # `x = 1 <= y` would mislead.
+    value = beside_fractions(value)
     return f"{printable(name)}{':' if is_verdict else ' ='} {value}" if name else value
 
 
-def _decimal(numerator: int, denominator: int) -> str:
-    """Round a fraction to `_DIGITS` places. Uses integers, because a float could print incorrect digits."""
-    thousandths = (2 * numerator * 10**_DIGITS + denominator) // (2 * denominator)
-    whole, rest = divmod(thousandths, 10**_DIGITS)
-    return f"{whole}.{rest:0{_DIGITS}}"
+def _with_decimals(sentence: str) -> str:
+    """Add decimals to the fractions of a sentence, except in its quotations of the source."""
+    parts = printable(sentence).split("`")
+    parts[::2] = map(beside_fractions, parts[::2])
+    return "`".join(parts)
 
 
 def _times(diagram: Diagram, room: int) -> list[str]:
     """Format the event times on at most two lines: `at ask 0, got 16, back 20`."""
-    items = [printable(f"{event.name} {event.time}") for event in diagram.events if event.time]
+    items = [printable(f"{event.name} {event.time}") for event in with_decimals(diagram).events if event.time]
     if not items:
         return []
     lines = flow(items, room - 3)

@@ -10,6 +10,8 @@ from dscheck.results.spacetime import Diagram
 _FRACTION = re.compile(r"-?\d+/[1-9]\d*")
 _NUMBER = re.compile(r"-?\d+(\.\d+|/[1-9]\d*)?")
 _PLACES = range(2, 10)
+_RESULT = re.compile(r"(?P<number>-?\d+/[1-9]\d*)(?P<unit>[mun]s)?")
+_RESULT_PLACES = 3
 
 
 def with_decimals(diagram: Diagram) -> Diagram:
@@ -45,6 +47,22 @@ def with_approximation(text: str) -> str:
     if decimal == text:
         return text
     return f"{text} ≈ {decimal[1:]}" if decimal.startswith("≈") else f"{text} = {decimal}"
+
+
+def beside_fractions(text: str) -> str:
+    """Add the decimal form to each fraction in a result: `614/99 ≈ 6.202`, or `margin >= 5/2 (2.5)` in a condition."""
+
+    def decimal(fraction: re.Match[str]) -> str:
+        number = Fraction(fraction["number"])
+        places = _RESULT_PLACES
+        while 0 < abs(number) * 10**places < 10 ** (_RESULT_PLACES - 1):  # Keep three significant digits.
+            places += 1
+        return _decimal(number, places) + (fraction["unit"] or "")
+
+    if alone := _RESULT.fullmatch(text):
+        shown = decimal(alone)
+        return f"{text} ≈ {shown[1:]}" if shown.startswith("≈") else f"{text} = {shown}"
+    return _RESULT.sub(lambda fraction: f"{fraction[0]} ({decimal(fraction)})", text)
 
 
 def _decimal(number: Fraction, places: int) -> str:

@@ -9,7 +9,7 @@ from dscheck.base.wording import counted, listed
 from dscheck.report.text.assumptions import Qualifier, qualifiers
 from dscheck.report.text.columns import WIDTH, display_width, flow, pad, printable
 from dscheck.report.text.run_ending import deciding_run, with_length
-from dscheck.report.text.status import KEY, LEFT, qualifier_lines
+from dscheck.report.text.status import KEY, LEFT, label, qualifier_lines
 from dscheck.report.text.style import Style
 from dscheck.results.verdict import EXHAUSTIVE, PROVED_FROM_HISTORIES, BlockResult, CheckResult, FileResult, Outcome
 
@@ -65,7 +65,8 @@ def met_lines(
     for result, summary in zip(results, summaries, strict=True):
         name = style("name", pad(printable(result.name), name_width))
         first, *others = _with_settings(summary, _own_settings(result, usual), column, WIDTH - left, style)
-        yield f"{style('good', 'MET')}{' ' * (LEFT - len('MET'))}{name}  {first}"
+        word, role = label(result)
+        yield f"{style(role, word)}{' ' * (LEFT - len(word))}{name}  {first}"
         yield from (" " * left + line for line in others)
         own = [qualifier for qualifier in _qualifiers(result) if len(owners[replace(qualifier, detail="")]) == 1]
         yield from (" " * LEFT + line for line in _lines(file, own, style))

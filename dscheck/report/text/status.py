@@ -22,6 +22,7 @@ STATUS: dict[int, tuple[str, Role]] = {
     EXIT_NOT_MET: ("NOT MET", "bad"),
     EXIT_UNKNOWN: ("UNKNOWN", "unsure"),
 }
+ANSWERED: tuple[str, Role] = ("ANSWERED", "name")
 Line = tuple[Role | None, str]  # A line of text with its style role.
 LEFT = 9  # Width of the status column, including two spaces.
 KEY = 10  # Width of the column for keys such as `violated`, including two spaces.
@@ -60,6 +61,15 @@ def status(result: CheckResult | BlockResult) -> tuple[str, Role]:
     return STATUS[verdict_code(result)]
 
 
+def label(result: CheckResult | BlockResult) -> tuple[str, Role]:
+    """Return the status to print. A timing block without `expect` states no expectation, so it is only `ANSWERED`."""
+    if isinstance(result, BlockResult) and result.kind == "timing" and verdict_code(result) == EXIT_MET:
+        kinds = {claim.kind for claim in result.claims}
+        if kinds == {"query"}:
+            return ANSWERED
+    return status(result)
+
+
 def headline(
     file: FileResult,
     result: CheckResult | BlockResult,
@@ -73,10 +83,10 @@ def headline(
 
     The location is `line`, or else that of the result's declaration.
     """
-    word, role = status(result)
+    word, role = label(result)
     name = pad(printable(result.name), name_width)
     line = line or result.line
-    location = f"{printable(file.path)}:{line}" if line and word != "MET" else ""
+    location = f"{printable(file.path)}:{line}" if line and verdict_code(result) != EXIT_MET else ""
     styled = style(role, word) + " " * (LEFT - len(word)) + style("name", name) + "  " + description
     if not location:
         return styled
