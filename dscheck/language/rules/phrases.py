@@ -11,6 +11,7 @@ it. That is not always the value:
 import re
 from collections.abc import Iterator
 from itertools import count
+from typing import NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.language.rules.template_patterns import PHRASE, Translator, name_of, without_end_mark
@@ -55,6 +56,18 @@ def further_lines(message: str, end: int) -> str:
     return message[end : trace.start() if trace else None].rstrip()
 
 
+class Extension(NamedTuple):
+    """A longer text for a phrase. `tail` is the match that has the captures after it."""
+
+    name: str
+    short: str
+    long: str
+    tail: re.Match[str]
+
+
+Split = tuple[Extension, ...]  # in the order of the template
+
+
 class Splits:
     """Finds the other ways in which a message can be split among the captures of a template.
 
@@ -80,26 +93,30 @@ class Splits:
     def __bool__(self) -> bool:
         return bool(self._tails)
 
-    def others(self, match: re.Match[str]) -> Iterator[tuple[str, str, dict[str, str]]]:
-        """Yield each longer text that a phrase could take in a match, and the values that then change.
-
-        Each item has the phrase's text in the match, its longer text, and the new values by their names.
-        """
-        message = match.string
+    def others(self, match: re.Match[str]) -> Iterator[Split]:
+        """Yield each other way to split the message of a match."""
         first = match
         if self._named:
-            first = self._named.search(message) or match
-        for name, (before, tail) in self._tails.items():
-            start, end = first.span(name)
+            first = self._named.search(match.string) or match
+        return self._longer(first, list(self._tails))
+
+    def _longer(self, match: re.Match[str], names: list[str]) -> Iterator[Split]:
+        """Yield the splits in which one of some phrases is longer than in a match, and those before it are not."""
+        message = match.string
+        for number, name in enumerate(names, 1):
+            before, tail = self._tails[name]
+            start, end = match.span(name)
             rest = further_lines(message, end) if "\n" in message else message[end:]
             limit = end + len(rest)
             while later := tail.match(_START + rest.lstrip()):  # Each round extends the phrase to its next end.
-                if end == first.end(name) and _is_enclosed(before, first[name], rest):
+                if end == match.end(name) and _is_enclosed(before, match[name], rest):
                     break
                 rest = later.string[later.end(name) :]
                 end = limit - len(rest)
-                values = {**later.groupdict(), name: message[start:end]}
-                yield first[name], values[name], {key: text for key, text in values.items() if text != first[key]}
+                extension = Extension(name, match[name], message[start:end], later)
+                yield (extension,)
+                for further in self._longer(later, names[number:]):
+                    yield (extension, *further)
 
 
 def _is_enclosed(before: str, value: str, after: str) -> bool:

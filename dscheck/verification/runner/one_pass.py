@@ -20,10 +20,10 @@ from dscheck.verification.runner.deciding import result_of
 from dscheck.verification.runner.delimited_runs import (
     with_delimiter_advice,
 )
+from dscheck.verification.runner.each_reading import decide_by_each_reading
 from dscheck.verification.runner.other_splits import DecidedSplit, decide_other_splits, with_compared_parts
 from dscheck.verification.runner.pass_context import PassContext
 from dscheck.verification.runner.separate_runs import with_listed_logs_confirmed, with_related_logs_confirmed
-from dscheck.verification.runner.two_times import decide_by_each_time
 from dscheck.verification.runner.validation import require_valid_options
 from dscheck.version import version
 
@@ -90,7 +90,7 @@ def _decide_run(context: PassContext, run: Part, *, position: int) -> TraceResul
     """Decide a run, and keep an outline of it for steps 7 and 8. `position` is the index that its result will have."""
     inputs = context.inputs
     trace = context.rereader.for_spec(run.trace, inputs.sources, inputs.reading)
-    result = decide_by_each_time(context, trace, run.file, inputs.sources, is_trial=False)
+    result = decide_by_each_reading(context, trace, run.file, inputs.sources, is_trial=False)
     inputs.remember(trace, run.file, position=position)
     is_whole_file = inputs.is_read_here(run.file) and not trace.execution_of
     return with_delimiter_advice(result, run.file) if is_whole_file else result

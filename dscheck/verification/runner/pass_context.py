@@ -29,6 +29,7 @@ class PassContext:
         self, sources: Sequence[str | Trace], options: VerifyOptions, observer: Observer, rules: "RuleRun | None"
     ) -> None:
         self.options = options
+        self.rules = rules
         self.supervisor = Supervisor(options, observer)
         self.inputs = Inputs(sources, options, rules, self.supervisor)
         self.rereader = Rereader(self.inputs, self.supervisor.limits)

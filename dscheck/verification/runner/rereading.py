@@ -35,13 +35,16 @@ class Rereader:
     def by_line_times(self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions) -> Trace | None:
         """Read a run again with the logger's times. Return None if that is impossible."""
         unread = frozenset[str]() if trace.header.spec else reading.needs.unread
-        reading = reading.with_needs(prefers_line_times=True, unread=unread)
+        dated = self.as_one_run(trace, sources, reading.with_needs(prefers_line_times=True, unread=unread))
+        return dated if dated and dated.edges.time_key else None
+
+    def as_one_run(self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions) -> Trace | None:
+        """Read a run again, and join its files even if they then seem separate. Return None if that is impossible."""
         try:
-            dated = self._run_again(trace, sources, reading)
-            dated = dated or self._run_again(trace, sources, replace(reading, merge=True))
+            again = self._run_again(trace, sources, reading)
+            return again or self._run_again(trace, sources, replace(reading, merge=True))
         except TraceError:
             return None
-        return dated if dated and dated.edges.time_key else None
 
     def runs_in(self, sources: Sequence[str | Trace], reading: ReadOptions, *, merge: bool | None) -> list[Part]:
         """Read sources again, and group them.

@@ -26,6 +26,7 @@ from dscheck.verification.declared.fields import read_rule_file
 from dscheck.verification.runner.explaining.notes import with_sorted_notes
 
 if TYPE_CHECKING:
+    from dscheck.traces.rules.phrase_choices import PhraseChoices
     from dscheck.verification.declared.translation import Translator
 
 _OF_OTHER_CHECKS = (
@@ -225,6 +226,16 @@ class RuleRun:
             is_finished=options.finished,
             opens_helpers=options.opens_helpers,
         )
+
+    def phrase_choices(self, trace: Trace, file: str) -> "PhraseChoices":
+        """Return what a trace that `read` has returned leaves open about the captures of several words."""
+        from dscheck.traces.rules.phrase_choices import PhraseChoices
+
+        if self.translator:
+            from dscheck.verification.declared.views import DeclaredRun
+
+            trace = DeclaredRun(trace, ()).for_rules()
+        return PhraseChoices(self.rules, self.reader.phrases, self.checker(trace, file).log)
 
     def with_counts(self, result: TraceResult, checker: RuleChecker) -> TraceResult:
         """Add to the result of the rules the count of each event, and notes on those without matches."""

@@ -18,6 +18,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
 from dscheck.traces.logs.runs.grouping import name_of, repeated_files
 from dscheck.traces.verdict import TraceResult
+from dscheck.verification.runner.each_reading import decide_by_each_reading
 from dscheck.verification.runner.pass_context import PassContext
 from dscheck.verification.runner.trial_merge import (
     Log,
@@ -27,7 +28,6 @@ from dscheck.verification.runner.trial_merge import (
     revised_results,
     sources_of,
 )
-from dscheck.verification.runner.two_times import decide_by_each_time
 
 
 def with_related_logs_confirmed(context: PassContext, results: Sequence[TraceResult]) -> list[TraceResult]:
@@ -89,7 +89,7 @@ def _decide_merged(context: PassContext, sources: Sequence[str | Trace]) -> Trac
     reading = context.inputs.reading
     (run,) = context.rereader.runs_in(sources, reading, merge=True)
     trace = context.rereader.for_spec(run.trace, sources, replace(reading, merge=True))
-    result = decide_by_each_time(context, trace, run.file, sources, is_trial=True)
+    result = decide_by_each_reading(context, trace, run.file, sources, is_trial=True)
     if not is_accepted(result):
         return result
     # Separate runs may repeat a file, but its doubled events must not be what explains the others.

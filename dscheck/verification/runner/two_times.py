@@ -11,6 +11,7 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.durations import has_unit, in_unit
 from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted
+from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.runner.pass_context import PassContext
@@ -21,15 +22,21 @@ _REMEDY = "Pass --mapping with a file that says `ts = {key}` if `ts` is a logica
 
 
 def decide_by_each_time(
-    context: PassContext, trace: Trace, file: str, sources: Sequence[str | Trace], *, is_trial: bool
+    context: PassContext,
+    trace: Trace,
+    file: str,
+    sources: Sequence[str | Trace],
+    reading: ReadOptions,
+    *,
+    is_trial: bool,
 ) -> TraceResult:
     """Decide a run, and also by the logger's times if the field that dates its events may be no clock.
 
     Args:
         sources: those among which the run has its files.
+        reading: how the run was read.
         is_trial: the run joins logs that were taken for separate runs.
     """
-    reading = context.inputs.reading
 
     def decided(dated: Trace) -> TraceResult:
         return context.decider.decide(context.inputs.with_file_doubts(dated, is_trial=is_trial), file)

@@ -21,7 +21,8 @@ A verdict can change at these steps, in this order, and at no other:
      5. If the logs include other systems, such as etcd, these get steps 1 to 4, and the worst findings count.
 
     For all sources, in `one_pass`
-     6. `two_times`: if the times of a run may be a logical clock, it is decided again by the logger's times.
+     6. `each_reading`: if it is open where a `{name...}` ends, the run is decided for each end. Within that,
+        `two_times`: if the times of a run may be a logical clock, it is decided again by the logger's times.
      7. `separate_runs`: logs that were taken for separate runs are decided together, if they could be one run.
      8. `other_splits`: a delimited log is instead split in other ways, and its parts are compared with each other.
 

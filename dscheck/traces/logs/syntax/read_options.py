@@ -17,6 +17,7 @@ from dscheck.base.record import record
 from dscheck.traces.events.event import OrderKind
 from dscheck.traces.events.suites import PossibleRun
 from dscheck.traces.logs.syntax.origins import ScopedName
+from dscheck.traces.logs.syntax.phrase_readings import PhraseReading
 from dscheck.traces.logs.syntax.times.timestamps import NO_DEFAULTS, TimeDefaults
 
 
@@ -36,6 +37,7 @@ class ReadNeeds:
             that names the time overrides both.
         separates_systems: if a log mixes an application with a system that has a built-in mapping, such as etcd, the
             lines of that system become a trace of their own, in `Trace.companions`.
+        phrases: where the captures of several words end, if a first reading has left that open.
     """
 
     unread: frozenset[str] = frozenset()
@@ -44,6 +46,7 @@ class ReadNeeds:
     keeps_streams: bool = False
     prefers_line_times: bool = False
     separates_systems: bool = False
+    phrases: PhraseReading | None = None
 
 
 @record

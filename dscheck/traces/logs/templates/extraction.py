@@ -20,7 +20,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning.advice import SAMPLE_LINES, SampleLine
 from dscheck.traces.logs.meaning.detection.node_keys import NODE_KEYS
 from dscheck.traces.logs.meaning.detection.writers import GIVEN, Writer
-from dscheck.traces.logs.meaning.entries import Layout, LogEntry, Selection
+from dscheck.traces.logs.meaning.entries import RECORD_START, Layout, Line, LogEntry, Selection
 from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, RecordBlock, has_ordinary_records, sample_lines
 from dscheck.traces.logs.meaning.envelope_blocks import GoBlock
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
@@ -35,7 +35,7 @@ from dscheck.traces.logs.syntax.fields import is_valid
 from dscheck.traces.logs.syntax.files.sources import LineBlock, Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import STREAM, WRAPPER
-from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, leading_time
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by
 from dscheck.traces.logs.syntax.signals import repeats_previous_line
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
@@ -125,6 +125,8 @@ class Extraction:
         self._templates = rules.templates
         self._has_fields = rules.has_fields
         self._matcher = matcher
+        matcher.phrases.reading = options.needs.phrases
+        matcher.phrases.end_entry()
         self._keeps_all = keeps_all
         self._maps_seq = "seq" in mapping_of(options).fields
         self._shapes: set[tuple[str | None, ...]] = set()
@@ -156,8 +158,13 @@ class Extraction:
         matcher = self._matcher
         parses_all = needs.ends or self._has_fields or self._reads_all()
         previous: Sequence[str] = ()
+        last_line: Line | None = None
+        is_dated = False  # whether the latest event has a timestamp
         for line in self.reader.lines(partial(self._selected, wanted=select)):
             number, envelope, text, _, _ = line
+            if last_line and matcher.phrases.may_continue:
+                self._continue_phrases(last_line, line, is_dated=is_dated)
+            last_line = line
             if matcher.unmatched and len(self.examples) < MAX_EXAMPLES:
                 self.examples.setdefault(text.translate(VARYING), text)
             templates = matcher.candidates(text)
@@ -174,6 +181,8 @@ class Extraction:
             else:
                 skipped.add(number)
             names = self.add(entry, templates) if entry else ()
+            if entry and names:
+                is_dated = entry.heading[1] is not None
             may_delimit_log = self._has_fields and not names  # `loading config`, long before the first event
             if entry and may_delimit_log:
                 self.node_logs.add_line(Place(self._file, number), entry.record, {"ts": entry.time})
@@ -183,6 +192,20 @@ class Extraction:
                 if "message repeated" in text:
                     self._doubt_repeats(number, (*previous, *names) if repeats_previous_line(text) else names)
             previous = names
+
+    def _continue_phrases(self, previous: Line, line: Line, *, is_dated: bool) -> None:
+        """Offer a line to the last phrases of the entry before it, unless it begins an entry of its own."""
+        phrases = self._matcher.phrases
+        number, envelope, text, _, is_exception = line
+        is_next = self.reader.is_export or number - previous[0] <= 1
+        is_adjacent = is_next and envelope.get(CONTAINER) == previous[1].get(CONTAINER)
+        is_indented = text[:1].isspace()
+        is_bare = is_indented or (is_dated and not RECORD_START.match(text))
+        is_event = any(template.exact.search(text) for template in self._matcher.candidates(text))
+        if is_adjacent and is_bare and not (is_exception or is_event or leading_time(text.lstrip())):
+            phrases.continue_entry(text, is_indented=is_indented)
+        else:
+            phrases.end_entry()
 
     def _reads_all(self) -> bool:
         """Return whether a line may matter without the words of a template."""
@@ -336,7 +359,7 @@ class Extraction:
 
     def _selected(self, blocks: Iterable[LineBlock], wanted: Selection | None) -> Iterator[tuple[int, str]]:
         """Yield the lines that must be read one by one. Add the events of the others, and count the rest."""
-        select = wanted or Prefilter(self._relevance, self.skipped, self.reader.needs_next_line).lines
+        select = wanted or Prefilter(self._relevance, self.skipped, self._needs_next_line).lines
         for whole in blocks:
             first, block = whole.split(max(THRESHOLDS.get().lines - whole.first_line + 1, 0))
             yield from first.lines()
@@ -349,6 +372,9 @@ class Extraction:
             else:
                 yield from select([block])
             self.table.flush()
+
+    def _needs_next_line(self) -> bool:
+        return self.reader.needs_next_line() or self._matcher.phrases.may_continue
 
     def _selected_records(self, export: "Export") -> Iterator["Record"]:
         """Like `_selected`, for the records of an export."""

@@ -61,6 +61,7 @@ class RuleReader:
 
     Attributes:
         unmatched: the templates that no line has matched.
+        phrases: what is open about the captures of several words.
         file_nodes: the nodes that are named after their file.
         shared_outputs: for each file and each node that writes to it together with others, the name of the log.
         has_text_log: a file mostly has lines of text, and was read without templates or a mapping.
@@ -84,6 +85,7 @@ class RuleReader:
         self._mappings: list[FieldMapping] = []  # as each file has used it
         self._has_several_hosts = cache(_has_several_hosts)
         self.unmatched = self._matcher.unmatched
+        self.phrases = self._matcher.phrases
         self.file_nodes: set[str] = set()
         self.shared_outputs: dict[tuple[str, str], str] = {}
         self.has_text_log = False
@@ -207,6 +209,7 @@ class RuleReader:
                 found.add(entry, self._matcher.candidates(entry.texts[-1]))
                 if self.unmatched and len(found.examples) < MAX_EXAMPLES:
                     found.examples.setdefault(entry.texts[0].translate(VARYING), entry.texts[0])
+                self.phrases.end_entry()
         found.skipped.settle()
         is_applied = found.reader.has_stated_text or found.event_count > 0  # Other lines may only have been counted.
         if options.mapping and is_applied:

@@ -8,21 +8,28 @@ about two jobs, and a rule that no job runs twice would pass:
     ran send mail took=5ms
 
 Cutting the fields off would be as wrong, since `applies SET x=1` and `applies SET x=2` would then agree. So the user
-must say which is meant. The same goes for further columns, for further lines of the message, for a line that can be
-split in two ways, and for a final full stop that may belong to the value.
+must say which is meant. The same goes for further columns, and for further lines of a record's message.
+
+Other questions have few answers, which the rest of the log may settle or make irrelevant: final punctuation, unusual
+spaces, a line that can be split in two ways, and an indented next line. The first reading takes the shortest value, and
+notes the question. `phrase_choices` derives further readings from these notes.
 """
 
 import re
+from collections import defaultdict
 from collections.abc import Collection
 from itertools import islice
 from typing import NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
-from dscheck.language.rules.phrases import MARKS, QUOTES, Splits, further_lines, without_closing_marks
+from dscheck.language.rules.event_fields import REST
+from dscheck.language.rules.phrases import QUOTES, Split, Splits, further_lines, without_closing_marks
 from dscheck.language.rules.template_patterns import END_MARK, PHRASE, name_of
 from dscheck.language.rules.templates import Template
-from dscheck.language.rules.terms import RuleFile, Value
+from dscheck.language.rules.terms import RuleFile
 from dscheck.traces.errors import shortened
+from dscheck.traces.events.event import Place
+from dscheck.traces.logs.syntax.phrase_readings import PhraseReading
 
 _PAIR = r"""(?<=[\s,;|(\[{&])(?P<key>[\w.@/-]++)=(?!=)"""  # `took=3ms`
 _OBJECT = r"""(?<=\s)\{\s*+["']?[\w.@-]++["']?:"""  # `{"took": 3}`, as zap and winston append it
@@ -30,7 +37,7 @@ _REST_OF_RECORD = r"""\A[^{\[]*?",\s*+"[\w.@-]++":"""  # `send mail", "took": 3}
 _FIELD = lazy_pattern(f"{_PAIR}|{_OBJECT}|{_REST_OF_RECORD}")
 # A tab, a bar, padding other than that of `Feb  3`, or the end of a quoted column, as in `send mail" 200`.
 _COLUMN = lazy_pattern(r"""\t| \| |  (?<![A-Z][a-z]{2}  )|   |\A[^"]++(?<![\s=(\[:])"[\s,;]""")
-_MAX_SPLITS = 8  # that are compared. Each costs a search of the rest of the line.
+_MAX_SPLITS = 32  # of one line. Each costs a search of the rest of the line.
 
 
 class Unclear(NamedTuple):
@@ -38,6 +45,22 @@ class Unclear(NamedTuple):
 
     problem: str
     remedy: str
+
+
+class OpenSplit(NamedTuple):
+    """A message that can be split in several ways. `captures` has the values in each, beginning with the shortest."""
+
+    template: Template
+    captures: list[dict[str, str]]
+    unclear: Unclear
+
+
+class Continued(NamedTuple):
+    """A last phrase that further lines of a text log may continue. `lines` begins with its own text."""
+
+    template: Template
+    value: str
+    lines: list[str]
 
 
 def read_captures(template: Template, fields: Collection[str]) -> set[str]:
@@ -50,78 +73,163 @@ def read_captures(template: Template, fields: Collection[str]) -> set[str]:
     return used.intersection(template.exact.groupindex)
 
 
+def with_plain_spaces(text: str) -> str:
+    """Replace each run of white space, such as a tab or a no-break space, by one space."""
+    return " ".join(text.split())
+
+
 class UnclearPhrases:
-    """Examines the matches of one verification. Examining a match again gives the same answer, or finds a new problem.
+    """Examines the matches of one verification. Examining a match again gives the same answer.
 
     Attributes:
         templates: those that need to be examined.
+        read: for each template, the phrases whose values are used.
+        reading: the answers to apply, or None in the first reading, which fills the remaining attributes.
+        marked: for each template and value of its last phrase, the texts whose final punctuation was dropped.
+        unmarked: for each template, the values of its last phrase that had no such punctuation.
+        has_odd_spaces: some phrase has other white space than single spaces.
+        splits: by the template's text and the message from its first phrase on. Equal texts are split alike.
+        split_lines: the key in `splits` for each such line and its event.
+        continued: by the line and its event.
     """
 
     def __init__(self, rules: RuleFile, fields: Collection[str]) -> None:
-        self._read = {one: read_captures(one, fields) for one in rules.templates}
-        # A plain hole keeps the final punctuation that a last phrase of the same name drops.
-        last_phrases = {one.last_phrase for one in rules.templates}
-        self._examined = {
-            one: sorted(names & {*map(name_of, PHRASE.findall(one.text)), *last_phrases})
-            for one, names in self._read.items()
-        }
-        self.templates = {
-            one for one, names in self._read.items() if self._examined[one] or (names and PHRASE.search(one.text))
-        }
+        self._captures = {one: read_captures(one, fields) for one in rules.templates}
+        self.templates = {one for one, names in self._captures.items() if names and PHRASE.search(one.text)}
+        self.read = {one: self._captures[one] & {*map(name_of, PHRASE.findall(one.text))} for one in self.templates}
+        self.reading: PhraseReading | None = None
+        self.marked: defaultdict[Template, dict[str, set[str]]] = defaultdict(dict)
+        self.unmarked: defaultdict[Template, set[str]] = defaultdict(set)
+        self.has_odd_spaces = False
+        self.splits: dict[tuple[str, str], OpenSplit] = {}
+        self.split_lines: dict[tuple[Place, str], tuple[str, str]] = {}
+        self.continued: dict[tuple[Place, str], Continued] = {}
         self._splits = {one: splits for one in self.templates if (splits := Splits(one.text))}
-        self._last = {one: one.last_phrase for one in self.templates}
-        texts = (term.text for term in rules.terms() if isinstance(term, Value) and term.text)
-        self._literals = tuple(text for text in texts if text[-1] in MARKS)
-        self._endings: dict[Template, dict[str, str]] = {one: {} for one in self.templates}  # the dropped, by value
-        self._with_dropped_mark: set[str] = set()
-        self._with_kept_mark: set[str] = set()
+        self._last = {one: name for one in self.templates for name in self.read[one] if name == one.last_phrase}
+        self._open: dict[tuple[Place, str], Continued] = {}  # the last phrases of the latest entry
 
-    def of(self, template: Template, match: re.Match[str]) -> Unclear | None:
-        """Return why the values of a match are not certain, or None."""
-        if template in self._splits and (unclear := self._other_split(template, match)):
-            return unclear
-        for name in self._examined[template]:
-            value = match[name]
-            if name == self._last[template]:
-                if unclear := _unclear_rest(template, name, match) or self._unclear_mark(template, name, value):
-                    return unclear
-                value = without_closing_marks(value)
-            value = value.strip(QUOTES)
-            if value.endswith(tuple(MARKS)):
-                self._with_kept_mark.add(value)
-                if value in self._with_dropped_mark:
-                    return _mark_problem(name, value)
+    @property
+    def has_questions(self) -> bool:
+        """Whether some line has left open what the value of a phrase is."""
+        return bool(self.marked or self.has_odd_spaces or self.splits or self.continued)
+
+    @property
+    def may_continue(self) -> bool:
+        """Whether the next line may continue a phrase."""
+        return bool(self._open)
+
+    def needs_entry(self, template: Template, match: re.Match[str]) -> bool:
+        """Return whether a match needs `problem` and `captures`. If not, `Template.captures` gives its values."""
+        if self.problem(template, match) or self.open_split(template, match):
+            return True
+        values = template.captures(match)
+        return self._respelled(template, values, self._last_text(template, match)) != values
+
+    def problem(self, template: Template, match: re.Match[str]) -> Unclear | None:
+        """Return why a match cannot be an event, or None."""
+        if split := self.open_split(template, match):
+            is_omitted = self.reading is not None and self.reading.omits_split_lines
+            if is_omitted or not split.captures:
+                return split.unclear
+        if name := self._last.get(template):
+            return _unclear_rest(template, name, match)
         return None
 
-    def _other_split(self, template: Template, match: re.Match[str]) -> Unclear | None:
-        others = islice(self._splits[template].others(match), _MAX_SPLITS)
-        for number, (short, long, changed) in enumerate(others, 1):
-            if number == _MAX_SPLITS or not self._read[template].isdisjoint(changed):
-                problem = f"can be split in two ways by `{template.event}`: {shortened(short)} or {shortened(long)}"
-                remedy = "Write more of the text around the value, or log it in quotes."
-                if not template.text.rstrip().endswith((END_MARK, "...}", "...")):
-                    remedy += f' If the line ends with the template, write "{template.text.rstrip()}{END_MARK}".'
-                return Unclear(problem, remedy)
+    def open_split(self, template: Template, match: re.Match[str]) -> OpenSplit | None:
+        """Return the splits of a match if they differ in a used value. If there are too many, none is listed."""
+        if template not in self._splits:
+            return None
+        others = list(islice(self._splits[template].others(match), _MAX_SPLITS))
+        if len(others) == _MAX_SPLITS:
+            return OpenSplit(template, [], _split_problem(template, others[0]))
+        if not others:
+            return None
+        first = template.captures(match)
+        captures = [first, *(_captures_of(template, first, split) for split in others)]
+        for split, values in zip(others, captures[1:], strict=True):
+            if any(values[name] != first[name] for name in self._captures[template]):
+                return OpenSplit(template, captures, _split_problem(template, split))
         return None
 
-    def _unclear_mark(self, template: Template, name: str, text: str) -> Unclear | None:
-        """Doubt that final punctuation is the logger's if it alone tells values apart, or is known as part of one."""
-        value = without_closing_marks(text).strip(QUOTES)
-        text = text.strip(QUOTES)
-        ending = text[len(value) :].strip(QUOTES)
-        if self._endings[template].setdefault(value, ending) != ending:
-            return _mark_problem(name, value + (ending or self._endings[template][value]))
-        if ending:
-            self._with_dropped_mark.add(text)
-            if text in self._with_kept_mark or text.endswith(self._literals):
-                return _mark_problem(name, text)
-        return None
+    def captures(self, template: Template, match: re.Match[str], place: Place) -> dict[str, str]:
+        """Return the values of a match without a problem, in the current reading."""
+        values = template.captures(match)
+        line = (place, template.event)
+        reading = self.reading
+        last_text = self._last_text(template, match)
+        if split := self.open_split(template, match):
+            key = (template.text, match.string[match.start(min(self._captures[template], key=match.start)) :])
+            if reading is None:
+                self.splits.setdefault(key, split)
+                self.split_lines[line] = key
+            elif key in reading.splits:
+                values = split.captures[reading.splits[key]]
+                last_text = None
+        values = self._respelled(template, values, last_text)
+        if (name := template.rest) and name in self.read[template]:
+            if reading is None:
+                self._open[line] = Continued(template, values[name], [match[name]])
+            elif line in reading.continued:
+                values[name] = reading.continued[line]
+        return values
+
+    def end_entry(self) -> None:
+        """Note that no further line continues the phrases of the latest entry."""
+        self._open.clear()
+
+    def continue_entry(self, text: str, *, is_indented: bool) -> None:
+        """Note the next line of a text log, which has no timestamp and is no event.
+
+        Without indentation, it is more likely a stray `print`, so only a phrase with `$` may take it.
+        """
+        for line, phrase in list(self._open.items()):
+            if is_indented or not phrase.template.last_phrase:
+                phrase.lines.append(text)
+                self.continued[line] = phrase
+            else:
+                del self._open[line]
+
+    def _last_text(self, template: Template, match: re.Match[str]) -> str | None:
+        """Return a last phrase as it was logged, if it is used and its final punctuation is dropped."""
+        return match[self._last[template]] if template in self._last else None
+
+    def _respelled(self, template: Template, captures: dict[str, str], text: str | None) -> dict[str, str]:
+        """Return some captures with the punctuation and the spaces of the current reading. The first one notes them."""
+        values = dict(captures)
+        reading = self.reading
+        if text is not None:
+            name = self._last[template]
+            if reading is not None:
+                values[name] = reading.marks.get((template.text, text), values[name])
+            elif without_closing_marks(text) == text:
+                self.unmarked[template].add(values[name])
+            else:
+                self.marked[template].setdefault(values[name], set()).add(text)
+        for name in self.read[template]:
+            if reading is not None:
+                values[name] = reading.spaces.get((template.event, name, values[name]), values[name])
+            elif with_plain_spaces(values[name]) != values[name]:
+                self.has_odd_spaces = True
+        return values
 
 
-def _mark_problem(name: str, text: str) -> Unclear:
-    phrase = f"{{{name}...}}"
-    remedy = f"If it does, end the template with `{phrase}$`. If not, write it before the `$`, as in `{phrase}.$`."
-    return Unclear(f"leaves open whether the final punctuation belongs to the value {shortened(text)}", remedy)
+def _captures_of(template: Template, first: dict[str, str], split: Split) -> dict[str, str]:
+    """Return the values in another split, given those in the first."""
+    values = {name: value for name, value in first.items() if name != REST}
+    for extension in split:
+        values.pop(REST, None)
+        values |= template.captures(extension.tail)
+        values[extension.name] = extension.long.strip(QUOTES)
+    return {name: value for name, value in values.items() if name in first or name == REST}
+
+
+def _split_problem(template: Template, split: Split) -> Unclear:
+    _, short, long, _ = split[0]
+    problem = f"can be split in two ways by `{template.event}`: {shortened(short)} or {shortened(long)}"
+    remedy = "Write more of the text around the value, or log it in quotes."
+    if not template.text.rstrip().endswith((END_MARK, "...}", "...")):
+        remedy += f' If the line ends with the template, write "{template.text.rstrip()}{END_MARK}".'
+    return Unclear(problem, remedy)
 
 
 def _unclear_rest(template: Template, name: str, match: re.Match[str]) -> Unclear | None:

@@ -1,5 +1,9 @@
 """A phrase must not make equal values differ, or different values agree, by ending in the wrong place."""
 
+import json
+from itertools import product
+from random import Random
+
 import pytest
 
 from dscheck.base.source import SourceFile
@@ -101,9 +105,15 @@ rule never: forall c in cancelled: not exists r in ran: r.job == c.job
     [
         (["cancelled a b for ann.", "ran a b."], "rejected"),
         (["cancelled a b for ann.", "ran a c."], "accepted"),
-        (["cancelled a Inc. for ann", "ran a Inc."], "unreadable"),
-        (["ran a Inc.", "cancelled a Inc. for ann"], "unreadable"),
-        (["ran a b!", "ran a b?"], "unreadable"),
+        (["cancelled a Inc. for ann", "ran a Inc."], "rejected"),
+        (["ran a Inc.", "cancelled a Inc. for ann"], "rejected"),
+        (["ran a b!", "ran a b?"], "accepted"),
+        (["cancelled a b! for ann", "ran a b!."], "rejected"),
+        (["cancelled a b for ann", "ran a\u00a0b"], "unreadable"),
+        (["cancelled a\u00a0b for ann", "ran a\u00a0b"], "rejected"),
+        (["cancelled wait for c for ann", "ran wait for b"], "accepted"),
+        (["cancelled a b for ann", "ran a\n    b"], "unreadable"),
+        (["cancelled a b for ann", "ran a\n    c"], "accepted"),
         (["cancelled wait for b for ann", "ran wait for b"], "unreadable"),
         (["cancelled a b for ann", "ran a b took=1"], "unreadable"),
         (["cancelled a b for ann", "ran a b | 3ms"], "unreadable"),
@@ -118,7 +128,7 @@ def test_block_of_lines_is_read_like_single_lines(tmp_path, lines, expected, is_
 
 def test_mark_that_a_rule_names_is_not_dropped(tmp_path):
     rules = 'event e = "failed: {why...}"\nrule r: forall x in e: x.why != "disk full."'
-    assert verdict(verified(tmp_path, rules, "@1 failed: disk full.")) == "unreadable"
+    assert verdict(verified(tmp_path, rules, "@1 failed: disk full.")) == "rejected"
 
 
 def test_larger_unit_is_noticed_before_an_end_mark(tmp_path):
@@ -132,10 +142,100 @@ def test_larger_unit_is_noticed_before_an_end_mark(tmp_path):
         ("{text}", '@1 sends "Hi there!" to all ; @2 gets "Hi there!"', "accepted"),
         ("{text...}", "@1 sends say 'hi!' to all ; @2 gets say 'hi!'.", "accepted"),
         ("{text}", '@1 sends "Hi there" to all ; @2 gets "Hi there!"', "rejected"),
-        ("{text}", "@1 sends Hi! to all ; @2 gets Hi!", "unreadable"),
+        ("{text}", "@1 sends Hi! to all ; @2 gets Hi!", "accepted"),
     ],
 )
 def test_mark_of_the_value_causes_no_rejection(tmp_path, hole, log, expected):
     events = f'event sends = "sends {hole} to all"\nevent gets = "gets {{text...}}"\n'
     rule = "rule sent: forall g in gets: exists s in sends: s.text == g.text"
     assert verdict(verified(tmp_path, events + rule, log)) == expected
+
+
+OBEYED = """event denied = "denied"
+event noted = "noted"
+event ran = "ran {job...}"
+rule obeyed: forall d in denied: forall r in ran: r.job != d.job
+rule has_note: forall n in noted: n.job != ""
+"""
+
+
+@pytest.mark.parametrize(
+    ("denied", "noted", "ran", "expected"),
+    [
+        ("DROP x;", "a", "DROP x;", "rejected"),
+        ("DROP x;", "a", "DROP x;.", "rejected"),
+        ("DROP x", "a", "DROP x;", "rejected"),
+        ("DROP x", "DROP x;", "DROP x;", "rejected"),
+        ("DROP x;", "a", "DROP x", "accepted"),
+        ("DROP 'x';", "a", "DROP 'x';", "rejected"),
+    ],
+)
+def test_mark_belongs_to_a_value_if_the_compared_field_has_it(tmp_path, denied, noted, ran, expected):
+    records = [{"msg": "denied", "job": denied}, {"msg": "noted", "job": noted}, {"msg": f"ran {ran}"}]
+    assert verdict(verified(tmp_path, OBEYED, " ; ".join(map(json.dumps, records)))) == expected
+
+
+SAME = "rule same: forall a, b in ran: a.job == b.job"
+
+
+@pytest.mark.parametrize(
+    ("template", "rule", "log", "expected"),
+    [
+        ("ran {job...}", ONCE, "@1 ran a b! ; @2 ran a b?", "unreadable"),
+        ("ran {job...}", SAME, "@1 ran a b; ; @2 ran a b", "unreadable"),
+        ("ran {job...}", ONCE, "@1 ran a b! ; @2 ran a b? ; @3 ran c ; @4 ran c", "rejected"),
+        ("ran {job...}", 'rule r: forall r in ran: not "x;" in r.job', "@1 ran DROP x;", "rejected"),
+        ("ran {job...}", 'rule r: forall r in ran: "." in r.job', "@1 ran my job.", "unreadable"),
+        ("ran {job...} on {_}$", ONCE, "@1 ran a  b on w1 ; @2 ran a b on w2", "unreadable"),
+        ("ran {job...} on {_}$", ONCE, "@1 ran a  b on w1 ; @2 ran a c on w2", "accepted"),
+        ("ran {job...}$", SAME, "@1 ran DELETE ;   WHERE 9 ; @2 ran DELETE ;   WHERE 5", "unreadable"),
+        ("ran {job...}$", SAME, "@1 ran DELETE ; WHERE 9 ; @2 ran DELETE ; WHERE 5", "unreadable"),
+        ("ran {job...}$", SAME, "@1 ran DELETE ;   WHERE 9 ; @2 ran DELETE", "unreadable"),
+        ("ran {job...}$", SAME, "@1 ran DELETE ;   WHERE 9 ; @2 ran DELETE ;   WHERE 9", "accepted"),
+        ("ran {job...}$", SAME, "@1 ran DELETE ; @1 took 9 ; @2 ran DELETE ; @2 took 5", "accepted"),
+        ("ran {job...}$", SAME, "@1 ran DELETE ;   at A.b(A.java:1) ; @2 ran DELETE", "accepted"),
+        ("ran {job...}", SAME, "@1 ran DELETE ;   WHERE 9 ; @2 ran DELETE ;   WHERE 5", "unreadable"),
+        ("ran {job...}", SAME, "@1 ran DELETE ; progress 9 ; @2 ran DELETE ; progress 5", "accepted"),
+        ("ran {job...}$", 'rule r: forall r in ran: not "ALL" in r.job', "@1 ran DELETE ;   ALL", "unreadable"),
+        ("ran {job...},", ONCE, " ; ".join(f"@1 ran job {n}, took 3, worker 1" for n in range(40)), "accepted"),
+        ("ran {job...},", ONCE, " ; ".join(f"@1 ran job {n % 20}, took {n}, w" for n in range(40)), "unreadable"),
+        ("ran {job...},", ONCE, " ; ".join(f"@1 ran a, {n}," for n in range(9)) + " ; ran b, ; ran b,", "rejected"),
+        ("ran {job...},", ONCE, "@1 ran a, b, 1 ; @2 ran a, b, 1", "rejected"),
+        ("ran {job...},", 'rule r: forall r in ran: r.job != "a, b"', "@1 ran a, b, c", "unreadable"),
+        ("ran {job...},", 'rule r: forall r in ran: not "b" in r.job', "@1 ran a, b, c", "unreadable"),
+        ("ran {_...} in {job}", "rule r: forall r in ran: r.job < 9", "@1 ran a in 2 in 7", "accepted"),
+        ("ran {_...} in {job}", "rule r: forall r in ran: r.job < 9", "@1 ran a in 2 in 17", "unreadable"),
+        ("ran {_...} on {job}", ONCE, "@1 ran turn on lamp on w1 ; @2 ran dim on w1 on monday", "unreadable"),
+    ],
+)
+def test_verdict_stands_if_all_readings_agree(tmp_path, template, rule, log, expected):
+    assert verdict(verified(tmp_path, f'event ran = "{template}"\n{rule}', log)) == expected
+
+
+@pytest.mark.parametrize(
+    ("log", "expected"),
+    [
+        ("@1 a takes big lock! now ; @2 b grabs big lock!", "rejected"),
+        ("@1 a takes x now y now ; @2 b grabs x now y", "unknown"),
+        ("@1 a takes x now y now ; @2 b grabs z", "accepted"),
+    ],
+)
+def test_built_in_check_sees_each_reading(tmp_path, log, expected):
+    wordings = ("{node} takes {name...} now", "{node} grabs {name...}")
+    rules = "".join(f'event takes = "{text}" as "lock={{name}} hold=true"\n' for text in wordings)
+    rules += 'event frees = "{node} frees {name}" as "lock={name} hold=false"'
+    others = "@0 a takes q now ; @0 a frees q ; @0 a grabs q ; @0 a frees q ; "
+    others += "@3 b grabs q ; @4 b frees q"
+    assert verified(tmp_path, rules, others.replace("@3", f"{log} ; @3"), complete=True).outcome == expected
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_verdict_is_that_of_every_combination_of_splits(tmp_path, seed):
+    random = Random(seed)
+    lines = [random.choices("abcdef", k=random.randint(2, 3)) for _ in range(3)]
+    lines = list(dict.fromkeys(map(tuple, lines)))
+    workers = product(*(line[1:] for line in lines))
+    verdicts = {"accepted" if len(set(own)) == len(own) else "rejected" for own in workers}
+    log = " ; ".join(f"@1 ran {' on '.join(line)}" for line in lines)
+    found = verdict(verified(tmp_path, f'event ran = "ran {{_...}} on {{job}}"\n{ONCE}', log))
+    assert found == (verdicts.pop() if len(verdicts) == 1 else "unreadable")

@@ -1,0 +1,37 @@
+"""One set of answers to the questions that a log leaves open about its *phrases*, the captures such as `{job...}`."""
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from dscheck.traces.events.event import NOTHING, Place
+
+
+class PhraseReading(NamedTuple):
+    """How the phrases differ from those of the first reading, which takes the shortest value for each.
+
+    Attributes:
+        marks: the value of a last phrase that keeps some punctuation, by its template's text and its own.
+        spaces: the spelling that a value takes, by the event, the capture and the value.
+        splits: which way to split a message, by a key of `UnclearPhrases.splits`.
+        continued: the value of a last phrase that includes further lines, by its line and its event.
+        omits_split_lines: a line that can be split in several ways is no event, but raises a doubt.
+    """
+
+    marks: Mapping[tuple[str, str], str] = NOTHING
+    spaces: Mapping[tuple[str, str, str], str] = NOTHING
+    splits: Mapping[tuple[str, str], int] = NOTHING
+    continued: Mapping[tuple[Place, str], str] = NOTHING
+    omits_split_lines: bool = False
+
+    def __hash__(self) -> int:
+        return hash((len(self.marks), len(self.spaces), len(self.splits), len(self.continued)))
+
+    def joined(self, other: "PhraseReading") -> "PhraseReading":
+        """Return a reading with the answers of both. Those of the other take precedence."""
+        return PhraseReading(
+            {**self.marks, **other.marks},
+            {**self.spaces, **other.spaces},
+            {**self.splits, **other.splits},
+            {**self.continued, **other.continued},
+            self.omits_split_lines or other.omits_split_lines,
+        )

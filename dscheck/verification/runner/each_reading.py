@@ -1,0 +1,121 @@
+"""Decides a run for each value that its *phrases*, the captures such as `{job...}`, may have.
+
+`phrase_choices` lists the open questions. The run is read and decided again for each combination of answers, and a
+finding stands if they all agree.
+"""
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from functools import cache, partial, reduce
+from itertools import islice, product
+from typing import TYPE_CHECKING
+
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.checks.other_readings import OtherReading, unless_readings_differ
+from dscheck.traces.events.event import Trace
+from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted, is_of_rule
+from dscheck.traces.logs.syntax.phrase_readings import PhraseReading
+from dscheck.traces.verdict import TraceResult
+from dscheck.verification.runner.pass_context import PassContext
+from dscheck.verification.runner.two_times import decide_by_each_time
+
+if TYPE_CHECKING:
+    from dscheck.traces.rules.phrase_choices import Choice
+
+_KIND = Cause.UNREADABLE.value
+_MAX_READINGS = 64  # for one finding
+_MIN_READINGS = 8  # which are tried however long the run is. They cover the questions that concern all lines.
+_MAX_EVENTS = 500_000  # in all readings for one finding
+_NOT_READ_AGAIN = Doubt(
+    Cause.UNREADABLE,
+    "The value of a `{name...}` is unclear, and the run cannot be read again with another.",
+    "Write the text that follows the value, or end the template with `$`.",
+)
+
+
+def decide_by_each_reading(
+    context: PassContext, trace: Trace, file: str, sources: Sequence[str | Trace], *, is_trial: bool
+) -> TraceResult:
+    """Decide a run. The arguments are those of `decide_by_each_time`."""
+    options = context.inputs.reading
+    decide_as_read = partial(decide_by_each_time, context, trace, file, sources, options, is_trial=is_trial)
+    if context.rules is None or not context.rules.reader.phrases.has_questions:
+        return decide_as_read()
+    with context.supervisor.limits.enforced():
+        choices = context.rules.phrase_choices(trace, file)
+
+    @cache
+    def decided(answers: PhraseReading) -> TraceResult:
+        phrases = choices.settled.joined(answers)
+        if phrases == PhraseReading():
+            return decide_as_read()
+        reading = options.with_needs(phrases=phrases)
+        if again := context.rereader.as_one_run(trace, sources, reading):
+            return decide_by_each_time(context, again, file, sources, reading, is_trial=is_trial)
+        result = decide_as_read()
+        findings = (doubted(one, _KIND, _NOT_READ_AGAIN) if _is_verdict(one) else one for one in result.findings)
+        return replace(result, findings=tuple(findings))
+
+    result = decided(PhraseReading())
+    limit = min(max(_MAX_EVENTS // max(len(trace.events), 1), _MIN_READINGS), _MAX_READINGS)
+    findings = list(result.findings)
+    with_too_many = {}
+    for at, finding in enumerate(findings):
+        if not _is_verdict(finding):
+            continue
+        with context.supervisor.limits.enforced():
+            own = choices.of(finding.check if is_of_rule(finding) else None)
+        if len(list(islice(_combinations(own), limit))) < limit:
+            findings[at] = _confirmed(finding, own, decided)
+        else:
+            with_too_many[at] = own
+    for at, own in with_too_many.items():  # This comes last, because the reader keeps the doubts that it raises.
+        findings[at] = _without_split_lines(findings[at], own, decided)
+    return replace(result, findings=tuple(findings))
+
+
+def _is_verdict(finding: TraceFinding) -> bool:
+    return finding.outcome in (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED)
+
+
+def _combinations(choices: Sequence["Choice"]) -> Iterator[tuple[Doubt, PhraseReading]]:
+    """Yield each reading but the first, with the doubt of the first question that it answers differently."""
+    for answers in product(*((None, *choice.others) for choice in choices)):
+        changed = [(choice.doubt, answer) for choice, answer in zip(choices, answers, strict=True) if answer]
+        if changed:
+            yield changed[0][0], reduce(PhraseReading.joined, (answer for _, answer in changed))
+
+
+def _confirmed(
+    finding: TraceFinding, choices: Sequence["Choice"], decided: Callable[[PhraseReading], TraceResult]
+) -> TraceFinding:
+    """Make a finding unknown if some combination of answers gives another."""
+
+    def check(reading: PhraseReading) -> TraceFinding:
+        return _counterpart(finding, decided(reading))
+
+    readings = (
+        OtherReading(doubt, partial(check, reading), may_acquit=True, must_decide=True)
+        for doubt, reading in _combinations(choices)
+    )
+    return unless_readings_differ(finding, _KIND, readings)
+
+
+def _without_split_lines(
+    finding: TraceFinding, choices: Sequence["Choice"], decided: Callable[[PhraseReading], TraceResult]
+) -> TraceFinding:
+    """Keep a rejection that needs none of the lines that can be split in several ways. Doubt anything else."""
+    of_lines = [choice for choice in choices if choice.others[0].splits]
+    if finding.outcome is TraceOutcome.REJECTED:
+        omitting = PhraseReading(omits_split_lines=True)
+        certain = _counterpart(finding, decided(omitting))
+        if certain.outcome is TraceOutcome.REJECTED:
+            general = [choice for choice in choices if not choice.others[0].splits]
+            return _confirmed(certain, general, lambda reading: decided(reading.joined(omitting)))
+    return doubted(finding, _KIND, of_lines[0].doubt)
+
+
+def _counterpart(finding: TraceFinding, other: TraceResult) -> TraceFinding:
+    """Return the finding of the same check or rule in another result."""
+    same = (one for one in other.findings if one.check == finding.check and is_of_rule(one) == is_of_rule(finding))
+    return next(same, doubted(finding, _KIND, _NOT_READ_AGAIN))
