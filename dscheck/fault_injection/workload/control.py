@@ -149,8 +149,10 @@ class WorkloadControl:
         return WorkloadSummary(tuple(nodes), state.learned, tuple(others))
 
     def with_remarks(self, verdict: RunVerdict, faults: Sequence[InjectedFault]) -> RunVerdict:
-        """Add to a verdict what the workload has shown. A malformed value makes an acceptance unknown."""
+        """Add to a verdict what the workload has shown. A malformed value or a full queue prevents an acceptance."""
         state = self._state()
+        if state and state.final.undrained_nodes and verdict.outcome in (RunOutcome.ACCEPTED, RunOutcome.UNKNOWN):
+            return _undrained_queue(state.final.undrained_nodes[0])
         if state and verdict.outcome is RunOutcome.ACCEPTED:
             return _malformed_value(state) if state.malformed else self._with_warnings(verdict, state)
         if verdict.outcome is RunOutcome.FAILED and verdict.findings:
@@ -201,6 +203,15 @@ class WorkloadControl:
         if state.problem and state.phase is Phase.REFUSED:
             raise _ended(RunOutcome.INVALID, state.problem)
         return state
+
+
+def _undrained_queue(node: str) -> RunVerdict:
+    text = f"the queue of node {node} never became empty after the faults, so a lost value would not show"
+    remedy = (
+        "If it delivers the same values again and again, check that `dequeue` still removes them after a restart. "
+        "If the store is only slow, raise `patience`."
+    )
+    return _ended(RunOutcome.UNKNOWN, Problem(text, remedy, ())).verdict
 
 
 def _malformed_value(state: DriverState) -> RunVerdict:

@@ -9,7 +9,8 @@ A lost write shows in the history only if somebody reads its key afterwards, at 
     refuses as the *followers* did before the faults         only until another node has answered
     refuses twice, but answers other keys, as a shard        only until another node has answered
 
-The kind of workload says how to read a key, and whether the result is up to date.
+The kind of workload says how to read a key, and whether the result is up to date. If reading consumes values, as from
+a queue, `patience` begins again with each new one.
 """
 
 import time
@@ -109,8 +110,8 @@ class FinalReads:
         self.followers: set[str] = set()
         self.silent_nodes: set[str] = set()
 
-    def perform(self, keys: Sequence[str], read: Read) -> None:
-        """Read some keys at every node.
+    def perform(self, keys: Sequence[str], read: Read, progress: Callable[[], int] = lambda: 0) -> None:
+        """Read some keys at every node. The wait begins again whenever the result of `progress` changes.
 
         Raises:
             Unreadable: no node has answered for one of them.
@@ -130,9 +131,13 @@ class FinalReads:
                 pause *= 2
                 is_late = time.monotonic() >= deadline
                 answers = self._answer_count()
+                earlier_progress = progress()
                 self._perform_pass(pool, read)
+                if progress() != earlier_progress:
+                    deadline = time.monotonic() + self._patience
+                    pause = _FIRST_PAUSE_SECONDS
                 # A timeout may have kept a reader from keys that it has not even tried.
-                if is_late and self._answer_count() == answers:
+                elif is_late and self._answer_count() == answers:
                     break
         self.silent_nodes = {one.client.node for one in self._readers if not one.answered.issuperset(one.pending)}
         self._require_answers(keys)

@@ -68,11 +68,13 @@ class FinalSummary:
         silent_nodes: those that still run, but have not answered for some key.
         followers: those that refuse all operations by design, since another node leads.
         remarks: what an acceptance should mention.
+        undrained_nodes: those at which a queue has not become empty.
     """
 
     silent_nodes: frozenset[str] = frozenset()
     followers: frozenset[str] = frozenset()
     remarks: tuple[str, ...] = ()
+    undrained_nodes: tuple[str, ...] = ()
 
 
 @record

@@ -11,7 +11,7 @@ from random import Random
 from dscheck.fault_injection.workload.clients import Client
 from dscheck.fault_injection.workload.final_reads import FinalReads
 from dscheck.fault_injection.workload.follow_ups import FollowUps
-from dscheck.fault_injection.workload.kinds.definition import Workload
+from dscheck.fault_injection.workload.kinds.definition import NeverEmpty, Workload
 from dscheck.fault_injection.workload.messages import DriverJob, FinalSummary
 from dscheck.fault_injection.workload.replies import Connection, LearnedReplies, Unanswered
 from dscheck.fault_injection.workload.tally import Tally
@@ -87,7 +87,10 @@ class Work:
             timeout=settings.timeout,
             patience=self._job.patience,
         )
-        remarks = self._workload.read_finally(reads, self._recorder)
+        try:
+            remarks = self._workload.read_finally(reads, self._recorder)
+        except NeverEmpty as error:
+            return FinalSummary(undrained_nodes=tuple(error.nodes))
         followers = reads.followers | self._replies.refusals.keys() & set(killed)
         return FinalSummary(frozenset(reads.silent_nodes), frozenset(followers), remarks)
 

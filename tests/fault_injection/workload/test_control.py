@@ -45,6 +45,12 @@ def test_unreadable_key_fails_the_run(tmp_path):
     assert control_after(tmp_path, Phase.UNREADABLE, PROBLEM).finish(()).outcome is RunOutcome.FAILED
 
 
+@pytest.mark.parametrize(("before", "after"), [("ACCEPTED", "UNKNOWN"), ("FAILED", "FAILED")])
+def test_queue_that_never_becomes_empty_is_not_accepted(tmp_path, before, after):
+    control = control_after(tmp_path, Phase.DONE, state={"final": FinalSummary(undrained_nodes=("1",))})
+    assert control.with_remarks(RunVerdict(RunOutcome[before]), ()).outcome is RunOutcome[after]
+
+
 @needs_linux
 @pytest.mark.parametrize(
     ("phase", "problem", "expected"),

@@ -8,6 +8,7 @@ import pytest
 import dscheck
 from dscheck.fault_injection.workload.final_reads import FinalReads, Unreadable
 from dscheck.fault_injection.workload.kinds.catalogue import WORKLOADS
+from dscheck.fault_injection.workload.kinds.definition import NeverEmpty
 from dscheck.fault_injection.workload.replies import FIRST_VALUE, Aborted, Request, timed_out, work_key
 from dscheck.fault_injection.workload.tally import Tally
 from tests.support.fixtures.workloads import QUEUE, REGISTERS, SET, MemoryStore, clients_of, learned
@@ -151,13 +152,51 @@ def test_only_a_dequeue_that_may_have_taken_a_value_excuses_a_loss(fake_time, ou
     assert after_updates(QUEUE, [Node(fake_time), Node(fake_time, lambda *_: output)], list.pop) == outcome
 
 
-def test_queue_that_repeats_one_value_for_ever_has_lost_the_others(fake_time):
+@pytest.mark.parametrize("healthy_nodes", [0, 1])
+def test_queue_that_repeats_one_value_for_ever_is_not_drained(fake_time, healthy_nodes):
     def script(key, _):
         if node.requests[-1].operation == "dequeue":
             node.data[key] = [FIRST_VALUE]
 
     node = Node(fake_time, script)
-    assert after_updates(QUEUE, [node], lambda _: None) == "rejected"
+    with pytest.raises(NeverEmpty) as error:
+        after_updates(QUEUE, [node, *(Node(fake_time) for _ in range(healthy_nodes))], lambda _: None)
+    assert error.value.nodes == ["1"]
+
+
+def releasing_queue(clock, seconds):
+    """Return a node that makes one more value visible every so many seconds, and what hides them."""
+    hidden = []
+
+    def script(key, time):
+        if hidden and time >= seconds * (6 - len(hidden)):
+            node.data[key].append(hidden.pop())
+
+    def hide(values):
+        hidden.extend(values)
+        values.clear()
+
+    node = Node(clock, script)
+    return node, hide
+
+
+def test_each_new_value_prolongs_the_drain(fake_time):
+    node, hide = releasing_queue(fake_time, 0.8 * PATIENCE)
+    assert after_updates(QUEUE, [node], hide) == "accepted"
+
+
+def test_queue_that_was_empty_only_before_its_last_value_is_not_drained(fake_time):
+    answers = iter([[], [FIRST_VALUE]])
+
+    def script(key, _):
+        if node.requests[-1].operation != "dequeue":
+            return None
+        node.data[key] = next(answers, None)
+        return "down" if node.data[key] is None else None
+
+    node = Node(fake_time, script)
+    with pytest.raises(NeverEmpty):
+        after_updates(QUEUE, [node], lambda _: None)
 
 
 def test_queue_is_drained_for_as_long_as_it_delivers(fake_time):

@@ -13,6 +13,14 @@ from dscheck.fault_injection.workload.rounds import Replies, Round
 from dscheck.traces.recorder import TraceRecorder
 
 
+class NeverEmpty(Exception):
+    """A queue could not be drained at some `nodes`, so the history cannot show whether it has lost a value."""
+
+    def __init__(self, nodes: list[str]) -> None:
+        super().__init__(nodes)
+        self.nodes = nodes
+
+
 class Workload(ABC):
     """The keys and values of one run, which all its clients share. `step` may be called from any thread.
 
@@ -76,4 +84,5 @@ class Workload(ABC):
 
         Raises:
             Unreadable: no node has answered for some key.
+            NeverEmpty: a queue could not be drained.
         """

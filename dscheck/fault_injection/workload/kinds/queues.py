@@ -5,6 +5,7 @@ Nothing is dequeued during the faults. An indeterminate dequeue may have taken a
 
 from collections import Counter
 from collections.abc import Iterator
+from enum import Enum, auto
 from random import Random
 from threading import Lock
 
@@ -12,13 +13,21 @@ from dscheck.base.wording import counted
 from dscheck.fault_injection.config.workload import DEQUEUE, ENQUEUE, WorkloadSettings
 from dscheck.fault_injection.workload.clients import Client
 from dscheck.fault_injection.workload.final_reads import FinalReads
-from dscheck.fault_injection.workload.kinds.definition import Workload
+from dscheck.fault_injection.workload.kinds.definition import NeverEmpty, Workload
 from dscheck.fault_injection.workload.replies import EMPTY, Reply, Request, Result, Unanswered, work_key
 from dscheck.fault_injection.workload.rounds import FailedRound, Replies, Round, VaryingRound
 from dscheck.traces.recorder import TraceRecorder
 
 _KEY = work_key(1)
 _DRAIN = "drain"  # the operation of a history which says that the queue was found empty
+
+
+class _State(Enum):
+    """What the latest answers of a node say about the queue."""
+
+    EMPTY = auto()
+    DELIVERING = auto()
+    REPEATING = auto()  # It has delivered more values than it can hold, without a new one.
 
 
 class Queue(Workload):
@@ -37,6 +46,7 @@ class Queue(Workload):
         self._attempted: set[int] = set()
         self._awaited: set[object] = set()  # acknowledged, and not dequeued yet
         self._deliveries: Counter[object] = Counter()
+        self._states: dict[Client, _State] = {}
 
     def try_out(self, trial: Round) -> Replies:
         empty = self._emptied(trial)
@@ -75,24 +85,22 @@ class Queue(Workload):
     def read_finally(self, reads: FinalReads, recorder: TraceRecorder) -> tuple[str, ...]:
         for value in sorted(self._of_trial):  # If the operations ignore the key, a restart may bring these back.
             recorder.call("trial", ENQUEUE, value, key=_KEY).info()
-        drained: list[Client] = []
-
-        def drain(client: Client, key: str) -> bool:
-            self._drain(client, key)
-            drained.append(client)
-            return not self._awaited  # A replica may lag, and a broker may redeliver only after a delay.
-
-        reads.perform([_KEY], drain)
+        reads.perform([_KEY], self._drain, progress=lambda: len(self._attempted & self._deliveries.keys()))
+        drained = [client for client, state in self._states.items() if state is _State.EMPTY]
+        repeating = [client for client, state in self._states.items() if state is _State.REPEATING]
+        if repeating or not drained:
+            raise NeverEmpty(sorted(client.node for client in repeating or self._states))
         drained[-1].record_result(_DRAIN, _KEY, [])
         duplicates = sum(self._deliveries[value] > 1 for value in self._attempted)
         if not duplicates:
             return ()
         return (f"Duplicates are allowed: the queue delivered {counted(duplicates, 'value')} more than once.",)
 
-    def _drain(self, client: Client, key: str) -> None:
-        """Dequeue until the queue is empty, or has delivered more values than it can hold without a new one.
+    def _drain(self, client: Client, key: str) -> bool:
+        """Dequeue until the queue is empty or only repeats itself, and return whether nothing more is to be expected.
 
-        A long queue may take longer than `patience`, so one error after a new value does not end this.
+        One error or empty answer after a new value does not end this. With short polling, as in SQS, a queue that
+        holds values may return none.
         """
         repetitions = 0
         has_progressed = False
@@ -105,10 +113,17 @@ class Queue(Workload):
                 has_progressed = False
                 continue
             if value is None:
-                return
+                self._states[client] = _State.EMPTY
+                if not has_progressed or not self._awaited:
+                    return not self._awaited  # A replica may lag, and a broker may redeliver only after a delay.
+                has_progressed = False
+                continue
+            self._states[client] = _State.DELIVERING
             with self._lock:
                 self._deliveries[value] += 1
                 self._awaited.discard(value)
                 is_new = value in self._attempted and self._deliveries[value] == 1
             repetitions = 0 if is_new else repetitions + 1
             has_progressed |= is_new
+        self._states[client] = _State.REPEATING
+        return False
