@@ -47,11 +47,12 @@ _ALLOW, _TRACE, _FAIL = 0x7FFF0000, 0x7FF00000, 0x00050000
 _PR_SET_SECCOMP, _PR_SET_NO_NEW_PRIVS, _PR_SET_PTRACER, _SECCOMP_MODE_FILTER = 22, 38, 0x59616D61, 2
 
 _CONT, _SYSCALL, _SEIZE, _LISTEN, _GET_SYSCALL_INFO = 7, 24, 0x4206, 0x4208, 0x420E
+_GET_REGISTERS, _SET_REGISTERS = 12, 13
 _OPTIONS = 0x1 | 0x2 | 0x4 | 0x8 | 0x80 | 0x100000  # TRACESYSGOOD, -FORK, -VFORK, -CLONE, -SECCOMP, and EXITKILL
 _EVENT_SECCOMP, _EVENT_STOP = 7, 128
 _ALL_THREADS, _OWN_TRACEES = 0x40000000, 0x20000000  # __WALL and __WNOTHREAD
 _ANY_EVENT = os.WEXITED | os.WSTOPPED | os.WNOWAIT | _ALL_THREADS
-_RETURN_SIGNAL = signal.SIGTRAP | 0x80
+_BOUNDARY_SIGNAL = signal.SIGTRAP | 0x80
 _CALL_INFO, _RESULT_INFO = struct.Struct("4xI16x7Q"), struct.Struct("24xq")  # views of `struct ptrace_syscall_info`
 _InfoBuffer = ctypes.c_char * _CALL_INFO.size
 
@@ -71,12 +72,32 @@ class Argument(NamedTuple):
 
 
 class Stop(Enum):
-    """What has happened to a thread. At a call, or its return, the thread waits for `resume`."""
+    """What has happened to a thread. Unless it has been killed or has ended, it waits for `resume`."""
 
-    CALL = auto()
-    RETURN = auto()
-    SIGNAL = auto()  # or a new thread or process. It has been passed on already.
+    CALL = auto()  # one that the filter selects
+    BOUNDARY = auto()  # the start or the return of a call, after `resume` with `until_boundary`
+    SIGNAL = auto()  # which it gets only if `resume` passes it on
+    PAUSE = auto()  # SIGSTOP or a similar signal has taken effect. It waits for `keep_paused`.
+    OTHER = auto()  # such as a new thread or process, or the end of a pause
+    KILLED = auto()  # SIGKILL has ended its stop, and its exit will follow.
     EXIT = auto()
+
+
+class Registers(ctypes.Structure):
+    """The `struct user_regs_struct` of x86-64. `call` is the number of the current system call, or -1."""
+
+    _fields_ = (
+        ("_r15_to_r11", ctypes.c_int64 * 7),
+        ("fourth_argument", ctypes.c_int64),
+        ("_r9_and_r8", ctypes.c_int64 * 2),
+        ("result", ctypes.c_int64),
+        ("_rcx_to_rdi", ctypes.c_int64 * 4),
+        ("call", ctypes.c_int64),
+        ("instruction_pointer", ctypes.c_int64),
+        ("_cs_and_flags", ctypes.c_int64 * 2),
+        ("stack_pointer", ctypes.c_int64),
+        ("_segments", ctypes.c_int64 * 7),
+    )
 
 
 class Call(NamedTuple):
@@ -165,27 +186,26 @@ def has_pending_stop() -> bool:
         return False
 
 
-def take_stop(thread: int) -> Stop:
-    """Return what has happened to the result of `await_stop`."""
+def take_stop(thread: int) -> tuple[Stop, int]:
+    """Return what has happened to the result of `await_stop`, and the number of the signal for `Stop.SIGNAL`."""
     try:
         found, status = os.waitpid(thread, os.WNOHANG | _ALL_THREADS)
     except ChildProcessError:  # It has called `execve`, and so taken the id of its process.
-        return Stop.EXIT
-    if not found:  # SIGKILL has ended the stop, and the exit will follow.
-        return Stop.SIGNAL
+        return Stop.EXIT, 0
+    if not found:
+        return Stop.KILLED, 0
     if not os.WIFSTOPPED(status):
-        return Stop.EXIT
+        return Stop.EXIT, 0
     event, number = status >> 16, os.WSTOPSIG(status)
     if event == _EVENT_SECCOMP:
-        return Stop.CALL
-    if number == _RETURN_SIGNAL:
-        return Stop.RETURN
-    with suppress(ProcessLookupError):
-        if event == _EVENT_STOP and number != signal.SIGTRAP:  # It stays stopped until SIGCONT.
-            _request(_LISTEN, thread, 0, 0)
-        else:
-            _request(_CONT, thread, 0, 0 if event else number)
-    return Stop.SIGNAL
+        return Stop.CALL, 0
+    if number == _BOUNDARY_SIGNAL:
+        return Stop.BOUNDARY, 0
+    if event == _EVENT_STOP and number != signal.SIGTRAP:
+        return Stop.PAUSE, 0
+    if event:
+        return Stop.OTHER, 0
+    return Stop.SIGNAL, number
 
 
 def call_of(thread: int) -> Call:
@@ -199,10 +219,30 @@ def result_of(thread: int) -> int:
     return _information(thread, _RESULT_INFO)[0]
 
 
-def resume(thread: int, *, until_return: bool = False) -> None:
+def resume(thread: int, *, until_boundary: bool = False, signal_number: int = 0) -> None:
     """Let a stopped thread go on, unless it has been killed."""
     with suppress(ProcessLookupError):
-        _request(_SYSCALL if until_return else _CONT, thread, 0, 0)
+        _request(_SYSCALL if until_boundary else _CONT, thread, 0, signal_number)
+
+
+def keep_paused(thread: int) -> None:
+    """Let a paused thread wait for SIGCONT, unless it has been killed."""
+    with suppress(ProcessLookupError):
+        _request(_LISTEN, thread, 0, 0)
+
+
+def registers_of(thread: int) -> Registers | None:
+    """Return the registers of a stopped thread, or None unless the processor is x86-64."""
+    if platform.machine() != "x86_64":
+        return None
+    registers = Registers()
+    _request(_GET_REGISTERS, thread, 0, ctypes.addressof(registers))
+    return registers
+
+
+def set_registers(thread: int, registers: Registers) -> None:
+    """Write back a changed result of `registers_of`."""
+    _request(_SET_REGISTERS, thread, 0, ctypes.addressof(registers))
 
 
 def read_memory(thread: int, address: int, size: int) -> bytes:

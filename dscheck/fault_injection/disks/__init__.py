@@ -3,13 +3,17 @@
 A killed process keeps all that it has written, since the kernel still holds it. So dscheck follows the node's syncs,
 keeps a copy of what they have made durable, and puts its files back to that copy after the kill. From the outside in:
 
-    resource   how the fault begins, and what the report says about it
-    control    the worker's handle of each node's tracer
-    tracer     a process that follows the system calls of one node
-    calls      what each of these calls means for the disk
-    folders    what survives in the node's folder
-    names      lists the names in a folder, and restores them
-    files      which bytes of one file survive
+    resource            how the fault begins, and what the report says about it
+    control             the worker's handle of each node's tracer
+    tracer              a process that follows the system calls of one node
+    interrupted_waits   restarts the calls that tracing has interrupted
+    calls               what each of these calls means for the disk
+    folders             what survives in the node's folder
+    replacements        the moments to which the folder can return
+    drafts              the files that the node may still move into the folder
+    hidden_syncs        notices the writes that are syncs too
+    names               lists the names in a folder, and restores them
+    files               which bytes of one file survive
 
 More may always survive than a program has synced. So wherever there is doubt, more is kept.
 """

@@ -9,6 +9,7 @@ The tracer reaches the node's files through /proc, so its own working folder and
 
 import ctypes
 import fcntl
+import mmap
 import os
 import re
 import stat
@@ -18,12 +19,14 @@ from pathlib import Path
 
 from dscheck.fault_injection.disks.files import DurableFile
 from dscheck.fault_injection.disks.folders import DurableFolder
+from dscheck.fault_injection.disks.replacements import Replacement
 from dscheck.host import tracing
 from dscheck.host.tracing import Argument, Call
 
 _THROUGH_FLAGS = os.O_DSYNC | os.O_DIRECT  # O_SYNC includes O_DSYNC. A direct write bypasses the cache.
 _WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_TRUNC
 _MS_SYNC, _RWF_DSYNC_OR_SYNC, _AT_FDCWD, _PATH_MAX = 4, 2 | 4, -100, 4096
+_AT_SYMLINK_FOLLOW_OR_EMPTY_PATH = 0x400 | 0x1000
 _OWN_PROCESS = re.compile(r"^/(?:proc/(?:thread-)?self|dev(?=/fd/))(?=/)")
 _MAX_OUTSIDE_PATHS = 100
 
@@ -50,18 +53,24 @@ class ForeignCall(Exception):
 
 
 class Calls:
-    """The calls of one node.
-
-    Attributes:
-        outside: the paths of some regular files outside the folder that the node has synced, or opened with O_SYNC or
-            O_DSYNC; by their device and inode.
-    """
+    """The calls of one node."""
 
     def __init__(self, folder: DurableFolder) -> None:
         self._folder = folder
         self._sequels: dict[int, _Sequel] = {}  # by thread
         self._renaming: set[int] = set()  # the threads whose rename or link has not returned
-        self.outside: dict[tuple[int, int], str] = {}
+        self._outside: dict[tuple[int, int], str] = {}  # the paths of synced files, by their device and inode
+        self._synced_again: set[tuple[int, int]] = set()  # some of these
+        self._draft_folders: set[str] = set()  # from which such files have moved in
+
+    def outside_paths(self) -> tuple[str, ...]:
+        """Return some regular files outside the folder that the node has synced, or opened with O_SYNC or O_DSYNC."""
+        paths = []
+        for key, path in self._outside.items():
+            # A loss of power may have come between the sync of a draft and its move.
+            if key in self._synced_again or os.path.dirname(path) not in self._draft_folders:  # noqa: PTH120
+                paths.append(path)
+        return tuple(dict.fromkeys(paths))
 
     def begin(self, call: Call) -> bool:
         """Apply the start of a call, and return whether `end` must be told of its return."""
@@ -102,6 +111,7 @@ class Calls:
                 flags = int.from_bytes(tracing.read_memory(thread, third, 8), "little")
                 return self._open(thread, first, second, flags)
             case "pwritev2":
+                self._folder.commit()
                 self._write_through(_descriptor_path(thread, first), is_synced=True)
             case "fcntl":
                 self._write_through(_descriptor_path(thread, first), is_synced=False)
@@ -128,7 +138,11 @@ class Calls:
             self._folder.save(file)
             return None
         status = _status(path)
-        if status and (stat.S_ISREG(status.st_mode) or stat.S_ISDIR(status.st_mode)):
+        if status and stat.S_ISREG(status.st_mode):
+            self._folder.drafts.sync_file(status.st_ino)
+            return None
+        if status and stat.S_ISDIR(status.st_mode):
+            self._folder.drafts.sync_folder(_real(path))
             return None
         return self._sync_all  # The call is in progress, so another thread may have closed its descriptor.
 
@@ -137,15 +151,18 @@ class Calls:
             self._folder.save_all()
 
     def _sync_mapped(self, thread: int, address: int, size: int) -> None:
-        """Sync the whole of each file that is mapped in a range of addresses."""
+        """Sync the pages of files that are mapped in a range of addresses."""
         self._folder.commit()
+        limit = address + size + -size % mmap.PAGESIZE
         for row in Path(f"/proc/{thread}/maps").read_bytes().splitlines():
-            extent, _, _, _, inode, *name = row.split(maxsplit=5)
+            extent, _, offset, _, inode, *name = row.split(maxsplit=5)
             start, end = (int(bound, 16) for bound in extent.split(b"-"))
-            if start < address + size and address < end and int(inode):
+            if start < limit and address < end and int(inode):
+                origin = start - int(offset, 16)  # the address that the file's first byte would have
                 # The name may be gone. The device cannot be compared, since btrfs reports another one here.
                 for file in self._folder.files_with_inode(int(inode)):
-                    self._folder.save(file)
+                    self._folder.save_range(file, max(start, address) - origin, min(end, limit) - origin)
+                self._folder.drafts.sync_file(int(inode))
                 self._file(os.fsdecode(name[0]), is_synced=True)
 
     # --- Opening and resizing ---
@@ -155,7 +172,10 @@ class Calls:
             return None
         empties = False
         if flags & os.O_TRUNC and self._folder.has_copies:
-            empties = _status(_path(thread, base, address)) is not None
+            path = _path(thread, base, address)
+            empties = _status(path) is not None
+            if file := self._file(path):
+                self._folder.cache(file)  # An earlier replacement may need the contents that are about to vanish.
         return partial(self._opened, thread, flags, empties)
 
     def _opened(self, thread: int, flags: int, empties: bool, descriptor: int) -> None:
@@ -166,12 +186,19 @@ class Calls:
             self._write_through(path, is_synced=bool(flags & os.O_DSYNC))
         elif file := self._file(path):
             self._folder.cache(file)
+        elif _has_created_file(path, flags):
+            self._folder.drafts.add(path)
         self._check_writers(thread, path)
         if empties:
             self._resized(path, 0)
 
     def _write_through(self, path: str, *, is_synced: bool) -> None:
-        self._folder.has_hidden_syncs = True
+        status = _status(path)
+        if status is None or not stat.S_ISREG(status.st_mode):
+            return
+        self._folder.hidden_syncs.watch(path, status)
+        if draft := self._folder.drafts.take(status):  # It must lose nothing after a move either.
+            draft.close()
         if file := self._file(path, is_synced=is_synced):
             self._folder.write_through(file)
 
@@ -194,8 +221,7 @@ class Calls:
         if result < 0 or not self._folder.has_copies:
             return
         if file := self._file(path):
-            self._folder.commit()
-            self._folder.save(file)  # Its new size alone could leave zeros in place of its data.
+            self._folder.note_resize(file)
             if file.status().st_size:
                 return
             if not self._renaming:
@@ -207,30 +233,49 @@ class Calls:
     def _name(self, call: Call, source: str, target: str) -> _Sequel | None:
         """Apply a rename or a new hard link."""
         folder = self._folder
-        status = _status(source, follows=False)
+        follows = call.name == "linkat" and bool(call.arguments[4] & _AT_SYMLINK_FOLLOW_OR_EMPTY_PATH)
+        status = _status(source, follows=follows)
         is_from_inside = folder.contains(_real_name(source))
         is_to_inside = folder.contains(_real_name(target))
-        if status and is_to_inside:
-            self.outside.pop((status.st_dev, status.st_ino), None)
-        if not folder.has_copies or not (is_from_inside or is_to_inside):
+        if not (is_from_inside or is_to_inside):
+            return None
+        can_be_undone = is_from_inside and is_to_inside
+        if status and not is_from_inside:
+            can_be_undone = self._move_in(source, status)
+        if not folder.has_copies:
             return None
         is_alone = not self._renaming  # A listing of the folder may miss a file that is moved meanwhile.
         self._renaming.add(call.thread)
-        if is_from_inside != is_to_inside:  # Names outside the folder cannot be restored.
+        if status and not can_be_undone:  # Names outside the folder cannot be restored.
             folder.commit()
-        elif status and call.name in _RENAMES and _status(target, follows=False):
-            file = folder.file_at(source, status)
-            if file and is_alone:
-                folder.replace_by(file)
-                return self._commit_after_failure
+        if status and is_to_inside and call.name in _RENAMES and _status(target, follows=False):
+            file = folder.file_at(source, status) if can_be_undone else folder.known_file(status)
+            if file and can_be_undone and is_alone:
+                return partial(self._withdraw_after_failure, folder.replace_by(file))
             if file:
-                folder.commit()
-                folder.save(file)
+                folder.save_without_commit(file)
         return lambda _: None
 
-    def _commit_after_failure(self, result: int) -> None:
+    def _move_in(self, source: str, status: os.stat_result) -> bool:
+        """Adopt the drafts that are about to move into the folder. Return whether the source may vanish again."""
+        folder = self._folder
+        if path := self._outside.pop((status.st_dev, status.st_ino), None):
+            self._synced_again.discard((status.st_dev, status.st_ino))
+            if len(self._draft_folders) < _MAX_OUTSIDE_PATHS:
+                self._draft_folders.add(os.path.dirname(path))  # noqa: PTH120
+        if stat.S_ISDIR(status.st_mode):
+            for inner in folder.drafts.take_below(_real(source)):
+                folder.adopt(inner)
+            return False
+        draft = folder.drafts.take(status)
+        if draft is None:
+            return False
+        folder.adopt(draft)
+        return not draft.has_durable_name
+
+    def _withdraw_after_failure(self, replacement: Replacement, result: int) -> None:
         if result < 0:
-            self._folder.commit()
+            self._folder.withdraw(replacement)
 
     # --- Files ---
 
@@ -246,9 +291,23 @@ class Calls:
         real_path = _real(path)
         if self._folder.contains(real_path):
             return self._folder.file_at(path, status)
-        if is_synced and real_path not in ("", self._folder.spared_path) and len(self.outside) < _MAX_OUTSIDE_PATHS:
-            self.outside[status.st_dev, status.st_ino] = real_path
+        if is_synced and real_path not in ("", self._folder.spared_path):
+            self._note_outside((status.st_dev, status.st_ino), real_path)
         return None
+
+    def _note_outside(self, key: tuple[int, int], real_path: str) -> None:
+        if key in self._outside:
+            self._synced_again.add(key)
+        elif len(self._outside) < _MAX_OUTSIDE_PATHS:
+            self._outside[key] = real_path
+
+
+def _has_created_file(path: str, flags: int) -> bool:
+    """Return whether opening a path with some flags has probably created a regular file that can get a new name."""
+    if flags & os.O_TMPFILE == os.O_TMPFILE:
+        return not flags & os.O_EXCL
+    status = _status(path) if flags & os.O_CREAT else None
+    return status is not None and stat.S_ISREG(status.st_mode) and not status.st_size
 
 
 def _descriptor_path(thread: int, descriptor: int) -> str:

@@ -45,6 +45,19 @@ class _Difference(NamedTuple):
     new: bytes
 
 
+class Copy:
+    """Durable contents of `size` bytes, which are empty at first. `data` lacks the zeros at the end."""
+
+    def __init__(self) -> None:
+        self.data: IO[bytes] | None = None
+        self.size = 0
+
+    def close(self) -> None:
+        """Release the data."""
+        if self.data:
+            self.data.close()
+
+
 class DurableFile:
     """A regular file, whose durable copy is empty at first.
 
@@ -57,8 +70,7 @@ class DurableFile:
     def __init__(self, path: str, copies: str) -> None:
         self._descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
         self._copies = copies
-        self._copy: IO[bytes] | None = None  # It lacks the zeros at the end.
-        self._size = 0
+        self._copy = Copy()
 
     def close(self) -> None:
         """Release the file and its copy."""
@@ -67,10 +79,13 @@ class DurableFile:
 
     def drop_copy(self) -> None:
         """Make the durable copy empty again."""
-        if self._copy:
-            self._copy.close()
-        self._copy = None
-        self._size = 0
+        self.exchange_copy(Copy()).close()
+
+    def exchange_copy(self, copy: Copy) -> Copy:
+        """Replace the durable copy, and return the former one."""
+        former = self._copy
+        self._copy = copy
+        return former
 
     def status(self) -> os.stat_result:
         """Return the file's present status."""
@@ -79,13 +94,24 @@ class DurableFile:
     def save(self) -> bool:
         """Make the present contents durable, and return whether they were not."""
         size = self.status().st_size
-        has_changed = size != self._size
-        if self._copy and size < self._size:
-            self._copy.truncate(size)
-        self._size = size
-        for offset, _, new in self._changed_chunks(size):
-            self._copy = self._copy or tempfile.TemporaryFile(dir=self._copies, buffering=0)  # noqa: SIM115
-            _write(self._copy.fileno(), new, offset)
+        copy = self._copy
+        is_resized = size != copy.size
+        if copy.data and size < copy.size:
+            copy.data.truncate(size)
+        copy.size = size
+        return self.save_range(0, size) or is_resized
+
+    def save_range(self, start: int, end: int) -> bool:
+        """Like `save`, for the bytes from the offset `start` up to `end`."""
+        copy = self._copy
+        end = min(end, self.status().st_size)
+        if start >= end:
+            return False
+        has_changed = end > copy.size
+        copy.size = max(copy.size, end)
+        for offset, _, new in self._changed_chunks(start, end):
+            copy.data = copy.data or tempfile.TemporaryFile(dir=self._copies, buffering=0)  # noqa: SIM115
+            _write(copy.data.fileno(), new, offset)
             has_changed = True
         return has_changed
 
@@ -95,15 +121,15 @@ class DurableFile:
         With `random`, the first few of the changed pages may have reached the disk.
         """
         size = self.status().st_size
-        extent = max(size, self._size)
+        extent = max(size, self._copy.size)
         page_count = sum(1 for _ in self._changed_pages(extent))
-        if not page_count and size == self._size:
+        if not page_count and size == self._copy.size:
             return None
         kept_count = 0
         if random and page_count > 1 and random.random() < _TORN_SHARE:
             kept_count = random.randrange(1, page_count)
         pages = self._changed_pages(extent)
-        kept_size = self._size
+        kept_size = self._copy.size
         for page in islice(pages, kept_count):
             kept_size = max(kept_size, min(size, page.offset + PAGE))
         lost = None
@@ -122,7 +148,7 @@ class DurableFile:
         status = self.status()
         descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
         try:
-            for offset in _offsets_of_data(self._descriptor, status.st_size):
+            for offset in _offsets_of_data(self._descriptor, 0, status.st_size):
                 _write(descriptor, os.pread(self._descriptor, _CHUNK, offset), offset)
             os.ftruncate(descriptor, status.st_size)
             os.fchown(descriptor, status.st_uid, status.st_gid)
@@ -131,30 +157,32 @@ class DurableFile:
         finally:
             os.close(descriptor)
 
-    def _changed_chunks(self, size: int) -> Iterator[_Difference]:
-        """Compare the first `size` bytes of the file and its copy. Both count as zeros beyond their ends."""
-        copy = self._copy
-        for offset in self._offsets_to_compare(size):
-            length = min(_CHUNK, size - offset)
+    def _changed_chunks(self, start: int, end: int) -> Iterator[_Difference]:
+        """Compare a range of the file and its copy. Both count as zeros beyond their ends."""
+        copy = self._copy.data
+        for chunk in self._offsets_to_compare(start - start % _CHUNK, end):
+            offset = max(chunk, start)
+            length = min(chunk + _CHUNK, end) - offset
             new = os.pread(self._descriptor, length, offset).ljust(length, b"\0")
             old = os.pread(copy.fileno(), length, offset) if copy else b""
             old = old.ljust(length, b"\0") if old else _ZEROS[:length]  # PostgreSQL's log is mostly zeros.
             if old != new:
                 yield _Difference(offset, old, new)
 
-    def _offsets_to_compare(self, size: int) -> Iterable[int]:
-        if size <= _CHUNK:
-            return range(0, size, _CHUNK)
+    def _offsets_to_compare(self, start: int, end: int) -> Iterable[int]:
+        if end - start <= _CHUNK:
+            return range(start, end, _CHUNK)
         # Reading ahead would turn reserved space into data.
         os.posix_fadvise(self._descriptor, 0, 0, os.POSIX_FADV_RANDOM)
-        offsets = _offsets_of_data(self._descriptor, size)
-        if not self._copy:
+        offsets = _offsets_of_data(self._descriptor, start, end)
+        if not self._copy.data:
             return offsets
-        merged = heapq.merge(offsets, _offsets_of_data(self._copy.fileno(), size))  # A hole may have been punched.
+        # A hole may have been punched.
+        merged = heapq.merge(offsets, _offsets_of_data(self._copy.data.fileno(), start, end))
         return (offset for offset, _ in groupby(merged))
 
     def _changed_pages(self, size: int) -> Iterator[_Difference]:
-        for offset, old, new in self._changed_chunks(size):
+        for offset, old, new in self._changed_chunks(0, size):
             for start in range(0, len(new), PAGE):
                 page = _Difference(offset + start, old[start : start + PAGE], new[start : start + PAGE])
                 if page.old != page.new:
@@ -175,9 +203,9 @@ class DurableFile:
             os.close(descriptor)
 
 
-def _offsets_of_data(descriptor: int, size: int) -> Iterator[int]:
-    """Yield the offsets of the chunks that may hold data, in the first `size` bytes of a file."""
-    end = 0
+def _offsets_of_data(descriptor: int, first: int, size: int) -> Iterator[int]:
+    """Yield the offsets of the chunks that may hold data, from the offset `first`, in the first `size` bytes."""
+    end = first
     while end < size:
         try:
             start = os.lseek(descriptor, end, os.SEEK_DATA)

@@ -4,8 +4,8 @@ ext4 keeps changes of names and sizes in order, and *commits* them at a sync of 
 also commit at any other time. So these changes normally all survive here, and only the unsynced data of files is lost.
 
 A *replacement* is the exception: a rename over a file, or a truncation to nothing. ext4 writes the new data before any
-later commit; see `auto_da_alloc` in ext4(5). So until the next commit, a loss of power takes all names back to the
-moment of the replacement, and after it the new data is durable:
+later commit; see `auto_da_alloc` in ext4(5). So until the next commit, a loss of power takes the folder back to the
+moment of one of the replacements, and after it the new data is durable:
 
     write g                                        g is empty
     write t, rename t over f                       f is old
@@ -19,13 +19,17 @@ import os
 import stat
 import time
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import closing
 from math import inf
 from random import Random
 from typing import NamedTuple
 
+from dscheck.fault_injection.disks.drafts import Draft, Drafts
 from dscheck.fault_injection.disks.files import DurableFile, LostBytes
-from dscheck.fault_injection.disks.names import Names, list_names, restore_names
+from dscheck.fault_injection.disks.hidden_syncs import HiddenSyncs, Version, version_of
+from dscheck.fault_injection.disks.names import Names, files_of, list_names, restore_names
+from dscheck.fault_injection.disks.replacements import Replacement, Replacements
 
 COMMIT_SECONDS = 5  # the default of ext4's option `commit`
 WRITEBACK_SECONDS = 30  # the default of `vm.dirty_expire_centisecs`
@@ -40,12 +44,6 @@ class Loss(NamedTuple):
     bytes: int
 
 
-class _Replacement(NamedTuple):
-    file: DurableFile
-    names: Names
-    commit_time: float
-
-
 class DurableFolder:
     """A node's folder. Everything in it is durable until the first `save_all`.
 
@@ -53,7 +51,8 @@ class DurableFolder:
         spared_path: a file that never loses anything, or an empty string.
 
     Attributes:
-        has_hidden_syncs: the node may commit without a call that is seen, as by a write with O_DSYNC.
+        drafts: the files that the node has created outside the folder.
+        hidden_syncs: the files by which the node may commit without a call that is seen.
         has_changed: the node has changed a file since the first `save_all`, as far as the last `lose` has seen.
         untested: the paths within the folder of the changed files that need syncs, but which `lose` had to spare.
     """
@@ -63,13 +62,14 @@ class DurableFolder:
         self.spared_path = spared_path and os.path.realpath(spared_path)
         self._files: dict[tuple[int, int], DurableFile] = {}  # by their device and inode
         self._cached: set[DurableFile] = set()
-        self._written_through: dict[DurableFile, tuple[int, int]] = {}  # each with an earlier `_version`
+        self._written_through: dict[DurableFile, Version] = {}  # each with an earlier `_version`
         self._needing_syncs: set[DurableFile] = set()  # some of those that are written through
         self._files_to_prune = _MIN_FILES_TO_PRUNE
-        self._replacement: _Replacement | None = None
+        self._replacements = Replacements()
         self._emptied: set[DurableFile] = set()
         self._writeback_time = inf
-        self.has_hidden_syncs = False
+        self.drafts = Drafts()
+        self.hidden_syncs = HiddenSyncs()
         self.has_changed = False
         self.untested: set[str] = set()
 
@@ -112,13 +112,26 @@ class DurableFolder:
         """Note that the node has opened a file for writing. What others have written to it so far is durable."""
         if file in self._cached or file in self._written_through or self._is_spared(file):
             return
+        if self._replacements.kept and file.status().st_size and not self._replacements.can_restore(file):
+            self.commit()  # Another process has added it, and may have synced it.
         self._cached.add(file)
         if self.has_copies:
             file.save()
 
+    def adopt(self, draft: Draft) -> None:
+        """Cache a draft that is about to get a name in the folder, and close it."""
+        with closing(draft):
+            file = self.file_at(draft.path, draft.status())
+        if file and file not in self._written_through:
+            self._cached.add(file)
+            if draft.is_synced:
+                self.save(file)
+
     def write_through(self, file: DurableFile) -> None:
         """Note that writes to a file may be durable without a sync. It then loses nothing."""
         if file not in self._written_through and not self._is_spared(file):
+            if self._replacements.has_earlier_copy(file):  # It cannot return to that copy any more.
+                self.commit()
             self._written_through[file] = _version(file)
             self._cached.discard(file)
             file.drop_copy()
@@ -134,10 +147,19 @@ class DurableFolder:
         else:
             self._needing_syncs.discard(file)
 
-    def replace_by(self, file: DurableFile) -> None:
+    def replace_by(self, file: DurableFile) -> Replacement:
         """Note a replacement: `file` is about to be renamed over another, or has just been emptied."""
-        self.commit()
-        self._replacement = _Replacement(file, self._names(), time.monotonic() + COMMIT_SECONDS)
+        names = self._names()
+        self._notice_unseen_commit(names)
+        self._save_new_contents(self.save_without_commit)
+        self.hidden_syncs.reset()
+        replacement = Replacement(file, names, time.monotonic() + COMMIT_SECONDS)
+        self._replacements.add(replacement)
+        return replacement
+
+    def withdraw(self, replacement: Replacement) -> None:
+        """Forget a replacement whose rename has failed."""
+        self._replacements.remove(replacement)
 
     def await_contents(self, file: DurableFile) -> None:
         """Make a file that has just been emptied durable at the first commit that finds data in it.
@@ -153,18 +175,51 @@ class DurableFolder:
         if self.has_copies and file in self._cached:
             self.has_changed |= file.save()
 
+    def save_range(self, file: DurableFile, start: int, end: int) -> None:
+        """Make the bytes of a file from the offset `start` up to `end` durable."""
+        if self.has_copies and file in self._cached:
+            self.has_changed |= file.save_range(start, end)
+
+    def save_without_commit(self, file: DurableFile) -> None:
+        """Make the contents of a file durable, unless a loss of power returns to one of the replacements so far."""
+        if file in self._cached:
+            self._replacements.keep_copy(file)
+            self.save(file)
+
+    def note_resize(self, file: DurableFile) -> None:
+        """Save a file whose size has just changed. Its new size alone could leave zeros in place of its data."""
+        if file in self._cached:
+            self.save_without_commit(file)
+        elif not self._is_spared(file):  # Its former size cannot be restored, so neither can the former names.
+            self.commit()
+
     def commit(self) -> None:
         """Make all changes of names durable."""
-        if self._replacement:
-            self.save(self._replacement.file)
-            self._replacement = None
+        self._save_new_contents(self.save)
+        self._replacements.clear()
+
+    def _save_new_contents(self, save: Callable[[DurableFile], None]) -> None:
+        """Save the data that ext4 would write before a commit at this moment."""
+        if self._replacements.kept:
+            save(self._replacements.kept[-1].file)
         for file in [file for file in self._emptied if file.status().st_size]:
-            self.save(file)
+            save(file)
             self._emptied.remove(file)
+
+    def _notice_unseen_commit(self, present: Names) -> None:
+        """Commit if a sync that was not seen may have followed the latest replacement."""
+        if self.hidden_syncs.may_have_happened() or self._has_foreign_file(present):
+            self.commit()
+
+    def _has_foreign_file(self, present: Names) -> bool:
+        """Return whether another process has added a file since the latest replacement. It may also have synced it."""
+        kept = self._replacements.kept
+        return bool(kept) and not self._cached.issuperset(files_of(present).keys() - kept[-1].files.keys())
 
     def save_all(self) -> None:
         """Make everything durable."""
         self.commit()
+        self.drafts.sync_all()
         self._forget_deleted_files()
         for file in self._cached:
             self.has_changed |= file.save() and self.has_copies
@@ -175,7 +230,8 @@ class DurableFolder:
     @property
     def deadline(self) -> float:
         """When `pass_time` next has something to do, by `time.monotonic`."""
-        return min(self._writeback_time, self._replacement.commit_time if self._replacement else inf)
+        kept = self._replacements.kept
+        return min(self._writeback_time, kept[0].commit_time if kept else inf)
 
     def pass_time(self) -> None:
         """Do what the kernel does spontaneously after a while, and release the files that have been deleted."""
@@ -193,30 +249,24 @@ class DurableFolder:
         """Put the folder into a state that a loss of power can leave. No process of the node may be alive."""
         self.pass_time()
         present = self._names()
-        if self.has_hidden_syncs or self._has_foreign_file(present):
-            self.commit()
-        surviving = self._replacement.names if self._replacement else present
+        self._notice_unseen_commit(present)
+        replacement = self._replacements.return_to_one(random)
+        surviving = replacement.names if replacement else present
         name_counts = Counter(present.values())
         losses = list(_changes_of_names(surviving, present))
-        for file, path in _files_of(surviving).items():
+        for file, path in files_of(surviving).items():
             if file in self._needing_syncs and self._written_through[file] != _version(file):
                 self.untested.add(os.path.relpath(path, self._path))
             has_name_outside = file.status().st_nlink > name_counts[file]
             if file not in self._cached or has_name_outside:
                 continue
-            lost = file.lose(None if self._replacement else random)  # A torn tail needs a commit of its size.
+            lost = file.lose(None if replacement else random)  # A torn tail needs a commit of its size.
             if lost and present.get(path) is file:
                 losses.append(Loss(_action_of(lost), path, lost.total))
-        if self._replacement:
+        if replacement:
             restore_names(surviving, present)
         self._start_afresh()
         return [loss._replace(path=os.path.relpath(loss.path, self._path)) for loss in losses]
-
-    def _has_foreign_file(self, present: Names) -> bool:
-        """Return whether another process has added a file since the replacement. It may also have synced it."""
-        if self._replacement is None:
-            return False
-        return not self._cached.issuperset(_files_of(present).keys() - _files_of(self._replacement.names).keys())
 
     def _start_afresh(self) -> None:
         """Forget all files, which are durable now, and which the node has to open again."""
@@ -228,8 +278,10 @@ class DurableFolder:
         self._written_through.clear()
         self._needing_syncs.clear()
         self._emptied.clear()
-        self._replacement = None
-        self.has_hidden_syncs = False
+        self._replacements.clear()
+        self.drafts.sync_all()
+        self.hidden_syncs.close()
+        self.hidden_syncs = HiddenSyncs()
         self._writeback_time = time.monotonic() + WRITEBACK_SECONDS
 
     # --- Files ---
@@ -246,9 +298,8 @@ class DurableFolder:
             return False
 
     def _forget_deleted_files(self) -> None:
-        restorable = _files_of(self._replacement.names) if self._replacement else {}
         for key, file in list(self._files.items()):
-            if file.status().st_nlink or file in restorable:
+            if file.status().st_nlink or self._replacements.can_restore(file):
                 continue
             self._cached.discard(file)
             self._needing_syncs.discard(file)
@@ -260,15 +311,8 @@ class DurableFolder:
         self._files_to_prune = max(_MIN_FILES_TO_PRUNE, 2 * len(self._files))
 
 
-def _version(file: DurableFile) -> tuple[int, int]:
-    """Return something that a write to the file changes."""
-    status = file.status()
-    return status.st_mtime_ns, status.st_size
-
-
-def _files_of(names: Names) -> dict[DurableFile, str]:
-    """Return the regular files, each with one of its paths."""
-    return {entry: path for path, entry in names.items() if isinstance(entry, DurableFile)}
+def _version(file: DurableFile) -> Version:
+    return version_of(file.status())
 
 
 def _changes_of_names(old: Names, new: Names) -> Iterator[Loss]:
@@ -277,7 +321,7 @@ def _changes_of_names(old: Names, new: Names) -> Iterator[Loss]:
         if isinstance(entry, DurableFile) and old.get(path) is not entry:
             action = "undoes the replacement of" if path in old else "removes the new"
             yield Loss(action, path, max(entry.status().st_size, 1))
-    for file, path in _files_of(old).items():
+    for file, path in files_of(old).items():
         if path not in new and not file.status().st_nlink:
             yield Loss("undoes the deletion of", path, max(file.status().st_size, 1))
 

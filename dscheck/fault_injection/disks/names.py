@@ -55,6 +55,11 @@ def _walk(folder: str, file_at: Callable[[str, os.stat_result], DurableFile | No
                 yield entry.path, file
 
 
+def files_of(names: Names) -> dict[DurableFile, str]:
+    """Return the regular files, each with one of its paths."""
+    return {entry: path for path, entry in names.items() if isinstance(entry, DurableFile)}
+
+
 def restore_names(old: Names, new: Names) -> None:
     """Turn the present names of a folder, `new`, into the `old` ones. A file keeps its present contents."""
     for path, entry in reversed(new.items()):

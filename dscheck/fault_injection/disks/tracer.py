@@ -22,6 +22,7 @@ from typing import Any, NamedTuple, NoReturn
 from dscheck.fault_injection.disks import folders
 from dscheck.fault_injection.disks.calls import SYNCS, Calls, ForeignCall
 from dscheck.fault_injection.disks.folders import DurableFolder, Loss
+from dscheck.fault_injection.disks.interrupted_waits import InterruptedWaits
 from dscheck.fault_injection.idle_time import run_clock
 from dscheck.host import linux, tracing
 from dscheck.host.channel import Channel
@@ -39,7 +40,7 @@ class Refusal(NamedTuple):
 
 
 class Activity(NamedTuple):
-    """What the node has done with files. See the attributes of `DurableFolder` and `Calls` with these names."""
+    """What the node has done with files. See the attributes of `DurableFolder`, and `Calls.outside_paths`."""
 
     has_changed: bool
     outside: tuple[str, ...]
@@ -75,6 +76,7 @@ class Tracer:
     def __init__(self, folder: DurableFolder) -> None:
         self._folder = folder
         self._calls = Calls(folder)
+        self._waits = InterruptedWaits()
         self._lock = threading.Lock()  # for all attributes
         self._syncs_until_stall = inf
         self._stall_hold = run_clock.Hold()
@@ -139,8 +141,7 @@ class Tracer:
 
     def activity(self) -> Activity:
         """Return what the node has done with files."""
-        outside = tuple(dict.fromkeys(self._calls.outside.values()))
-        return Activity(self._folder.has_changed, outside, tuple(sorted(self._folder.untested)))
+        return Activity(self._folder.has_changed, self._calls.outside_paths(), tuple(sorted(self._folder.untested)))
 
     # --- Stopped threads ---
 
@@ -154,23 +155,37 @@ class Tracer:
         with _ending_process_on_error():
             while thread := tracing.await_stop():
                 with self._lock:
-                    self._handle(thread, tracing.take_stop(thread))
+                    self._handle(thread, *tracing.take_stop(thread))
 
-    def _handle(self, thread: int, stop: Stop) -> None:
+    def _handle(self, thread: int, stop: Stop, signal_number: int) -> None:
         if stop is Stop.CALL:
+            self._waits.forget(thread)
             if call := self._attempt(tracing.call_of, thread):
                 self._begin(call)
-        elif stop is Stop.RETURN:
+        elif stop is Stop.BOUNDARY and self._waits.follows(thread):
+            has_begun = self._attempt(self._waits.at_boundary, thread)
+            tracing.resume(thread, until_boundary=bool(has_begun))
+        elif stop is Stop.BOUNDARY:
             self._attempt(self._calls.end, thread)
             tracing.resume(thread)
             self._pass_time()
+        elif stop is Stop.SIGNAL:
+            self._attempt(self._waits.at_signal, thread)
+            tracing.resume(thread, until_boundary=self._waits.follows(thread), signal_number=signal_number)
+        elif stop is Stop.PAUSE:
+            self._attempt(self._waits.at_pause, thread)
+            tracing.keep_paused(thread)
+        elif stop is Stop.OTHER:
+            self._waits.forget(thread)
+            tracing.resume(thread)
         elif stop is Stop.EXIT:
             self._calls.forget(thread)
+            self._waits.forget(thread)
 
     def _begin(self, call: Call) -> None:
         if call.name not in SYNCS:
             has_sequel = self._attempt(self._calls.begin, call)
-            tracing.resume(call.thread, until_return=bool(has_sequel))
+            tracing.resume(call.thread, until_boundary=bool(has_sequel))
             return
         self._syncs_until_stall -= 1
         if self.has_stalled():
@@ -178,7 +193,7 @@ class Tracer:
             return
         # The copy is made while the kernel syncs, but the thread cannot write again before both are done.
         # Copying first would save the second stop, but that stop takes less time than the copy.
-        tracing.resume(call.thread, until_return=True)
+        tracing.resume(call.thread, until_boundary=True)
         self._attempt(self._calls.begin, call)
 
     def _attempt(self, function: Callable[..., Any], *arguments: object) -> Any:

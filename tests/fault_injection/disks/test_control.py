@@ -17,6 +17,8 @@ MAP = "import mmap; m = mmap.mmap(os.open('f', os.O_RDWR), 3); m[:] = b'new'"
 LIBC = "import ctypes; libc = ctypes.CDLL(None)"
 REPLACE = "put('t', b'new', True); os.rename('t', 'f')"
 UNDONE = OLD | {"t": b"new"}
+LOCK = "g = os.open('../g', os.O_CREAT | os.O_RDWR | os.O_DSYNC); os.write(g, b'1')"
+PAGES = "import mmap; put('g', bytes(3 << 16), True); m = mmap.mmap(os.open('g', os.O_RDWR), 2 << 16, offset=1 << 16)"
 # Each script finds the file `f` with `old`.
 CASES = {
     "append": ("put('f', b'new', flags=os.O_APPEND)", OLD),
@@ -48,13 +50,29 @@ CASES = {
         ),
         OLD,
     ),
+    "msync of another page": (
+        f"{PAGES}; m[0] = m[1 << 16] = m[(1 << 16) + 9] = 1; m.flush(1 << 16, 1)",
+        OLD | {"g": bytes(2 << 16) + b"\1" + bytes(8) + b"\1" + bytes((1 << 16) - 10)},
+    ),
+    "idle file with O_DSYNC": (f"{LOCK}; {REPLACE}", UNDONE),
+    "O_DSYNC commits names": (f"{LOCK}; {REPLACE}; os.pwrite(g, b'2', 0)", NEW),
+    "moved in": ("put('../t', b'new'); os.rename('../t', 'f')", OLD),
+    "moved in under a new name": ("put('../t', b'new'); os.rename('../t', 'g'); fsync()", OLD | {"g": b""}),
     "rewrite": ("put('f', b'new')", {"f": b""}),
     "hard link outside": ("os.link('f', '../outside'); put('f', b'new', flags=0)", NEW),
     "io_uring": (f"{LIBC}; assert libc.syscall(425, 1, ctypes.create_string_buffer(120)) == -1", OLD),
 }
 MORE_CASES = {
     "O_SYNC": ("put('f', b'new', flags=os.O_SYNC)", NEW),
-    "O_DSYNC commits names": (f"g = os.open('../g', os.O_CREAT | os.O_RDWR | os.O_DSYNC); {REPLACE}", NEW),
+    "O_DSYNC of a deleted file commits names": (
+        f"{LOCK}; {REPLACE}; os.write(g, b'2'); os.unlink('../g'); put('../h', b'', flags=os.O_DSYNC)",
+        NEW,
+    ),
+    "O_DSYNC of one of many files commits names": (
+        f"for n in range(70): put(f'../{{n}}.log', b'', flags=os.O_DSYNC)\n{LOCK}; {REPLACE}; os.write(g, b'2')",
+        NEW,
+    ),
+    "RWF_DSYNC commits names": (f"{REPLACE}; os.pwritev(os.open('../g', 0o101), [b'1'], 0, os.RWF_DSYNC)", NEW),
     "RWF_DSYNC": ("os.pwritev(os.open('f', os.O_WRONLY), [b'new'], 0, os.RWF_DSYNC)", NEW),
     "O_DIRECT by fcntl": (
         (
@@ -101,8 +119,39 @@ MORE_CASES = {
         "f = os.open('g', os.O_CREAT | os.O_WRONLY, 0); os.fsync(f); os.chmod('g', 0o600)",
         OLD | {"g": b""},
     ),
-    "moved in": ("put('../t', b'new', True); os.rename('../t', 'f')", NEW),
-    "linked in": (f"put('../g', b'g', True); {REPLACE}; os.link('../g', 'g'); os.unlink('../g')", NEW | {"g": b"g"}),
+    "failed rename after a replacement": (
+        f"os.mkdir('d'); {REPLACE}\ntry: os.rename('f', 'd')\nexcept OSError: pass",
+        UNDONE,
+    ),
+    "resizing after a replacement": (f"put('g', b'log', True); {REPLACE}; os.truncate('g', 1)", UNDONE | {"g": b"log"}),
+    "resizing of a file that was never opened": (
+        "put('g', b''); put('t', b'new', True); os.rename('t', 'g'); os.truncate('f', 1)",
+        {"f": b"o", "g": b"new"},
+    ),
+    "synced and moved in": ("put('../t', b'new', True); os.rename('../t', 'g')", OLD | {"g": b"new"}),
+    "moved in without a sync of the folder": ("put('../t', b'new', True); os.rename('../t', 'f')", OLD),
+    "moved in with a later sync": ("put('../t', b'new'); os.rename('../t', 'f'); fsync()", NEW),
+    "moved in from a synced folder": ("put('../t', b'new'); fsync('..'); os.rename('../t', 'f')", NEW),
+    "moved in after syncfs": (
+        f"put('../t', b'new'); {LIBC}; libc.syncfs(-1); os.rename('../t', 'g')",
+        OLD | {"g": b"new"},
+    ),
+    "moved in with O_DSYNC": (
+        "put('../t', b''); put('../t', b'new', flags=os.O_DSYNC); os.rename('../t', 'g')",
+        OLD | {"g": b"new"},
+    ),
+    "folder moved in": (
+        "os.mkdir('../d'); put('../d/a', b'a'); put('../d/b', b'b', True); os.rename('../d', 'd')",
+        OLD | {"d/a": b"", "d/b": b"b"},
+    ),
+    "linked in": ("put('../g', b'g'); os.link('../g', 'g'); os.unlink('../g')", OLD | {"g": b""}),
+    "O_TMPFILE without a sync": (
+        (
+            "t = os.open('.', os.O_TMPFILE | os.O_WRONLY); os.write(t, b'g');"
+            "os.link(f'/proc/self/fd/{t}', 'g', src_dir_fd=t)"
+        ),
+        OLD | {"g": b""},
+    ),
     "moved out": (f"{REPLACE}; os.rename('f', '../f')", {}),
     "O_TMPFILE": (
         (
@@ -148,6 +197,40 @@ def test_what_survives(disk, folder, script, expected):
     assert contents_of(folder) == expected
 
 
+@pytest.mark.second_tier
+def test_loss_returns_to_the_oldest_or_a_late_replacement(disk, folder):
+    script = "put('f', b'0', True)\nfor n in range(1, 21): put('t', b'%d' % n); os.rename('t', 'f')"
+    states = []
+    for seed in range(8):
+        run_traced(disk, folder, script)
+        disk.lose(seed)
+        states.append(int(contents_of(folder)["f"]))
+    assert min(states) == 0
+    assert 13 <= min(filter(None, states)) <= max(states) < 20
+
+
+@pytest.mark.parametrize("step", ["os.unlink('job')", "put('job', b'', flags=0)"])
+@pytest.mark.second_tier
+def test_job_of_a_client_is_not_lost_with_an_earlier_replacement(disk, folder, step):
+    second = "put('t', b'done'); os.rename('t', 'f')"
+    steps = [second, step] if "unlink" in step else [step, second]
+    script = f"{REPLACE}; print(flush=True); input(); " + "; ".join(steps)
+    with start_traced(disk, folder, script, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as node:
+        node.stdout.readline()
+        (folder / "job").write_bytes(b"job")
+        node.communicate(b"\n")
+    disk.lose(1)
+    assert contents_of(folder) == NEW | {"t": b"", "job": b"job"}
+
+
+@pytest.mark.second_tier
+def test_file_of_another_process_is_not_lost_by_moving_it_in(disk, folder, tmp_path):
+    (tmp_path / "job").write_bytes(b"new")
+    run_traced(disk, folder, "os.rename('../job', 'f')")
+    disk.lose(1)
+    assert contents_of(folder) == NEW
+
+
 def test_losses_name_the_file_and_the_bytes(disk, folder):
     run_traced(disk, folder, f"put('log', b'12', True); {REPLACE}; put('log', b'345', flags=os.O_APPEND)")
     assert disk.lose(1) == [("undoes the replacement of", "f", 3), ("loses bytes 2-4 of", "log", 3)]
@@ -183,6 +266,13 @@ def test_folder_that_becomes_a_link_is_not_followed(disk, folder, tmp_path):
         pytest.param("put('log', b'x', True)", True, [], marks=pytest.mark.second_tier),
         pytest.param("put('f', b'', flags=os.O_DSYNC); fsync(); fsync('f')", False, [], marks=pytest.mark.second_tier),
         pytest.param("put('../t', b'', True); os.rename('../t', 't')", False, [], marks=pytest.mark.second_tier),
+        pytest.param(
+            "put('../t', b'', True); os.rename('../t', 't'); put('../u', b'', True);"
+            "put('../v', b'', True); fsync('../v')",
+            False,
+            ["v"],
+            marks=pytest.mark.second_tier,
+        ),
     ],
 )
 def test_activity_tells_why_nothing_was_lost(disk, folder, script, has_changed, outside):

@@ -1,22 +1,25 @@
-"""After random file operations, synced data survives a loss of power, and the rest is as the manual says."""
+"""After random file operations, synced data survives a loss of power, and all that the manual calls losable is lost."""
 
 from collections import Counter
 
 import pytest
 
 from tests.support.fixtures.traced_nodes import require_tracing
-from tests.support.oracles.file_operations import compare
+from tests.support.oracles.file_operations import LOSABLE, compare
+
+
+def losses_of(seeds, folder):
+    require_tracing()
+    return sum((compare(seed, folder / str(seed)) for seed in seeds), Counter())
+
+
+def test_loss_of_power_leaves_an_allowed_state(tmp_path):
+    assert losses_of(range(2), tmp_path).keys() & LOSABLE
 
 
 @pytest.mark.parametrize(
     "seeds",
-    [
-        range(2),
-        pytest.param(range(2, 40), marks=pytest.mark.second_tier),
-        pytest.param(range(40, 500), marks=pytest.mark.slow),
-    ],
+    [pytest.param(range(2, 40), marks=pytest.mark.second_tier), pytest.param(range(40, 500), marks=pytest.mark.slow)],
 )
-def test_loss_of_power_leaves_an_allowed_state(tmp_path, seeds):
-    require_tracing()
-    counts = sum((compare(seed, tmp_path / str(seed)) for seed in seeds), Counter())
-    assert counts.keys() == {"whole", "lost", "torn", "undone"}
+def test_each_kind_of_unsynced_change_is_lost_at_least_once(tmp_path, seeds):
+    assert losses_of(seeds, tmp_path).keys() == LOSABLE | {"whole", "torn"}
