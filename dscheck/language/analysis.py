@@ -21,6 +21,7 @@ from dscheck.language.grammar.layout import is_rule_file
 from dscheck.language.message_flow import Sends, check_flow, sender_of
 from dscheck.language.named_fields import with_positional_messages
 from dscheck.language.parser import parse
+from dscheck.language.pitfalls import warn_about_pitfalls
 from dscheck.language.restrictions import check_timers
 from dscheck.language.rounded_factors import warn_about_rounded_factors
 from dscheck.language.scopes import CONSTANT, Context, DeclaredTypes, Usage
@@ -98,6 +99,10 @@ def analyse(
     time_unit = "" if is_rule_file(source.text) else resolution_of(spec)
     if time_unit:
         spec = in_resolution(spec, time_unit, findings)
+    if "ceil(" in source.text or "floor(" in source.text:
+        from dscheck.language.exact_rounding import with_exact_rounding
+
+        spec = with_exact_rounding(spec, findings)
     spec = without_declaration_shorthands(spec, source, findings)
     decimals: set[str] = set()
     if any(isinstance(node, syntax.Decimal) for node in walk(spec)):
@@ -153,6 +158,8 @@ def analyse(
     warn_unused(ctx)
     if not findings.errors():  # A constant may depend on itself.
         warn_about_rounded_factors(ctx, spec, decimals)
+        if not (ctx.findings.errors() or is_referenced):
+            warn_about_pitfalls(ctx, spec)
     for diagnostic in (*ctx.findings.errors(), *ctx.findings.warnings()):
         findings.add(diagnostic)
     if findings.errors():

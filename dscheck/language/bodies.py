@@ -102,7 +102,6 @@ def _check_handler(ctx: Context, process: ProcessInfo, handler: syntax.Handler, 
             a_type = Map(sender, a_type)
         is_variable = parameter.name in process.variables
         inner = inner.bind(parameter, a_type, "a field of the message", "" if is_variable else FIELD_IN_GUARD)
-        _warn_about_python_value(ctx, handler, parameter)
     if handler.sender is not None and handler.sender.name in ctx.declarations.processes:
         advice = f"write `from {'q' if handler.threshold is None else 'Q'} in {handler.sender.name}`"
         text = f"`{handler.sender.name}` would shadow a process of the same name"
@@ -126,19 +125,6 @@ def _warn_about_misplaced_field(ctx: Context, handler: syntax.Handler, fields: l
                 advice=f"follow the order of `{handler.message.name}({', '.join(fields)})`, or choose another name",
             )
             return
-
-
-def _warn_about_python_value(ctx: Context, handler: syntax.Handler, field: syntax.Identifier) -> None:
-    """Warn about `on Vote(True)`, which looks like a pattern."""
-    if field.name in ("True", "False", "None") and syntax.Name(field.name) not in walk(handler):
-        ctx.findings.warning(
-            "DS0429",
-            f"`{field.name}` is a new name here, so it matches every value",
-            field.span,
-            "this does not test the field",
-            advice=f"write `{field.name.lower()}`",
-            fix=Fix(field.span, field.name.lower(), f"write `{field.name.lower()}`"),
-        )
 
 
 def check_uncalled(ctx: Context) -> None:

@@ -209,6 +209,7 @@ class Tables:
             must choose one, and bind it to the name of the binder, which is the `core` of the call.
         in_any_order: The collections whose order is discarded. Such a list comprehension is never `types.Unordered`.
         counted: The collections in which a repeated element counts, as in a sum. There `values(m)` is not a set.
+        agreements: The calls of `len` that only test whether a collection has one element, or none.
         discarded: The expansions that others have replaced. They stay alive, so that no node takes their identity.
         compared: The types without an order of which `<`, `min`, `max` or `sorted` needs one; see `implied_order`.
         converted: The expressions whose `core` converts their value, as the `l` of `if l:` becomes a Boolean.
@@ -229,6 +230,7 @@ class Tables:
     choices: dict[int, syntax.Binder] = field(default_factory=dict)
     in_any_order: dict[int, syntax.Expression] = field(default_factory=dict)
     counted: dict[int, syntax.Expression] = field(default_factory=dict)
+    agreements: set[int] = field(default_factory=set)
     discarded: list[syntax.Expression] = field(default_factory=list)
     compared: set[types.Type] = field(default_factory=set)
     converted: set[int] = field(default_factory=set)

@@ -8,6 +8,7 @@ from collections.abc import Callable, Container, Iterator, Mapping
 from dataclasses import replace
 from functools import reduce
 
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.syntax.traversal import children, substituted, walk
@@ -103,6 +104,15 @@ def is_never_rounded(node: object, decimals: Container[str]) -> bool:
             return [part.name for part in key[:2]] == ["clock", "drift"]
         case _:
             return isinstance(node, syntax.Timing | syntax.Schedule | syntax.Schedules)
+
+
+def is_true_division(node: object, source: SourceFile) -> bool:
+    """Return whether a node was written with `/`. The syntax tree has that operator for `//` and `ceil` too."""
+    if not isinstance(node, syntax.Binary) or node.operator != "/":
+        return False
+    between = source.text[node.left.span.end : node.right.span.start]
+    is_rounded_on_purpose = "//" in between or source.text.startswith(("ceil(", "floor(", "math."), node.span.start)
+    return "/" in between and not is_rounded_on_purpose
 
 
 def with_scaled_products(spec: syntax.Spec, decimals: Container[str]) -> syntax.Spec:

@@ -152,6 +152,8 @@ OPERATORS = frozenset({"and", "or", "not", "implies", "iff", "in"})
 VALUES = frozenset({"true", "false", "none", "self", "others", "now", "quiet", "silence"})
 FIELD_VALUES = frozenset({"true", "false", "none", "self"})
 """The built-in values that a handler can require of a field, as in `on Vote(true)`."""
+PYTHON_VALUES = {"None": "none", "True": "true", "False": "false"}
+"""Python's spellings of built-in values. They are not reserved: one that a spec declares keeps its meaning."""
 FUNCTIONS = frozenset(name for name, row in BUILTINS.items() if not row.is_python) | {"all", "any"}
 TYPES = frozenset({"bool", "int", "stamp", "set", "map", "list", "vector"})
 

@@ -23,10 +23,10 @@ from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.decimals import is_never_rounded
 from dscheck.language.findings import Findings
+from dscheck.language.keywords import PYTHON_VALUES
 from dscheck.language.syntax.traversal import substituted, walk
 
 _Node = TypeVar("_Node")
-_WORDS = {"None": "none", "True": "true", "False": "false"}
 _EMPTY: dict[str, type[syntax.SetOf | syntax.ListOf]] = {
     **dict.fromkeys(("set", "frozenset", "dict"), syntax.SetOf),
     **dict.fromkeys(("list", "deque"), syntax.ListOf),
@@ -45,7 +45,7 @@ def with_plain_spellings(
 
 def _may_be_spelling(node: object) -> bool:
     if isinstance(node, syntax.Name):
-        return node.name in _WORDS
+        return node.name in PYTHON_VALUES
     if isinstance(node, syntax.Binary):
         return node.operator in _OPERATORS
     if isinstance(node, syntax.Call):
@@ -59,15 +59,12 @@ class _Rewriter:
         self._decimals = decimals
         self._findings = findings
         nodes = list(walk(spec))
-        # A field of a handler hides a word only in that handler.
-        fields = {id(name) for node in nodes if isinstance(node, syntax.Handler) for name in node.parameters}
-        self._declared = {node.name for node in nodes if isinstance(node, syntax.Identifier) and id(node) not in fields}
+        self._declared = {node.name for node in nodes if isinstance(node, syntax.Identifier)}
         callables = syntax.Function | syntax.Helper | syntax.RecordType | syntax.Message | syntax.Constant
         self._callables = {node.name.name for node in nodes if isinstance(node, callables)}
         self._callables |= {node.label.name for node in nodes if isinstance(node, syntax.EmitEvent)}
         enums = (node for node in nodes if isinstance(node, syntax.EnumType | syntax.InlineEnum))
         self._singletons = {"none", "true", "false", *(literal.name for enum in enums for literal in enum.literals)}
-        self._fields: frozenset[str] = frozenset()
 
     def rewritten(self, node: _Node) -> _Node:
         """Return a tree with the rewritten children of `node`."""
@@ -75,15 +72,10 @@ class _Rewriter:
 
     def _changed(self, node: object) -> object | None:
         match node:
-            case syntax.Name(name) if name in _WORDS and name not in self._declared and name not in self._fields:
-                return replace(node, name=_WORDS[name])
+            case syntax.Name(name) if name in PYTHON_VALUES and name not in self._declared:
+                return replace(node, name=PYTHON_VALUES[name])
             case syntax.Call(function, ()) if function.name in _EMPTY and function.name not in self._callables:
                 return _EMPTY[function.name]((), span=node.span)
-            case syntax.Handler():
-                self._fields = frozenset(name.name for name in node.parameters)
-                handler = self.rewritten(node)
-                self._fields = frozenset()
-                return handler
             case syntax.Binary():
                 return self._operation(self.rewritten(node))
             case syntax.Binder(over=syntax.TupleOf(items) as listed):

@@ -144,11 +144,3 @@ def test_no_fix_is_offered_that_would_compile_with_another_meaning(wrong):
 @pytest.mark.parametrize("line", ["n 1", "n = , 1"])
 def test_a_guessed_token_is_offered_only_if_the_declaration_then_parses(line, rest, is_offered):
     assert (errors_of(f"    action go:\n        {line}{rest}")[0].fix is not None) is is_offered
-
-
-@pytest.mark.parametrize(
-    ("handler", "warns"),
-    [("(True): pass", True), ("(None): pass", True), ("(False): b = False", False), ("(True) when True: pass", False)],
-)
-def test_an_unread_field_named_like_a_python_value_gets_a_warning(handler, warns):
-    assert any(warning.code == "DS0429" for warning in read(f"    on Vote{handler}").warnings) is warns

@@ -19,7 +19,7 @@ from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
 from dscheck.language.findings import Findings
-from dscheck.language.keywords import FIELD_VALUES
+from dscheck.language.keywords import FIELD_VALUES, PYTHON_VALUES
 from dscheck.language.syntax.traversal import walk
 
 _BUILT_IN_CHECKS = {"assert": "assertion", "final": "deadlock", "deadlock": "deadlock"}
@@ -48,11 +48,19 @@ def without_declaration_shorthands(spec: syntax.Spec, source: SourceFile, findin
                 is_needed |= default is not None
             case syntax.Handler() | syntax.ConditionalSend() | syntax.Choose(by_chance=True):
                 is_needed = True
+    if bound & PYTHON_VALUES.keys() or is_needed:
+        values |= PYTHON_VALUES.keys() - _declared_outside_patterns(spec)
     if not (is_needed or bound & values or any(map(str.isdigit, bound))):
         return spec
     from dscheck.language.shorthands.declarations import expand_declarations
 
     return expand_declarations(spec, values, source, findings)
+
+
+def _declared_outside_patterns(spec: syntax.Spec) -> set[str]:
+    patterns = (node for node in walk(spec) if isinstance(node, syntax.Handler | syntax.MessagePattern))
+    fields = {id(name) for pattern in patterns for name in pattern.parameters}
+    return {node.name for node in walk(spec) if isinstance(node, syntax.Identifier) and id(node) not in fields}
 
 
 def without_shorthands(

@@ -30,6 +30,7 @@ def without_self(
     targets = _targets_in(member)
     is_changed = any(place.root == "self" for place in map(place_of, targets) if place)
     if not (hiding or is_changed or named & definitions):
+        _warn_about_bare_targets(targets, named & variables, findings)
         return member
     renamed = {name.name: source.unused_name(name.name) for name in hiding}
     for target in targets:
@@ -77,6 +78,16 @@ def _targets_in(member: syntax.Member) -> list[syntax.Expression]:
             case syntax.MemberCall(method):
                 targets.append(method)
     return targets
+
+
+def _warn_about_bare_targets(targets: list[syntax.Expression], read: set[str], findings: Findings) -> None:
+    """Warn about `x = e` in a member that only reads `self.x`, where it assigns the variable."""
+    for target in targets:
+        if isinstance(target, syntax.Name) and target.name in read:
+            name = target.name
+            message = f"this assigns the variable `self.{name}`, but in Python `{name}` would be a new local"
+            advice = f"write `self.{name}` for the variable, or choose another name for a local"
+            findings.warning("DS0432", message, target.span, f"this body also reads `self.{name}`", advice=advice)
 
 
 def _report_bare_target(target: syntax.Name, findings: Findings) -> None:

@@ -181,7 +181,8 @@ def _of_collection(ctx: Context, node: syntax.Call) -> Type:
             message = f"`{text}` has no size"
             advice = "`len` takes a set, a map or a list"
             fits = element is not None
-            if isinstance(actual, DistinctValues) and not isinstance(node, syntax.BuiltinCall):
+            is_count = not isinstance(node, syntax.BuiltinCall) and id(node) not in ctx.tables.agreements
+            if isinstance(actual, DistinctValues) and is_count:
                 warn_about_merged_values(ctx, collection)
         case "sum" if isinstance(actual, Set | List) and element == Bool():
             name = ctx.fresh_name("term", node)

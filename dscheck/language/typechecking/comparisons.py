@@ -48,11 +48,14 @@ from dscheck.language.types import (
     describe,
 )
 
+_AGREEMENTS = frozenset({("<=", 1), ("<", 2), ("==", 1), ("==", 0), ("!=", 0), (">", 0), (">=", 1)})
+_MIRRORED_AGREEMENTS = frozenset({(">=", 1), (">", 2), ("==", 1)})
 _UNSET_STAMP = "for a timestamp that is not set yet, use the type `stamp?` and the value `none`"
 
 
 def infer_comparison(ctx: Context, node: syntax.Comparison) -> Type:
     """The type of `a < b <= c`, which is bool."""
+    _note_agreement(ctx, node)
     operand_types = [check_comparable(ctx, operand, _operand(ctx, operand)) for operand in node.operands]
     widest: Type | None = operand_types[0]
     for operand_type in operand_types[1:]:
@@ -89,6 +92,15 @@ def _misuses_time(ctx: Context, operands: tuple[syntax.Expression, ...], kinds: 
     message = f"`{ctx.text(one)}` and `{ctx.text(other)}` cannot be compared"
     ctx.findings.error("DS0322", message, one.span.to(other.span), "times are not numbers", advice=advice)
     return True
+
+
+def _note_agreement(ctx: Context, node: syntax.Comparison) -> None:
+    """Record the `len(s)` of `len(s) <= 1`. For `values(m)`, that states agreement, and is not a count of entries."""
+    match node.operands:
+        case (syntax.Call() as size, syntax.Number(limit)) if (node.operators[0], limit) in _AGREEMENTS:
+            ctx.tables.agreements.add(id(size))
+        case (syntax.Number(limit), syntax.Call() as size) if (node.operators[0], limit) in _MIRRORED_AGREEMENTS:
+            ctx.tables.agreements.add(id(size))
 
 
 def _operand(ctx: Context, node: syntax.Expression) -> Type:

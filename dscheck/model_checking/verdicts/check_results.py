@@ -69,8 +69,6 @@ def result_of(
         warnings += tuple(unused_faults(checked, plan, system, exploration))
     if verdict.met and isinstance(plan.expectation, syntax.ExpectHolds):
         warnings += tuple(endless_run_remarks(system, exploration))
-    if options.strict:
-        warnings += _merged_values(checked)
     counterexamples, witnesses = _runs(
         checked, plan, system, options, exploration, verdict, more, is_over_limit=is_over_limit
     )
@@ -106,12 +104,6 @@ def result_of(
         result = with_advice(result, checked, plan, system, options, exploration.end)
         result = _with_advice_after_proof(result, checked, plan, options, exploration)
     return _with_default_final(result, plan, system, options, exploration, is_over_limit=is_over_limit)
-
-
-def _merged_values(checked: CheckedSpec) -> tuple[Caution, ...]:
-    """Repeat the spec's warnings about counting `values(m)`, in the form that fails `--strict`."""
-    merged = (warning for warning in checked.warnings if warning.code == "DS0340")
-    return tuple(Caution("vacuity", one.message, checked.source.line_of(one.span)) for one in merged if one.span)
 
 
 def _with_advice_after_proof(

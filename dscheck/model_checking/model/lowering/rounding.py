@@ -1,4 +1,4 @@
-"""Lists the constant durations and decimal products that were rounded, since a verdict can depend on the remainder."""
+"""Lists the durations, decimal products and quotients that were rounded, since a verdict can depend on that."""
 
 from collections.abc import Iterator
 from contextlib import suppress
@@ -6,7 +6,7 @@ from contextlib import suppress
 from dscheck.base.time_units import time_text
 from dscheck.language import syntax
 from dscheck.language.checked import Expansion, Tables, walk_with_callees
-from dscheck.language.decimals import names_in
+from dscheck.language.decimals import is_true_division, names_in
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.syntax.traversal import children, walk
 from dscheck.language.types import Difference, Time
@@ -16,6 +16,29 @@ from dscheck.model_checking.model.lowering.context import Lowering
 
 def rounding_assumptions(lowering: Lowering) -> list[str]:
     """Return a sentence for each rounded value that a check uses."""
+    sentences = _rounded_durations_and_products(lowering)
+    checked = lowering.checked
+    if "/" not in checked.source.text or not any(is_true_division(node, checked.source) for node in walk(checked.spec)):
+        return sentences
+    from dscheck.model_checking.model.lowering.rounded_quotients import rounded_quotients, rounding_sentence
+
+    configuration = lowering.configuration
+    definitions = configuration.durations.definitions.items()
+    used = (
+        *(value for name, value in definitions if not isinstance(configuration.constants[name], DecimalValue)),
+        *(process.declaration for process in checked.processes.values()),
+        *checked.shared.values(),
+        *lowering.selected_properties.values(),
+        *configuration.formulas,
+        checked.final,
+    )
+    for quotient in rounded_quotients(lowering, used):
+        if not any(text.startswith(f"`{format_expression(quotient)}`") for text in sentences):
+            sentences.append(rounding_sentence(lowering, quotient))
+    return list(dict.fromkeys(sentences))
+
+
+def _rounded_durations_and_products(lowering: Lowering) -> list[str]:
     checked = lowering.checked
     configuration = lowering.configuration
     durations = configuration.durations
@@ -91,10 +114,10 @@ def _rounded_in(lowering: Lowering, node: object, *, in_duration: bool = False) 
                 in_duration = in_duration or bool(_unit_of(lowering, node))
             case syntax.Name() if in_duration:
                 yield from _rounded_constants(lowering, node)
-            case syntax.Binary("*" | "/" as sign, left, right):
+            case syntax.Binary("*" | "/", left, right):
                 first = evaluate_constant(left, constants)
                 second = evaluate_constant(right, constants)
-                has_remainder = sign == "/" and second != 0 and first % second != 0
+                has_remainder = is_true_division(node, lowering.checked.source) and second != 0 and first % second != 0
                 in_duration = in_duration or bool(_unit_of(lowering, node))
                 if has_remainder and in_duration:
                     yield _sentence(lowering, node)

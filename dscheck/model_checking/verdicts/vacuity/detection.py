@@ -16,6 +16,7 @@ from dscheck.base.source import on_one_line
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.configuration import IMPLICIT
+from dscheck.language.pitfalls import FAILS_STRICT, SUSPICIONS
 from dscheck.model_checking.model.analysis.folding import constant_truth
 from dscheck.model_checking.model.analysis.read_sets import reads_in
 from dscheck.model_checking.model.analysis.traversal import conjuncts
@@ -253,7 +254,7 @@ def ambiguous_settings(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
     """Warn about settings without effect, a `total … of P` that limits more than `P`, and ambiguous result names."""
     yield from _ignored(checked, plan)
     yield from _built_in_names(checked, plan)
-    yield from _rounded_factors(checked)
+    yield from _repeated_warnings(checked)
     overridden = {full_key(checked, override.name) for override in plan.overrides}
     declared = [(key, option) for key, option in declared_settings(checked) if key not in overridden]
     yield from _replaced(checked, declared)
@@ -291,11 +292,13 @@ def _mentions_cuts(plan: Plan) -> bool:
     return bool(plan.configuration.cut) or any(override.name == "network.cut" for override in plan.overrides)
 
 
-def _rounded_factors(checked: CheckedSpec) -> Iterator[Caution]:
-    """Attach the warning about `9 / 10 * TTL` to the result, since a lease that is never used passes vacuously."""
+def _repeated_warnings(checked: CheckedSpec) -> Iterator[Caution]:
+    """Attach to the result those of the compiler's warnings that put it in doubt."""
     for warning in checked.warnings:
-        if warning.code == "DS0331":
+        if warning.code in FAILS_STRICT:
             yield Caution("vacuity", warning.message, checked.source.line_of(warning.span))
+        elif warning.code in SUSPICIONS:
+            yield Caution("remark", warning.message, checked.source.line_of(warning.span))
 
 
 def _built_in_names(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:

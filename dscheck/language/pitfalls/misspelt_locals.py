@@ -1,0 +1,109 @@
+"""Warns about `x = e` for a new name, where a variable was probably meant.
+
+A local that is never read at all is an error; see `shorthands.new_locals`. This finds the assignments that remain:
+
+    commit_idx = max(commit_index, upto)        it is read, but `commit_index` is not assigned
+    else: backlog = 0                           only another branch reads a local of this name
+"""
+
+from collections.abc import Iterator
+
+from dscheck.base.diagnostics import Label
+from dscheck.language import syntax
+from dscheck.language.checked import Tables
+from dscheck.language.scopes import Context
+from dscheck.language.syntax.traversal import walk
+from dscheck.language.typechecking.type_rules import fits, plain
+from dscheck.language.types import Unknown
+
+_MIN_LETTERS = 3  # `n`, `id` and `ok` resemble too many names.
+_MIN_LETTERS_FOR_ANOTHER = 5  # One other letter turns `sent` into `seen`, and `last` into `lost`.
+_Local = syntax.PlainValue | syntax.LocalVariable
+
+
+def check_locals(ctx: Context, member: object, tables: Tables, process: str) -> None:
+    """Report such locals in a step, helper or function of a process."""
+    owner = ctx.declarations.processes[process]
+    variables = {("", name): one for name, one in ctx.declarations.shared.items()}
+    variables |= {(process, name): one for name, one in owner.variables.items()}
+    assigned = _assigned_in(member)
+    for local, rest in _new_locals(ctx, member):
+        name = local.name.name
+        a_type = tables.type_of.get(id(local if isinstance(local, syntax.LocalVariable) else local.value), Unknown())
+        for key, variable in variables.items():
+            meant = variable.name.name
+            if meant in assigned or not fits(plain(a_type), ctx.types.variables[key], ctx.declarations.ordered):
+                continue
+            if resembles(name, meant) or (_omits_words(name, meant) and meant not in _assigned_in(owner.declaration)):
+                ctx.findings.warning(
+                    "DS0431",
+                    f"`{name}` is a new local, and this body does not assign the variable `{meant}`",
+                    local.name.span,
+                    f"did you mean `{meant}`?",
+                    related=(Label(variable.name.span, "the variable"),),
+                    advice=f"write `{meant}` for the variable; for a local, choose another name, or use `let` or `var`",
+                )
+        if not name.startswith("_") and syntax.Name(name) not in walk(rest):
+            message = f"this value of the local `{name}` is never read"
+            advice = f"declare `var {name}: …` in the process to keep it, or assign to `_` to discard it"
+            ctx.findings.warning("DS0431", message, local.name.span, "it ends with the step", advice=advice)
+
+
+def _assigned_in(code: object) -> set[str]:
+    return {node.root.name for node in walk(code) if isinstance(node, syntax.Assign)}
+
+
+def _new_locals(ctx: Context, member: object) -> Iterator[tuple[_Local, syntax.Block]]:
+    """Yield the locals that an assignment in the text declares, each with the rest of its block."""
+    for node in walk(member):
+        blocks = syntax.blocks_of(node) if isinstance(node, syntax.If) else [getattr(node, "body", None)]
+        if isinstance(node, syntax.FunctionBody):
+            blocks = [node.statements]
+        for block in blocks:
+            if not isinstance(block, tuple):
+                continue
+            for position, local in enumerate(block):
+                if isinstance(local, _Local) and syntax.is_plain(local) and _is_assignment(ctx, local):
+                    yield local, block[position + 1 :]
+
+
+def _is_assignment(ctx: Context, local: _Local) -> bool:
+    """Return False for a local that a rewrite has named, that a loop unpacks, or that is written with `var`."""
+    is_written = ctx.source.slice(local.name.span) == local.name.name
+    is_unpacked_by_loop = isinstance(local, syntax.PlainValue) and local.span == local.name.span
+    return is_written and not is_unpacked_by_loop and not ctx.source.slice(local.span).startswith(("var ", "let "))
+
+
+def resembles(name: str, variable: str) -> bool:
+    """Return whether a name is a misspelling or an abbreviation of a variable's. An added word is neither."""
+    words, full = name.lower().strip("_").split("_"), variable.lower().split("_")
+    joined, whole = "".join(words), "".join(full)
+    if joined == whole:
+        return True
+    if len(joined) < _MIN_LETTERS or joined.rstrip("0123456789") == whole.rstrip("0123456789"):
+        return False
+    if len(words) != len(full):
+        return len(words) < len(full) and _is_typo(joined, whole) and not _omits_words(name, variable)
+    pairs = [(word, other) for word, other in zip(words, full, strict=True) if word != other]
+    return sorted(words) == sorted(full) or all(_is_typo(*pair) or _abbreviates(*pair) for pair in pairs)
+
+
+def _omits_words(name: str, variable: str) -> bool:
+    """Return whether a name is some of the words of a variable's, as `commit` is of `commit_index`."""
+    return len(name) >= _MIN_LETTERS and set(name.split("_")) < set(variable.split("_"))
+
+
+def _abbreviates(word: str, full: str) -> bool:
+    """Return whether a word has the first letter of another and some of the rest, as `idx` has of `index`."""
+    letters = iter(full)
+    return word[:1] == full[:1] and all(letter in letters for letter in word)
+
+
+def _is_typo(word: str, other: str) -> bool:
+    """Return whether two words differ by one added, omitted or replaced letter, or by one exchange of neighbours."""
+    start = next((at for at, (a, b) in enumerate(zip(word, other, strict=False)) if a != b), min(len(word), len(other)))
+    first, second = word[start:], other[start:]
+    if first[1:] == second or first == second[1:]:
+        return min(len(word), len(other)) >= _MIN_LETTERS
+    is_exchange = first[:2] == second[1::-1] and first[2:] == second[2:]
+    return is_exchange or (first[1:] == second[1:] and len(word) >= _MIN_LETTERS_FOR_ANOTHER)
