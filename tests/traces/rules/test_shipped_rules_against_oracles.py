@@ -21,7 +21,9 @@ QUICK_SETTINGS = {
 }
 
 RESTARTS = "3 down; 3 down; 3 started"  # The second kill comes before the node can print `started`.
+LATE = "4 down; 4 started"  # The only start of a node follows its kill.
 SENT = "1 multicasts a; 2 multicasts b; 3 multicasts x; 3 down; 3 started; 3 multicasts y; 3 down"
+TO_ALL = "1 multicasts b; 1 delivers b; 2 delivers b; 4 delivers b"
 APPLIED = "3 down; 1 applied a 1; 1 applied x 2; 1 applied b 3"
 GAPS = f"{APPLIED}; 1 applied y 4; 1 applied c 5"
 BLOCKS = "1 adopts a 1 g; 2 adopts a 1 g; 1 adopts b 2 a; 1 adopts c 3 b"
@@ -30,6 +32,13 @@ IDLE = "; ".join(["2 hears"] * 12)  # longer than the grace period
 ELECTED = "1 stands 1; 2 voted 1 1 0 0; 1 counted 2 1; 1 won 1"
 # Logs that are too rare for the quick sample, and the rules that they violate.
 RARE_LOGS = [
+    ("election", f"3 wins 1; 1 view 3; 2 view 3; {LATE}; 4 wins 2", "one_leader highest"),
+    ("election", f"{LATE}; 4 wins 1; 1 view 4; 2 view 4; 3 view 4", ""),
+    ("replication", f"3 down; 1 applied a 1; 2 applied a 1; 0 acked a; {LATE}", "everywhere"),
+    ("multicast", f"3 down; {LATE}; 1 multicasts a; 1 delivers a; 2 delivers a", "everywhere"),
+    ("multicast", f"3 down; 1 multicasts a; 1 delivers a; 2 delivers a; {LATE}; {TO_ALL}", ""),
+    ("ledger", f"3 down; 1 adopts a 1 g; 2 adopts a 1 g; {LATE}", "spreads"),
+    ("raft", f"1 down; 2 down; 3 down; {LATE}", ""),
     ("election", f"2 wins 1; 1 view 2; {RESTARTS}", "informed"),
     ("election", "3 wins 1; 1 view 3; 2 view 3; 4 resigns", "known_nodes"),
     ("replication", f"1 applied a 1; 2 applied a 1; 0 acked a; {RESTARTS}", "everywhere"),

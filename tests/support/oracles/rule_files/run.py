@@ -24,8 +24,12 @@ class Run:
     def _survives(self, node: int) -> bool:
         """A `down` line may be late, so that only the numbers of starts and kills show that the node lives."""
         starts = self.starts[node]
-        ends_with_restart = len(starts) > 1 and self.of("started", "down", node=node)[-1] is starts[-1]
-        return ends_with_restart or len(starts) > len(self.of("down", node=node))
+        ends_with_start = self.of("started", "down", node=node)[-1] is starts[-1]
+        return ends_with_start or len(starts) > len(self.of("down", node=node))
+
+    def restarts(self, node: int) -> list[Line]:
+        """Return the starts of a node that follow another start or a kill."""
+        return [line for line in self.of("started", "down", node=node)[1:] if line.kind == "started"]
 
     def of(self, *kinds: str, node: int | None = None, **values) -> list[Line]:
         """Return the lines of some kinds, optionally only those of a node or with some values."""

@@ -144,7 +144,7 @@ def multicast(run: Run):
 
     def is_missed(message, line):
         """The node of the line never delivers the message, and has not restarted between the two."""
-        restarts = run.starts.get(line.node, [])[1:]
+        restarts = run.restarts(line.node)
         is_excused = any(sends[message].number < start.number <= line.number for start in restarts)
         return message not in delivered[line.node] and not is_excused
 
