@@ -157,7 +157,9 @@ class _History:
         verb = "acknowledged" if proof is missed.update else _verb_of(proof)
         since = self._time(proof.returned)
         delay = _duration(self._time(read.call) - since)
-        text += f", {delay} after {_node_of(proof)} had {verb} {_shown(missed.value)}"
+        text += f", {delay} after {_node_of(proof)} had {verb} {_shown(missed.shown)}"
+        if missed.shown != missed.value:
+            text += f" from the transaction that stored {_shown(missed.value)}"
         return Anomaly(name, text, since, self._time(read.returned))
 
     def _reads_of(self, key: Hashable) -> Iterator[tuple[Operation, Hashable]]:

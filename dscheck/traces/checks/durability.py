@@ -73,7 +73,7 @@ def _check(trace: Trace, options: VerifyOptions) -> TraceFinding:
         return malformed(CHECK, error)
     reads = _final_reads(history)
     evidence = Evidence(history.event_count, history.functions())
-    losses = [(read, missed) for read in reads if (missed := versions.missed(read.key, read.result, read.start))]
+    losses = [(read, missed) for read in reads if (missed := _missed_by(read, versions))]
     if losses and versions.repeated is None:
         return replace(rejected(CHECK, _fault(losses)), evidence=evidence)
     tested = f"{counted(len(reads), 'final read')} reflect every commit."
@@ -92,6 +92,16 @@ def _final_reads(history: OperationTable) -> list[_FinalRead]:
     return list(latest.values())
 
 
+def _missed_by(read: _FinalRead, versions: Versions) -> list[Version]:
+    """Return the lost versions. A final read of another key is a proof only against its own client."""
+
+    def is_news_of_another(proof: Operation | None) -> bool:
+        return proof is not None and proof.is_final and proof.process != read.operation.process
+
+    missed = versions.missed(read.key, read.result, read.start)
+    return [one for one in missed if one.update.outcome == "ok" or not is_news_of_another(one.proof)]
+
+
 def _fault(losses: list[tuple[_FinalRead, list[Version]]]) -> Fault:
     read, missed = losses[0]
     lost = max(missed, key=lambda version: version.known_from)
@@ -102,6 +112,8 @@ def _fault(losses: list[tuple[_FinalRead, list[Version]]]) -> Fault:
         f"The final read of {key_label(read.key)} ({location(read.operation)}) misses {value}, "
         f"which was committed before ({location(lost.proof)})."
     )
+    if lost.shown != lost.value:
+        reason += f" That read has seen {format_value(lost.shown)} of the same transaction."
     if len(keys) > 1:
         reason += f"\n{len(keys):,} keys have lost a commit: {listed(keys, _MAX_LISTED)}."
     return Fault("lost write", reason, (witness(read.operation, f"misses {value}"), witness(lost.proof, "committed")))

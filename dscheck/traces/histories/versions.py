@@ -7,8 +7,9 @@ real time and the values suffice:
     write x 2   ok          began after the first had ended, so 2 is the newer version
     read x      1           began after the second had ended, so it has missed 2
 
-An indeterminate update counts from the end of the first read that returns its value. Of two concurrent writes, neither
-is newer, unless one has read the other's value. A list, set or queue keeps all its values, so each is missed by itself.
+An indeterminate update counts from the end of the first read that returns its value, or another value of its
+transaction. Of two concurrent writes, neither is newer, unless one has read the other's value. A list, set or queue
+keeps all its values, so each is missed by itself.
 """
 
 from collections import defaultdict
@@ -31,12 +32,14 @@ class Version:
         update: the operation that has written, appended, added or enqueued it.
         replaced: the values of the key that `update` has read before.
         proof: the first operation to end which shows that it took effect: `update`, or a read. None if none does.
+        shown: the value that `proof` has, which is another one if a read has seen only part of a transaction.
     """
 
     value: Hashable
     update: Operation
     replaced: tuple[Hashable, ...]
     proof: Operation | None = None
+    shown: Hashable = None
 
     @property
     def is_aborted(self) -> bool:
@@ -65,18 +68,26 @@ class Versions:
         self.repeated: Operation | None = None
         self._collections: set[Hashable] = set()
         reads: list[tuple[Operation, Hashable, Hashable]] = []
+        of_update: defaultdict[int, list[Version]] = defaultdict(list)
         for operation in operations:
             seen: defaultdict[Hashable, list[Hashable]] = defaultdict(list)
             for key, result in reads_of(operation):
                 seen[key].append(result)
                 reads.append((operation, key, result))
             for function, key, value in updates_of(operation):
-                self._add(function, key, Version(value, operation, tuple(seen[key])))
+                added = Version(value, operation, tuple(seen[key]))
+                self._add(function, key, added)
+                of_update[operation.call].append(added)
         for operation, key, result in reads:
             for value in self.values_in(key, result):
                 version = self.version(key, value)
                 if version and (operation.returned or 0) < version.known_from:
-                    version.proof = operation
+                    # A transaction is atomic, so one of its values proves all the others.
+                    for sibling in of_update[version.update.call]:
+                        sibling.proof = operation
+                        sibling.shown = value
+                if version and version.proof is operation:
+                    version.shown = value
 
     def _add(self, function: str, key: Hashable, version: Version) -> None:
         versions = self.by_key.setdefault(key, {})
@@ -85,6 +96,7 @@ class Versions:
         versions[version.value] = version
         if version.update.outcome == "ok":
             version.proof = version.update
+            version.shown = version.value
         if function == "append":
             self._collections.add(key)
 

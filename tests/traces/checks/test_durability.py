@@ -8,6 +8,7 @@ from dscheck.traces.options import VerifyOptions
 
 W1, W2 = ("write", "x", 1), ("write", "x", 2)
 A1, A2 = ("append", "x", 1), ("append", "x", 2)
+BOTH = ("a", "info", A1, ("append", "y", 2))
 
 
 def read(value, key="x"):
@@ -44,6 +45,11 @@ CASES = {
     "caught up": ("accepted", ("a", "ok", W1), ("f", "ok", read(None)), ("f", "ok", read(1))),
     "one replica": ("rejected", ("a", "ok", W1), ("f1", "ok", read(None)), ("f2", "ok", read(1))),
     "news of a final read": ("accepted", ("a", "info", W1), ("f1", "ok", read(1)), ("f2", "ok", read(None))),
+    "half a transaction": ("rejected", BOTH, ("b", "ok", read([1])), ("f", "ok", read([1]), read([], "y"))),
+    "whole transaction": ("accepted", BOTH, ("b", "ok", read([1])), ("f", "ok", read([1]), read([2], "y"))),
+    "no half": ("accepted", BOTH, ("b", "ok", read([])), ("f", "ok", read([]), read([], "y"))),
+    "half at one replica": ("rejected", BOTH, ("f", "ok", read([1])), ("f", "ok", read([], "y"))),
+    "half is news": ("accepted", BOTH, ("f1", "ok", read([1])), ("f2", "ok", read([], "y"))),
     "list": ("accepted", ("a", "ok", A1), ("a", "ok", A2), ("f", "ok", read([1, 2]))),
     "hole in a list": ("rejected", ("a", "ok", A1), ("a", "ok", A2), ("f", "ok", read([2]))),
     "no mark": ("unknown", ("a", "info", W1), ("b", "ok", read(None))),
