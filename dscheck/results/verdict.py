@@ -13,6 +13,7 @@ from dscheck.base.record import record
 from dscheck.base.source import SourceFile
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.graph import StateGraph
+from dscheck.results.marked_text import Basis, CheckReason
 from dscheck.results.notebook_display import ShownInNotebooks
 from dscheck.results.spacetime import Diagram
 
@@ -114,7 +115,7 @@ class Caution:
     why_unused: str = ""
 
 
-EXHAUSTIVE = "the search was exhaustive"  # The reason of a pass without a bound, a constraint or a timing assumption.
+EXHAUSTIVE = CheckReason("the search was exhaustive", basis=Basis.EXHAUSTIVE_SEARCH)
 REFUTED_FROM_HISTORIES = "a SAT solver found a counterexample"  # Begins a note.
 PROVED_FROM_HISTORIES = "proved from histories"  # Begins the reason of a pass that a SAT solver has proved.
 
@@ -392,10 +393,11 @@ def strictly(result: _Result) -> _Result:
 
     The verdict is stored in the result, so no output format or saved report needs to know the option.
     """
-    first = {warning.kind: warning.text for warning in reversed(result.warnings)} if result.met else {}
-    if "vacuity" in first:
-        return replace(result, met=False, reason=f"{first['vacuity']} (a failure under --strict)")
-    if "unconfirmed" in first:
-        reason = f"{first['unconfirmed']} (unknown under --strict)"
+    first = {warning.kind: warning for warning in reversed(result.warnings)} if result.met else {}
+    if warning := first.get("vacuity"):
+        failure = CheckReason(f"{warning.text} (a failure under --strict)", warning_line=warning.line)
+        return replace(result, met=False, reason=failure)
+    if warning := first.get("unconfirmed"):
+        reason = f"{warning.text} (unknown under --strict)"
         return replace(result, met=None, outcome=Outcome.UNKNOWN, reason=reason)
     return result

@@ -27,8 +27,10 @@ from dscheck.model_checking.semantics.replay import Run
 from dscheck.model_checking.semantics.step import Transition, transitions
 from dscheck.model_checking.semantics.temporal import InfiniteRun
 from dscheck.results.counterexample import Reason
+from dscheck.results.marked_text import DatedTruth, UnfairStatus
 
 _MAX_GUARDS = 4  # Maximum number of never-enabled steps whose guard is shown.
+_UNFAIR = UnfairStatus("enabled, but not fair")
 _MAX_UNFAIR_STEPS = 3  # Maximum number of enabled but unfair steps listed for a stuttering state.
 
 Label = Callable[[State, Transition], str]
@@ -165,7 +167,7 @@ def _why(system: System, prop: Property, instance: Instance, loop: Loop, run: Ru
     place = after_step(loop.triggered_at)
     left, separator, right = prop.text.partition(" ~> ")
     if separator and left != "true":
-        yield Reason(left, f"true {place}")
+        yield Reason(left, DatedTruth(f"true {place}"))
     last = run.states[-1]
     when = "false from there on"
     if instance.lasting:
@@ -177,7 +179,7 @@ def _why(system: System, prop: Property, instance: Instance, loop: Loop, run: Ru
     reasons = explain_formula(system, instance.goal, last, last)
     text = right if separator else prop.text
     deeper = reasons[0].because if [reason.text for reason in reasons] == [text] else reasons
-    yield Reason(text, when, deeper)
+    yield Reason(text, DatedTruth(when), deeper)
 
 
 # --- Fairness ---
@@ -343,9 +345,9 @@ def _unfair_steps(system: System, state: State, label: Label) -> Iterator[Reason
     plain = (step for step in transitions(system, state) if not system.rules[step.rule].is_fault)
     labels = list(dict.fromkeys(label(state, step) for step in plain))
     for text in labels[:_MAX_UNFAIR_STEPS]:
-        yield Reason(text, "enabled, but not fair")
+        yield Reason(text, _UNFAIR)
     if len(labels) > _MAX_UNFAIR_STEPS:
-        yield Reason(f"{len(labels) - _MAX_UNFAIR_STEPS} more", "enabled, but not fair")
+        yield Reason(f"{len(labels) - _MAX_UNFAIR_STEPS} more", _UNFAIR)
 
 
 # --- Logical clocks ---
@@ -392,6 +394,6 @@ def explain_trap(system: System, prop: Property, instance: Instance, trap: State
     remaining = "steps that remain possible" + (" include" if len(states) > MAX_CONFIRMED_STATES else ":")
     return (
         *(Reason(f"for {name} = {value}", "") for name, value in instance.bindings.items()),
-        Reason(prop.text, "false here and in every state that can follow", reasons),
+        Reason(prop.text, DatedTruth("false here and in every state that can follow"), reasons),
         Reason(f"{remaining} {', '.join(rules)}" if rules else "no step is possible", ""),
     )

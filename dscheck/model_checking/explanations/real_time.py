@@ -22,6 +22,7 @@ from dscheck.model_checking.timing.runs.history import TimedRun
 from dscheck.model_checking.timing.runs.thresholds import Threshold, Thresholds, WrittenBound, written_bound
 from dscheck.model_checking.timing.runs.times import MAX_ROUNDED_STEPS
 from dscheck.results.counterexample import Counterexample, Reason
+from dscheck.results.marked_text import DatedTruth
 
 _MAX_LIMITS = 8
 _COMPARISONS = {
@@ -95,8 +96,8 @@ def explain_lateness(prop: Property, times: Times, start: int) -> tuple[Reason, 
     limit = time_text(run.timing.durations.within[prop.name], unit)
     return (
         *(Reason(f"for {name} = {value}", "") for name, value in wait.instance.bindings.items()),
-        *([] if left == "true" else [Reason(left, f"true {place}")]),
-        Reason(right, f"false from time {time_text(since, unit)} to {time_text(until, unit)}", deeper),
+        *([] if left == "true" else [Reason(left, DatedTruth(f"true {place}"))]),
+        Reason(right, DatedTruth(f"false from time {time_text(since, unit)} to {time_text(until, unit)}"), deeper),
         Reason(f"the wait lasts {amount_text(until - since, unit)}, but the limit is {limit}", ""),
     )
 

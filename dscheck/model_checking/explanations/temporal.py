@@ -8,6 +8,7 @@ from dscheck.model_checking.model.temporal import Atom, Compound, Formula, range
 from dscheck.model_checking.semantics.explaining.explain import explain_formula
 from dscheck.model_checking.semantics.temporal import FinitePrefix, InfiniteRun
 from dscheck.results.counterexample import Reason
+from dscheck.results.marked_text import DatedTruth
 
 _MAX_OPERANDS = 4  # The number of operands that are explained where all of them matter.
 
@@ -50,7 +51,7 @@ class TemporalExplanation:
             self._explained.add((id(formula), at))
             because = tuple(self._causes(formula, at))
         if formula.text:
-            yield Reason(formula.text, f"{str(self._run.truths(formula)[at]).lower()} {when}", because)
+            yield Reason(formula.text, DatedTruth(f"{str(self._run.truths(formula)[at]).lower()} {when}"), because)
         else:
             yield from because
 

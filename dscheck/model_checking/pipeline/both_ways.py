@@ -18,6 +18,7 @@ from dscheck.model_checking.model.doubts import Doubt
 from dscheck.model_checking.pipeline.lowering import lower_plan
 from dscheck.model_checking.verdicts.expectations import expected_property, expected_steps
 from dscheck.model_checking.verdicts.running_check import RunningCheck
+from dscheck.results.marked_text import CheckReason, as_reason
 from dscheck.results.verdict import CheckResult, Outcome, PropertyResult
 
 _PASSES = frozenset({Outcome.HOLDS, Outcome.HOLDS_WITHIN})
@@ -134,8 +135,9 @@ def _with_unknown(check: RunningCheck, result: CheckResult, names: set[str], not
     violated = [prop.name for prop in properties if prop.outcome is Outcome.VIOLATED]
     if not violated:
         return _as_unknown(result, _TOO_COMPLEX)
-    is_named = any(result.reason.startswith(f"{name} ") for name in violated)
-    return result if is_named else replace(result, reason=f"{violated[0]} is violated")
+    if as_reason(result.reason).violated in violated:
+        return result
+    return replace(result, reason=CheckReason(f"{violated[0]} is violated", violated=violated[0]))
 
 
 def _as_unknown(result: CheckResult, reason: str) -> CheckResult:

@@ -49,6 +49,7 @@ from dscheck.model_checking.verdicts.vacuity.implicit_premises import without_im
 from dscheck.model_checking.verdicts.vacuity.initial_goals import InitialGoals
 from dscheck.model_checking.verdicts.vacuity.unordered_values import unordered_iterations
 from dscheck.results.graph import GraphTooLarge
+from dscheck.results.marked_text import concatenate
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult
 
 _MAX_WARNINGS = 20
@@ -231,7 +232,8 @@ class SpecFile:
             with guarded(options.limits):
                 system = lower_plan(checked, plan)
         except KeyboardInterrupt as interrupt:
-            when = _SKIPPED if is_stopped else f"{end_text(end_of(interrupt), options.limits)} before the search began"
+            stop = end_text(end_of(interrupt), options.limits)
+            when = _SKIPPED if is_stopped else concatenate(stop, " before the search began")
             system = skipped_result(checked, plan, options, when, interrupt)
         return _LoweredCheck(plan, system, time.monotonic() - start_time)
 

@@ -24,6 +24,7 @@ from dscheck.model_checking.model.selected_properties import DEADLOCK
 from dscheck.model_checking.model.system import Assumption, System
 from dscheck.model_checking.search.exploration import Exploration
 from dscheck.model_checking.verdicts.hidden_runs import NEVER_DELAYED
+from dscheck.results.marked_text import CheckReason, concatenate
 from dscheck.results.verdict import EXHAUSTIVE, BlockResult, Outcome, PropertyResult
 
 _PRUNED = (
@@ -202,8 +203,9 @@ def _evaluate_holds(
     if violated:
         first = violated[0]
         outcome = Outcome.DEADLOCK if [result.name for result in violated] == [DEADLOCK] else Outcome.VIOLATED
-        text = _violation_text(first.name, exploration)
-        text += f": {first.note}" if first.kind == "assumption" and first.note else ""
+        text: str = _violation_reason(first.name, exploration)
+        if first.kind == "assumption" and first.note:
+            text = concatenate(text, ": ", first.note)
         return CheckVerdict(outcome, False, text, properties)
     undecided = [result for result in properties if result.outcome is Outcome.UNKNOWN]
     if not any(result.outcome is Outcome.HOLDS_WITHIN for result in properties):
@@ -237,12 +239,13 @@ def _evaluate_violated(
             whole = Outcome.DEADLOCK if expected == DEADLOCK else Outcome.VIOLATED
             steps = expected_steps(expectation)
             violation = exploration.violations.get(expected)
-            text = _violation_text(expected, exploration)
+            text: str = _violation_reason(expected, exploration)
             bound = None if violation is None else exploration.lower_bound(expected)
             if steps is not None and violation is not None and bound is not None and bound <= steps <= violation.length:
-                return CheckVerdict(Outcome.UNKNOWN, None, f"{text}; {stop_text(exploration, limits)}", properties)
+                text = concatenate(text, "; ", stop_text(exploration, limits))
+                return CheckVerdict(Outcome.UNKNOWN, None, text, properties)
             if steps is not None and (violation is None or violation.length != steps):
-                return CheckVerdict(whole, False, f"{text}, not in {steps}", properties)
+                return CheckVerdict(whole, False, concatenate(text, f", not in {steps}"), properties)
             return CheckVerdict(whole, True, text, properties)
         case Outcome.HOLDS | Outcome.HOLDS_WITHIN:
             text = "no deadlock was found" if expected == DEADLOCK else f"{expected} is not violated"
@@ -252,6 +255,10 @@ def _evaluate_violated(
             return CheckVerdict(Outcome.UNKNOWN, None, text, properties)
         case _:
             return CheckVerdict(Outcome.UNKNOWN, None, stop_text(exploration, limits), properties)
+
+
+def _violation_reason(name: str, exploration: Exploration) -> CheckReason:
+    return CheckReason(_violation_text(name, exploration), violated=name)
 
 
 def _violation_text(name: str, exploration: Exploration) -> str:
@@ -301,7 +308,7 @@ def end_text(end: SearchEnd, limits: Limits, max_channel_length: int = MAX_CHANN
         case SearchEnd.TIMEOUT:
             return f"stopped after {limits.timeout:g} seconds"
         case SearchEnd.MAX_MEMORY:
-            return f"stopped at {memory_limit_text()}"
+            return CheckReason(f"stopped at {memory_limit_text()}", is_out_of_memory=True)
         case SearchEnd.FULL_DISK:
             return "stopped because the disk is full"
         case SearchEnd.SAMPLED:

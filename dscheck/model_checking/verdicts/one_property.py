@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 from dscheck.model_checking.verdicts.hidden_runs import idle_assumption_warnings, without_hidden_runs
+from dscheck.results.marked_text import concatenate
 from dscheck.results.verdict import CheckResult, Outcome
 
 
@@ -13,8 +14,9 @@ def decided_by(result: CheckResult, name: str) -> CheckResult:
     warnings = (*result.warnings, *idle_assumption_warnings(properties))
     result = replace(result, properties=properties, warnings=warnings)
     if own is None or own.outcome is Outcome.UNKNOWN:
+        reason: str
         if own is not None and own.note:
-            reason = f"{name} is unknown: {own.note}"
+            reason = concatenate(f"{name} is unknown: ", own.note)
         elif result.met is None:
             reason = result.reason
         else:

@@ -25,6 +25,7 @@ from dscheck.model_checking.semantics.evaluate import StepFailed
 from dscheck.model_checking.semantics.replay import replay
 from dscheck.model_checking.verdicts.expectations import end_text
 from dscheck.results.counterexample import Counterexample
+from dscheck.results.marked_text import concatenate
 from dscheck.results.verdict import CheckResult, Outcome, Probability, PropertyResult
 
 _DIGITS = 6  # Significant digits in text reports.
@@ -129,7 +130,7 @@ def _merge_property(result: CheckResult, computed: PropertyResult, *, decides: b
         if computed.outcome is Outcome.VIOLATED
         else (None, "is unknown" if computed.greatest is None else "could not be determined precisely enough")
     )
-    reason = f"the {_QUANTITIES[computed.kind]} of {computed.name} {how}: {computed.note}"
+    reason = concatenate(f"the {_QUANTITIES[computed.kind]} of {computed.name} {how}: ", computed.note)
     return replace(result, outcome=computed.outcome, met=met, reason=reason)
 
 

@@ -16,6 +16,7 @@ from dscheck.base.record import record
 from dscheck.conformance.event_classes import NATIVE_FIELDS
 from dscheck.testing.asyncio_simulation.event_log import CRASH_EFFECT, EXCLUSION_FIELDS, Record
 from dscheck.testing.asyncio_simulation.unchecked_fields import STATE_FIELDS, UncheckedFields
+from dscheck.traces.account import UnreadFields
 from dscheck.traces.checks import CHECKS, CONFORMANCE, chosen_checks, mutual_exclusion, single_leader
 from dscheck.traces.events.confused_values import ConfusedValues
 from dscheck.traces.events.event import REPORTED_LEADER, Trace
@@ -286,7 +287,7 @@ class TraceChecks:
 
     def _verdict(self, result: TraceResult) -> Verdict:
         # A log has many fields that nobody means to check, but a scenario records each one for a check.
-        unread = [note for note in result.notes if note.startswith("No check reads")]
+        unread = [note for note in result.notes if isinstance(note, UnreadFields)]
         for text in (*with_sorted_notes(result).assumptions, *unread):
             self._note(text)
         unknown = None

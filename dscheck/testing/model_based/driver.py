@@ -48,6 +48,18 @@ _NOT_REPRODUCED = (
 )
 
 
+class _Unreproduced(str):
+    """The message of a failure whose trace `dscheck verify` does not reject."""
+
+    __slots__ = ()
+
+
+class _TraceNote(str):
+    """The note on an exception that names its saved trace."""
+
+    __slots__ = ()
+
+
 class Deviation(AssertionError):
     """The implementation reached a state that its spec does not allow.
 
@@ -64,7 +76,7 @@ class Deviation(AssertionError):
     @cached_property
     def __notes__(self) -> list[str]:  # type: ignore[override]
         """The note on the saved trace is lazy too, because it depends on the message."""
-        return [] if self._trace_file is None else [_trace_note(self, self._trace_file)]
+        return [] if self._trace_file is None else [_trace_note(str(self), self._trace_file)]
 
     def __str__(self) -> str:
         if self._message is None:
@@ -228,7 +240,7 @@ class Driver:
             states = "\n".join(f"  {key} = {value}" for key, value in values.items())
             message = f"{name} of {self.runs.system.protocol} is violated:\n{states}{self._history()}"
             if self._save_to is not None and _rejection(self.runs, self.trace, self._roles, invariants=True) is None:
-                message += _NOT_REPRODUCED
+                message = _unreproduced(message)
             with self._save_on_failure():
                 raise PropertyBroken(message)
 
@@ -505,15 +517,21 @@ class Driver:
         save_trace(self.trace, self._save_to)
         if isinstance(error, Deviation):
             error._trace_file = self._save_to
-        elif not any("dscheck verify" in note for note in getattr(error, "__notes__", ())):
-            error.add_note(_trace_note(error, self._save_to))
+        elif not any(isinstance(note, _TraceNote) for note in getattr(error, "__notes__", ())):
+            message = error.args[0] if isinstance(error, PropertyBroken) and error.args else ""
+            error.add_note(_trace_note(message, self._save_to))
 
 
-def _trace_note(error: Exception, file: Path) -> str:
+def _trace_note(message: str, file: Path) -> _TraceNote:
     """Name the saved trace of a failure. Recommend `dscheck verify` unless the message says that it does not help."""
-    if isinstance(error, Deviation | PropertyBroken) and str(error).endswith(_NOT_REPRODUCED):
-        return f"trace  {file}"
-    return f"next  {dscheck_command('verify', [file])}"
+    if isinstance(message, _Unreproduced):
+        return _TraceNote(f"trace  {file}")
+    return _TraceNote(f"next  {dscheck_command('verify', [file])}")
+
+
+def _unreproduced(message: str) -> _Unreproduced:
+    """Add to the message of a failure that `dscheck verify` does not reproduce it."""
+    return _Unreproduced(message + _NOT_REPRODUCED)
 
 
 def nothing_observed(runs: SpecRuns) -> WrongAdapter:
@@ -624,16 +642,16 @@ def _difference(runs: SpecRuns, trace: Trace, roles: Roles, values: Mapping[str,
     protocol = runs.system.protocol
     if not trace.events:
         differences = runs.describe_differences(runs.observed(values), runs.initial()) or _shown(values)
-        return f"{protocol} has no initial state that matches the implementation: {differences}{_NOT_REPRODUCED}"
+        return _unreproduced(f"{protocol} has no initial state that matches the implementation: {differences}")
     rejection = _rejection(runs, trace, roles, invariants=False)
     reason = rejection or f"{protocol} has no state with {_shown(values)}"
-    note = "" if rejection else _NOT_REPRODUCED
-    return f"the implementation deviates from {protocol}\n{reason}{history}{note}"
+    message = f"the implementation deviates from {protocol}\n{reason}{history}"
+    return message if rejection else _unreproduced(message)
 
 
 def _noting_if_accepted(runs: SpecRuns, trace: Trace, roles: Roles, message: str) -> str:
     """Return the message of a failure, with a note if `dscheck verify` does not reject its trace."""
-    return message if _rejection(runs, trace, roles, invariants=False) else message + _NOT_REPRODUCED
+    return message if _rejection(runs, trace, roles, invariants=False) else _unreproduced(message)
 
 
 def _rejection(runs: SpecRuns, trace: Trace, roles: Roles, *, invariants: bool) -> str | None:

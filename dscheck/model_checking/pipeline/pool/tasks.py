@@ -8,6 +8,7 @@ from typing import Any, Generic, NamedTuple, Protocol, TypeVar
 
 from dscheck.base.options import CheckOptions
 from dscheck.base.progress import Observer, Progress
+from dscheck.results.marked_text import as_reason
 
 MIN_WORKER_BYTES = 500 * 10**6
 KEPT_REPORTS = 10
@@ -103,4 +104,4 @@ def worker_count(threads: int, memory: int) -> int:
 
 def has_filled_memory(reason: str) -> bool:
     """Return whether the reason for an unknown result is the memory limit."""
-    return "the memory limit" in reason
+    return as_reason(reason).is_out_of_memory

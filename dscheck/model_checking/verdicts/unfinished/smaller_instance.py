@@ -18,6 +18,7 @@ from dscheck.model_checking.model.overrides import Override
 from dscheck.model_checking.model.plans import Plan, constants_used
 from dscheck.model_checking.model.settings import Configuration, configure
 from dscheck.model_checking.verdicts.unfinished.thresholds import Threshold, thresholds_of
+from dscheck.results.marked_text import CommandAdvice
 
 _SIZE = 3
 _BYZANTINE_SIZE = 4
@@ -53,7 +54,7 @@ def smaller_instance(checked: CheckedSpec, plan: Plan, options: CheckOptions) ->
     settled = set(instance.free_constants(instance.written_sizes.values()))
     if instance.changes:
         settled |= instance.shrink_budgets(shrunk, {one.constant for one in thresholds if one.is_in_process})
-        step = _command(plan, options, instance.changes, checked.source.path)
+        step: str = CommandAdvice(_command(plan, options, instance.changes, checked.source.path))
     else:
         edits = (f"`{name}[{after[name]}]` in line {checked.source.line_of(large[name].span)}" for name in after)
         step = f"write {' and '.join(edits)}, and check again"

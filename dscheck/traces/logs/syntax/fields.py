@@ -10,7 +10,7 @@ from functools import lru_cache
 from typing import Any
 
 from dscheck.base import wording
-from dscheck.traces.account import detail
+from dscheck.traces.account import AssumedUnread, AssumptionKind, UnreadFields
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import first_occurrences, np
 from dscheck.traces.events.event import (
@@ -403,7 +403,9 @@ class EventBuilder:
                 descriptions.append(f"`{name}` ({place}{f'; did you mean `{near}`?' if near else ''})")
         fields = wording.listed(descriptions, _MAX_LISTED)
         note = f"No check reads {fields}, except conformance if the spec has such a variable or argument."
-        return (note if may_be_misspelled else detail(note),) if descriptions else ()
+        if not descriptions:
+            return ()
+        return (UnreadFields(note) if may_be_misspelled else AssumedUnread(AssumptionKind.READING, note),)
 
     def _time(self, value: Any, place: Place, node: object) -> int:
         time = self.times.read("ts", value, place, node)
