@@ -15,11 +15,11 @@ from dscheck.conformance.endings.check import EndCheck
 from dscheck.conformance.explaining.explanation import (
     NAME,
     explain_rejection,
-    presumed_down,
     rejected,
     unfinished_step,
     violation_finding,
 )
+from dscheck.conformance.explaining.node_status import presumed_down
 from dscheck.conformance.free_clocks import CARRIED_CLOCK, FreeClockSteps
 from dscheck.conformance.grouping import GroupedSteps
 from dscheck.conformance.independence import Independence, detects_crashes

@@ -118,6 +118,50 @@ class _Model:
 _cached_model = lru_cache(maxsize=8)(_Model)
 
 
+def _checksum_of(address: RunLink) -> str:
+    """Return the checksum of the spec in a link, without the suffix that names the link's format."""
+    return address.spec.removesuffix(FORMAT_2).removesuffix(FORMAT_3)
+
+
+def _require_followable(source: SourceFile, address: RunLink) -> None:
+    """Raise `UserError` if a link belongs to another version of the spec, or is too long."""
+    if address.steps and _checksum_of(address) not in {"", spec_checksum(source)}:
+        raise UserError("this run was taken in another version of the spec", "restore that version, or start a new run")
+    if len(address.steps) > MAX_STEPS:
+        raise UserError(f"an interactive run has at most {MAX_STEPS:,} steps", "use `dscheck simulate` for longer runs")
+
+
+def _without_format_1(model: _Model, address: RunLink) -> RunLink:
+    """Renumber the start and the moves of a link of format 1, whose checksum has no suffix. See `LinkFormats`."""
+    has_format_1 = bool(address.steps or address.start) and address.spec == _checksum_of(address)
+    if not has_format_1 or not model.formats.checksum.endswith((FORMAT_2, FORMAT_3)):
+        return address
+    start, moves = model.formats.migrated(address.start, address.steps)
+    return replace(address, start=start, steps=moves)
+
+
+def _follow(model: _Model, address: RunLink) -> tuple[tuple[Move, ...], tuple[Transition, ...]]:
+    """Take the moves of a link, and return them in the current format with their transitions.
+
+    Raises:
+        UserError: a move is not enabled, or follows a step that has failed.
+    """
+    state: State | None = model.initial[address.start]
+    moves = []
+    steps = []
+    for number, saved in enumerate(address.steps, start=1):
+        move = saved
+        if state is not None and address.spec.endswith(FORMAT_2):
+            move = model.formats.reclassified(saved, state)
+        step = None if state is None else model.taken(state, *move)
+        if step is None:
+            raise UserError(f"step {number} of this run cannot be taken", "make sure that the whole link was copied")
+        moves.append(move)
+        steps.append(step)
+        state = step.successor
+    return tuple(moves), tuple(steps)
+
+
 class Position:
     """A run and its final state.
 
@@ -136,44 +180,19 @@ class Position:
             SpecError: the spec, check or settings are invalid.
             UserError: the spec does not allow this run.
         """
-        checksum = address.spec.removesuffix(FORMAT_2).removesuffix(FORMAT_3)
-        if address.steps and checksum not in {"", spec_checksum(source)}:
-            raise UserError(
-                "this run was taken in another version of the spec", "restore that version, or start a new run"
-            )
-        if len(address.steps) > MAX_STEPS:
-            raise UserError(
-                f"an interactive run has at most {MAX_STEPS:,} steps", "use `dscheck simulate` for longer runs"
-            )
+        _require_followable(source, address)
         model = _cached_model(source, address.check, address.settings, is_drift_free=address.is_drift_free)
         if address.start >= len(model.initial):
             raise UserError(f"there are only {len(model.initial)} initial states")
-        has_format_1 = bool(address.steps or address.start) and address.spec == checksum
-        if has_format_1 and model.formats.checksum.endswith((FORMAT_2, FORMAT_3)):
-            start, moves = model.formats.migrated(address.start, address.steps)
-            address = replace(address, start=start, steps=moves)
-        state: State | None = model.initial[address.start]
-        steps = []
-        followed = []
-        for number, saved in enumerate(address.steps, start=1):
-            move = saved
-            if state is not None and address.spec.endswith(FORMAT_2):
-                move = model.formats.reclassified(saved, state)
-            taken = None if state is None else model.taken(state, *move)
-            followed.append(move)
-            if taken is None:
-                raise UserError(
-                    f"step {number} of this run cannot be taken", "make sure that the whole link was copied"
-                )
-            steps.append(taken)
-            state = taken.successor
-        self.address = replace(address, steps=tuple(followed), check=model.check, spec=model.formats.checksum)
+        address = _without_format_1(model, address)
+        moves, steps = _follow(model, address)
+        self.address = replace(address, steps=moves, check=model.check, spec=model.formats.checksum)
         self.system: System = model.system
         self.initial = model.initial
         self._model = model
-        self.run = Run(model.initial[address.start], tuple(steps))
+        self.run = Run(model.initial[address.start], steps)
         self.state = self.run.states[-1]
-        self.failed = state is None
+        self.failed = bool(steps) and steps[-1].successor is None
         if not shows_in_real_time(self.system, self.run):
             raise UserError("this run is impossible in real time", "the timers of a process share one clock")
 
@@ -299,53 +318,83 @@ class Position:
         statuses = [] if failed is None else [PropertyStatus(failed.failure.property, failure_text(failed), wrong=True)]
         for prop in self.system.properties:
             try:
-                statuses += self._status(prop)
+                if (status := self._status(prop)) is not None:
+                    statuses.append(status)
             except StepFailed as stopped:
                 statuses.append(
                     PropertyStatus(prop.name, f"cannot be evaluated: {failure_text(stopped.failed)}", wrong=True)
                 )
         return statuses
 
-    def _status(self, prop: Property) -> Iterator[PropertyStatus]:
-        states = self.run.states
-        scope = scope_of(self.system, self.state, states[-2:][0])
+    def _status(self, prop: Property) -> PropertyStatus | None:
+        """Return the status of a property, or None if it has none to show here."""
         if prop.method is Method.TRAPS:
-            yield PropertyStatus(prop.name, "depends on all later states")
-        elif prop.instances and self.loop_from is not None:
+            return PropertyStatus(prop.name, "depends on all later states")
+        if prop.instances or prop.kind == "temporal" or isinstance(prop.origin, TimeLimit):
+            return self._status_over_time(prop)
+        if isinstance(prop.origin, Refinement):
+            return self._refinement_status(prop, prop.origin)
+        if isinstance(prop.origin, Monitor) and not self._is_true(prop):
+            return PropertyStatus(prop.name, "violated", True, explain_history(self.system, prop.origin, self.run))
+        return self._status_in_state(prop)
+
+    def _status_over_time(self, prop: Property) -> PropertyStatus:
+        """Return the status of a liveness property, a temporal formula or a deadline. A lasso decides the first two."""
+        if prop.instances and self.loop_from is not None:
             if lasso := violation_of(self.system, prop, self.run, self.loop_from, self.scenario_runs):
-                yield PropertyStatus(prop.name, "violated by this infinite run", True, lasso.why, lasso)
-            else:
-                yield PropertyStatus(prop.name, "holds on this infinite run")
-        elif prop.kind == "temporal":
-            yield PropertyStatus(prop.name, "depends on the whole infinite run")
-        elif isinstance(prop.origin, TimeLimit):
-            yield self._deadline_status(prop, prop.origin)
-        elif prop.instances:
-            yield self._liveness_status(prop)
-        elif isinstance(prop.origin, Refinement) and (prop.kind == "step") == (len(states) == 1):
-            return  # The other part of the refinement applies here.
-        elif isinstance(prop.origin, Refinement) and not evaluate(prop.condition, scope):
-            yield PropertyStatus(prop.name, "violated", True, explain_refinement(self.system, prop.origin, states))
-        elif isinstance(prop.origin, Monitor) and not evaluate(prop.condition, scope):
-            yield PropertyStatus(prop.name, "violated", True, explain_history(self.system, prop.origin, self.run))
-        elif prop.kind == "step" and len(states) == 1:
-            yield PropertyStatus(prop.name, "no step yet")
-        elif prop.kind == "final" and (
-            self.failed or any(not self.system.rules[enabled.move[0]].is_fault for enabled in self.enabled_steps)
-        ):
-            yield PropertyStatus(prop.name, "none here")
-        elif prop.kind == "bound" and prop.limit is not None:
-            wrong, reasons = explain_bound(self.system, prop, self.run)
-            yield PropertyStatus(prop.name, "violated" if wrong else "holds here", wrong, reasons)
-        elif prop.method is not Method.COUNTERS and prop.claim is not Claim.EXPECTED_VIOLATION:
-            true = evaluate(prop.condition, scope)
-            is_goal = prop.claim in {Claim.WITNESS, Claim.QUANTITY}
-            words = ("not reached here", "reached") if is_goal else ("violated", "holds here")
-            words = ("no step is enabled", "none: this is a valid final state") if prop.kind == "final" else words
-            reasons = (
-                () if true or not prop.text else explain_formula(self.system, prop.condition, self.state, scope.old)
-            )
-            yield PropertyStatus(prop.name, words[true], not (true or is_goal), reasons)
+                return PropertyStatus(prop.name, "violated by this infinite run", True, lasso.why, lasso)
+            return PropertyStatus(prop.name, "holds on this infinite run")
+        if prop.kind == "temporal":
+            return PropertyStatus(prop.name, "depends on the whole infinite run")
+        if isinstance(prop.origin, TimeLimit):
+            return self._deadline_status(prop, prop.origin)
+        return self._liveness_status(prop)
+
+    def _refinement_status(self, prop: Property, refinement: Refinement) -> PropertyStatus | None:
+        """Return the status of one of the two parts of a refinement, which cover the initial state and the steps."""
+        is_about_steps = prop.kind == "step"
+        has_taken_step = len(self.run.states) > 1
+        if is_about_steps != has_taken_step:
+            return None
+        if self._is_true(prop):
+            return self._status_in_state(prop)
+        return PropertyStatus(prop.name, "violated", True, explain_refinement(self.system, refinement, self.run.states))
+
+    def _status_in_state(self, prop: Property) -> PropertyStatus | None:
+        """Return the status of a property that the current state, or the step into it, decides."""
+        if prop.kind == "step" and len(self.run.states) == 1:
+            return PropertyStatus(prop.name, "no step yet")
+        if prop.kind == "final" and not self._has_ended():
+            return PropertyStatus(prop.name, "none here")
+        if prop.kind == "bound" and prop.limit is not None:
+            is_wrong, reasons = explain_bound(self.system, prop, self.run)
+            return PropertyStatus(prop.name, "violated" if is_wrong else "holds here", is_wrong, reasons)
+        if prop.method is Method.COUNTERS or prop.claim is Claim.EXPECTED_VIOLATION:
+            return None
+        is_goal = prop.claim in {Claim.WITNESS, Claim.QUANTITY}
+        if prop.kind == "final":
+            if_true, if_false = "none: this is a valid final state", "no step is enabled"
+        elif is_goal:
+            if_true, if_false = "reached", "not reached here"
+        else:
+            if_true, if_false = "holds here", "violated"
+        if self._is_true(prop):
+            return PropertyStatus(prop.name, if_true)
+        why = explain_formula(self.system, prop.condition, self.state, self._previous_state) if prop.text else ()
+        return PropertyStatus(prop.name, if_false, not is_goal, why)
+
+    @property
+    def _previous_state(self) -> State:
+        """The state before the last step, or the initial state if there is no step."""
+        states = self.run.states
+        return states[-2] if len(states) > 1 else states[0]
+
+    def _is_true(self, prop: Property) -> bool:
+        return bool(evaluate(prop.condition, scope_of(self.system, self.state, self._previous_state)))
+
+    def _has_ended(self) -> bool:
+        """Return whether only faults are enabled. A failed step is no such end."""
+        return not self.failed and all(self.system.rules[enabled.move[0]].is_fault for enabled in self.enabled_steps)
 
     def _deadline_status(self, prop: Property, limit: TimeLimit) -> PropertyStatus:
         """Say whether the steps so far can miss the deadline of a `within` property, or else what is pending."""

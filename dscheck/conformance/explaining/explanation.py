@@ -1,21 +1,26 @@
 """The findings for a trace that no execution matches, or whose execution violates a property.
 
+A rejection is built in three steps. `step_choice` selects the recorded step to blame. `_explain_refusal` classifies and
+describes why it cannot happen: as a wrong observation, a missing send, or else with `refusals.RefusedStep`. Finally,
+`_allow_for_unprinted_steps` considers that the program may not log every step.
+
+The kind of a finding, its first event and its data can change the verdict, because the checker tries other
+interpretations of the log according to them. The reason only explains.
+
 The core of a rejection consists of the event, the steps and sends that its explanation mentions, the other end of its
 message, the events that set the variables shown, and the previous event of its node.
 """
 
-import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
-from functools import partial
-from itertools import filterfalse, islice, pairwise
+from itertools import islice, pairwise
 from typing import Any
 
 from dscheck.base.property_kinds import Method
 from dscheck.conformance.constraints import RecordedStep
 from dscheck.conformance.explaining.causes import clock_advice, correspondence, last_changes, roles_of, slots_of
 from dscheck.conformance.explaining.matched_run import MatchedRun
-from dscheck.conformance.explaining.near_misses import NearMisses
+from dscheck.conformance.explaining.node_status import assumed_up, silently_crashed
 from dscheck.conformance.explaining.refusals import Refusal, RefusedStep
 from dscheck.conformance.explaining.send_causes import (
     describe_reading,
@@ -27,11 +32,15 @@ from dscheck.conformance.explaining.send_causes import (
     step_behind_missing,
     step_behind_surplus,
 )
+from dscheck.conformance.explaining.spec_text import SpecText
+from dscheck.conformance.explaining.step_choice import blocking_step, refused_step
 from dscheck.conformance.grouping import GroupedSteps
 from dscheck.conformance.search import ConformanceSearch, Explanation, SearchResult
 from dscheck.conformance.unprinted_steps import UnprintedSteps
 from dscheck.model_checking.engines.recordable_steps import Process
+from dscheck.model_checking.model.system import up_name
 from dscheck.model_checking.semantics.evaluate import scope_of
+from dscheck.model_checking.semantics.explaining.display_names import entry_text
 from dscheck.model_checking.semantics.explaining.explain import explain_formula
 from dscheck.results.counterexample import Reason
 from dscheck.traces.account import Cause, Doubt
@@ -53,12 +62,10 @@ from dscheck.traces.wording.event_descriptions import described, witness
 
 NAME = "conformance"
 _MAX_LINE_LENGTH = 300
-_MAX_SOURCES = 200  # search states that are compared with the event
 _MAX_ALTERNATIVES = 3
 _MAX_DETAILS = 8  # candidate steps in the reason; the data of the finding lists all
 _MAX_REASONS = 8
 _MAX_CORE = 6
-_IS_UP = re.compile(rf"^(?P<indent> *(?:{DETAIL} *)?)(?P<name>.+) up(?: is|:) true$", re.MULTILINE)
 
 
 def rejected(kind: str, reason: str, core: Sequence[Witness] = (), **data: Any) -> TraceFinding:
@@ -70,18 +77,25 @@ def explain_rejection(
     trace: Trace, search: ConformanceSearch, grouped: GroupedSteps, found: SearchResult
 ) -> TraceFinding:
     """Explain why the search could not match the next recorded step."""
-    item, sources = _refused_step(search, found)
+    item, sources = refused_step(search, found)
     finding = _explain_refusal(trace, search, item, sources)
-    if blocking := _blocking_step(search, item, sources):
+    if blocking := blocking_step(search, item, sources):
         # The kind and the event decide which other readings of the trace are tried, so only the explanation changes.
         cause = _explain_refusal(trace, search, blocking, sources)
         finding = replace(cause, kind=finding.kind, data={**finding.data, "refused": cause.data["refused"]})
-    finding = _with_assumed_up(finding, search, _assumed_up(search, sources[0]) - {item.actor})
+    finding = _with_assumed_up(finding, _text_of(search), assumed_up(search, sources[0]) - {item.actor})
     holds_properties = any(not any(one.violation for one in source.path()) for source in sources)
     run = MatchedRun(search, grouped, sources)
     finding = replace(finding, data={**finding.data, MATCHED_RUN: run, OTHER_DESIGN: holds_properties})
-    if not search.moves.habits.omits_steps:
-        return finding
+    if search.moves.habits.omits_steps:
+        return _allow_for_unprinted_steps(finding, search, found, item)
+    return finding
+
+
+def _allow_for_unprinted_steps(
+    finding: TraceFinding, search: ConformanceSearch, found: SearchResult, item: RecordedStep
+) -> TraceFinding:
+    """Record the steps that must have gone unlogged. If no delivery is logged, a step that awaits one is unknown."""
     unprinted = UnprintedSteps(search)
     if needed := unprinted.needed_after(found.furthest):
         return replace(finding, data={**finding.data, UNPRINTED: needed})
@@ -95,6 +109,7 @@ def explain_rejection(
 def _explain_refusal(
     trace: Trace, search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation]
 ) -> TraceFinding:
+    """Build the rejection of a step that cannot follow any of the search states in `sources`."""
     if item.observes:
         return _explain_observation(trace, search, item, sources)
     if (finding := _explain_missing_send(trace, search, item, sources)) is not None:
@@ -114,7 +129,7 @@ def _reason(
     """Join the parts of an explanation. The `others`, which are candidate steps, become details."""
     lines = [_where(event) + refusal.headline, *refusal.lines]
     lines += clock_advice(trace, search.moves, refusal.conditions)
-    lines += correspondence(search.moves.matcher.text, refusal.conditions)
+    lines += correspondence(_text_of(search), refusal.conditions)
     if others:
         lines.append(f"{DETAIL}candidate steps:")
         lines += [f"{DETAIL}  {line}" for other in others[:_MAX_DETAILS] for line in other]
@@ -124,6 +139,7 @@ def _reason(
 def _core_of_refusal(
     trace: Trace, search: ConformanceSearch, item: RecordedStep, refusal: Refusal, source: Explanation
 ) -> list[Witness]:
+    """Select the events to cite for a refusal, each with its role."""
     event = item.first.event
     roles = [(item.index, "refused"), *refusal.roles.items()]
     other_end = _other_end(trace, event)
@@ -158,39 +174,6 @@ def _witnesses(trace: Trace, roles: Sequence[tuple[int, str]], proof: Collection
     return [witness(trace.events[index], first[index]) for index in (offender, *unordered, *ordered)]
 
 
-def _blocking_step(
-    search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation]
-) -> RecordedStep | None:
-    """If a step does match, return the step that stopped the search, which partial-order reduction put first."""
-
-    def matches(step: RecordedStep) -> bool:
-        return any(search.recorded_moves(source, step, step.index) for source in sources)
-
-    if not matches(item):
-        return None
-    order = search.step_order
-    tried = order.following(sources[0].read, partial(search.moves.matching, sources[0].configuration))
-    return next(filterfalse(matches, (order.located(step, index) for step, index, _ in tried)), None)
-
-
-def _refused_step(search: ConformanceSearch, found: SearchResult) -> tuple[RecordedStep, list[Explanation]]:
-    """Return the earliest step that cannot follow the longest prefixes, and the explanations of its prefix.
-
-    A delivery without an id comes last, because it may only be waiting for a node that is stuck.
-    """
-    waiting = []
-    for item, cut in islice(search.step_order.steps_after({one.read for one in found.furthest}), _MAX_SOURCES):
-        sources = [candidate for candidate in found.furthest if candidate.read == cut][:_MAX_SOURCES]
-        configuration = sources[0].configuration
-        is_delivery_without_id = item.first.event.kind == "recv" and not item.links
-        if not is_delivery_without_id or search.moves.matching(configuration, item):
-            return item, sources
-        if not NearMisses(search.moves, item, configuration).closest().lacks_message:
-            return item, sources
-        waiting.append((item, sources))
-    return waiting[0]
-
-
 def _explain_missing_send(
     trace: Trace, search: ConformanceSearch, item: RecordedStep, sources: Sequence[Explanation]
 ) -> TraceFinding | None:
@@ -208,7 +191,7 @@ def _explain_missing_send(
     source, missing = ways[0]
     step = step_behind_missing(search, source, missing)
     assert step is not None  # The messages of `on start` are not required.
-    text = moves.matcher.text
+    text = _text_of(search)
     node = text.process(missing.sender)
     refusal = Refusal(f"{node} does not send {text.message(missing)}, but should")
     if reading := describe_reading(search, step.item, step.transition.rule, step.source):
@@ -221,9 +204,9 @@ def _explain_missing_send(
         refusal.headline = f"{node} continues, but may not before it has finished its sends"
         options = list(dict.fromkeys(map(text.message, others)))[: _MAX_ALTERNATIVES - 1]
         refusal.lines += [f"{text.message(missing)} is missing, or in another execution {' or '.join(options)}"]
-    if missing.receiver in _silently_crashed(search, step.source):
+    if missing.receiver in silently_crashed(search, step.source):
         refusal.lines.append(f"that is if {text.process(missing.receiver)} has crashed, which no line says")
-    elif missing.receiver in _assumed_up(search, source):
+    elif missing.receiver in assumed_up(search, source):
         refusal.lines.append(_up_by_assumption(text.process(missing.receiver)))
     roles = [*refusal.roles.items(), (item.index, f"continues without {missing.message[0]}")]
     send = None if item.is_lone_send else next(later_sends(search, source, item), None)
@@ -233,48 +216,24 @@ def _explain_missing_send(
     return rejected(MISSING_SEND, _reason(trace, search, step.item.first.event, refusal), core, refused=[refusal.lines])
 
 
-def presumed_down(search: ConformanceSearch, end: Explanation) -> list[str]:
-    """Name the nodes that must have crashed for an execution to match, although no event records a crash."""
-    moves = search.moves
-    if not moves.silent_crashes or not moves.ends_are_crashes:
-        return []
-    matcher = moves.matcher
-    down = _silently_crashed(search, end)
-    if moves.pending:
-        down |= moves.pending.omitted_receivers(end.configuration.unrecorded)
-    nodes = {actor: node for node, actor in reversed(list(matcher.names.actors.items()))}
-    return [nodes.get(actor) or matcher.system.process_name(*actor) for actor in sorted(down)]
-
-
-def _silently_crashed(search: ConformanceSearch, end: Explanation) -> set[Process]:
-    """Return the processes that are down in a search state, if no event records a crash."""
-    if not search.moves.ends_are_crashes:
-        return set()
-    slots = zip(search.moves.matcher.layout.slots, end.state, strict=True)
-    return {(one.indices[0].process, at[0]) for (one, at), is_up in slots if one.role == "up" and not is_up}
-
-
-def _assumed_up(search: ConformanceSearch, end: Explanation) -> set[Process]:
-    """Return the processes that may crash and are up in a search state, but have had no event."""
-    lanes = zip(search.step_order.lanes, end.read, strict=True)
-    acting = {step.actor for lane, read in lanes for step in lane.steps[:read]}
-    slots = zip(search.moves.matcher.layout.slots, end.state, strict=True)
-    up = ((one.indices[0].process, at[0]) for (one, at), is_up in slots if one.role == "up" and is_up)
-    return {process for process in up if process not in acting}
-
-
 def _up_by_assumption(name: str) -> str:
     return f"{name} has no event yet, and the spec assumes that it is up"
 
 
-def _with_assumed_up(finding: TraceFinding, search: ConformanceSearch, silent: Collection[Process]) -> TraceFinding:
-    """Reword the lines of a reason which state that a silent process is up."""
-    names = set(map(search.moves.matcher.text.process, silent))
-
-    def reworded(fact: re.Match[str]) -> str:
-        return fact["indent"] + _up_by_assumption(fact["name"]) if fact["name"] in names else fact[0]
-
-    return replace(finding, reason=_IS_UP.sub(reworded, finding.reason))
+def _with_assumed_up(finding: TraceFinding, text: SpecText, silent: Collection[Process]) -> TraceFinding:
+    """Replace the value of `up` by the assumption behind it, for the processes that have had no event."""
+    replacements = {}
+    for process in silent:
+        process_set, number = process
+        fact = Reason(entry_text(text.system, up_name(process_set), (number,)), "true")
+        # Refusals show a value as a statement, and violations as a line of a tree.
+        for shown in (fact.statement, *reason_lines([fact])):
+            replacements[shown] = _up_by_assumption(text.process(process))
+    lines = []
+    for line in finding.reason.split("\n"):
+        content = line.lstrip(" ").removeprefix(DETAIL).lstrip(" ")
+        lines.append(line.removesuffix(content) + replacements.get(content, content))
+    return replace(finding, reason="\n".join(lines))
 
 
 def unfinished_step(search: ConformanceSearch, end: Explanation) -> Doubt | None:
@@ -291,7 +250,7 @@ def unfinished_step(search: ConformanceSearch, end: Explanation) -> Doubt | None
         has_begun_sending = step.first.event.kind == "send"
         if missing and not has_begun_sending:
             event = step.first.event
-            text = moves.matcher.text
+            text = _text_of(search)
             deciding = step_behind_missing(search, end, missing)
             is_open = deciding and has_choice_of_receiver(search, deciding, missing)
             message = text.content(missing.message) if is_open else text.message(missing)
@@ -346,7 +305,7 @@ def violation_finding(
         lines.append(f"by a hidden step, {'after' if any(steps) else 'before'} {_where(event)}{described(event)}")
     elif broken.method is Method.STEPS:
         lines.append(f"by {_where(event)}{described(event)}")
-    text = search.moves.matcher.text
+    text = _text_of(search)
     lines += reason_lines(explain_formula(text.system, broken.condition, violation.after, violation.before))
     conditions = [(broken.condition, scope_of(text.system, violation.after, violation.before))]
     lines += clock_advice(trace, search.moves, conditions)
@@ -356,7 +315,7 @@ def violation_finding(
     core = _witnesses(trace, [*roles, *roles_of(last_changes(search, slots_of(conditions), path[at]))], previous)
     run = {MATCHED_RUN: MatchedRun(search, grouped, path[-1:])}
     finding = rejected(broken.kind, "\n  ".join(lines), core, property=broken.name, **run)
-    return _with_assumed_up(finding, search, _assumed_up(search, path[at]))
+    return _with_assumed_up(finding, text, assumed_up(search, path[at]))
 
 
 def reason_lines(reasons: Sequence[Reason]) -> list[str]:
@@ -383,6 +342,11 @@ def _previous_at_node(trace: Trace, event: Event) -> list[int]:
     numbered = zip(column_of(trace.events, "node"), sequence_numbers(trace.events).tolist(), strict=True)
     earlier = {index: seq for index, (node, seq) in enumerate(numbered) if node == event.node and seq < event.seq}
     return [max(earlier, key=earlier.__getitem__)] if earlier else []
+
+
+def _text_of(search: ConformanceSearch) -> SpecText:
+    """Return the formatter for the spec, which names the processes as the log does."""
+    return search.moves.matcher.text
 
 
 def _where(event: Event) -> str:

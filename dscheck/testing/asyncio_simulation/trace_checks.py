@@ -1,7 +1,13 @@
 """Application of the ordinary trace checks to simulated runs.
 
-Conformance sees the sends and actions of a run, and the other checks see the events that the nodes recorded. Many
-schedules agree on these, so verdicts are cached.
+The log of a run has two sources. The simulated network records every send and delivery, and the nodes record their own
+events with `node.record`. Each kind of check gets only its part:
+
+- Conformance gets the sends and actions, without deliveries and message ids.
+- The built-in checks get the events of the nodes, and only those messages that carry a clock, a role or a lock.
+
+Many schedules agree on these parts, so verdicts are cached by them. A *part* of an event is a copy with the fields that
+a check gets, and is empty if the check does not get the event.
 """
 
 import pickle
@@ -10,7 +16,6 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import replace
 from functools import partial
 from hashlib import sha256
-from itertools import filterfalse
 
 from dscheck.base.record import record
 from dscheck.conformance.event_classes import NATIVE_FIELDS
@@ -43,6 +48,9 @@ _UNCLOCKED_MESSAGES = (
     "Recorded clocks are not compared with the simulated messages. "
     "Record each send and recv with `kind`, `msg` and its clock."
 )
+# `verify` distrusts a trace with the events of only one node, since the logs of the others may be missing. A simulation
+# has all logs, and says so by adding this event of a second node, which no check reads.
+_SECOND_NODE: Record = {"node": "network", "action": "start"}
 _NO_EVENT = "no run recorded an event for it"
 _NAME = "run"
 OUTGROWN_SPEC = "the trace is rejected by conformance, but would be accepted with a larger bound in `settings`"
@@ -84,6 +92,12 @@ def _clocked_messages(records: list[Record]) -> set[str]:
     if any(all(event.get("kind") == kind for event in clocked) for kind in ("send", "recv")):
         return set()
     return {str(event.get("msg")) for event in clocked if _is_message(event)}
+
+
+def _has_clocks_but_not_on_all_messages(records: list[Record], clocked: set[str]) -> bool:
+    """Return whether some event has a clock, while some message is not among the `clocked` ones."""
+    has_unclocked = any(str(event.get("msg")) not in clocked for event in records if _is_message(event))
+    return has_unclocked and any(not _CLOCK_FIELDS.isdisjoint(event) for event in records)
 
 
 def _without_message(event: Record, kept: set[str], claims: set[str]) -> Record:
@@ -162,26 +176,36 @@ class TraceChecks:
     def _check_events(self, records: list[Record], *, has_conditions: bool) -> tuple[Verdict, list[Record]]:
         """Run the built-in checks. Also return what they have examined of each event, or an empty list."""
         clocked = _clocked_messages(records)
-        omits_messages = any(str(event.get("msg")) not in clocked for event in filter(_is_message, records))
-        if omits_messages and not all(map(_CLOCK_FIELDS.isdisjoint, records)):
+        if _has_clocks_but_not_on_all_messages(records, clocked):
             self._note(_UNCLOCKED_MESSAGES)
-        # Without a spec, variables can name a role or a lock. Those of a message need not, so they demand no check.
+        if self.options.checks == (CONFORMANCE,):
+            return Verdict(), []
+        # Without a spec, variables can name a role or a lock.
         claims = {REPORTED_LEADER, *EXCLUSION_FIELDS, *(() if self.has_spec else STATE_FIELDS)}
         parts = [_without_message(event, clocked, claims) for event in records]
-        local = list(filter(None, parts))
-        is_step = partial(self._is_step, has_conditions=has_conditions)
-        has_only_steps = all(map(is_step, local))
-        has_terms = single_leader.CHECK in self.options.checks and any(_has_variable(one, ("term",)) for one in local)
-        if self.options.checks == (CONFORMANCE,) or (has_only_steps and not has_terms):
+        events = [part for part in parts if part]
+        has_only_steps = all(self._is_step(event, has_conditions=has_conditions) for event in events)
+        if has_only_steps and not self._has_requested_terms(events):
             return Verdict(), []
-        demanding = filter(None, (_without_message(event, clocked, set()) for event in records))
-        self._example = next(filterfalse(is_step, demanding), self._example)
-        # The checks distrust a trace of one node, but here the others are known to have recorded nothing.
-        others = [] if all("f" in event for event in local) else [{"node": "network", "action": "start"}]
-        verdict = self._cached("built-in", self._built_in, [*others, *local])
+        self._keep_example(records, clocked, has_conditions=has_conditions)
+        is_history = all("f" in event for event in events)  # A history may have only one client.
+        verdict = self._cached("built-in", self._built_in, events if is_history else [_SECOND_NODE, *events])
         if has_only_steps:  # Terms without roles can show a violation. Otherwise such steps leave nothing to decide.
             verdict = replace(verdict, unknown=None)
         return verdict, parts if verdict.examined else []
+
+    def _has_requested_terms(self, events: list[Record]) -> bool:
+        """Return whether the user has asked for a single leader, and some event has a variable `term`."""
+        return single_leader.CHECK in self.options.checks and any(_has_variable(event, ("term",)) for event in events)
+
+    def _keep_example(self, records: list[Record], clocked: set[str], *, has_conditions: bool) -> None:
+        """Remember the first event that demands a built-in check, for the error that none has examined it."""
+        for event in records:
+            # The variables of a message need not name a role or a lock, so they demand no check.
+            part = _without_message(event, clocked, claims=set())
+            if part and not self._is_step(part, has_conditions=has_conditions):
+                self._example = part
+                return
 
     def _is_step(self, event: Record, *, has_conditions: bool) -> bool:
         """Return whether an event needs no check other than conformance."""

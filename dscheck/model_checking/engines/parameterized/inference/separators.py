@@ -4,6 +4,13 @@ A *row* is the bit vector of all atoms for one state and one assignment of the q
 is a set of atoms in which the given row differs from every sample row, that is, a hitting set of the differences.
 Only rows that have refuted a candidate are materialized (E. Moreno-Centeno, R. M. Karp: The implicit hitting set
 approach, Operations Research 61(2), 2013).
+
+For example, let the given row be 111 over the atoms a, b and c, and the sample rows 011 and 100. The differences are
+{a} and {b, c}, so the separators are {a, b} and {a, c}: no sample has `a and b`, and `not a or not b` is a candidate
+invariant. Every set of atoms here is a bit mask, in which bit i stands for `ClauseSpace.atoms[i]`.
+
+A *wire* is the number of a gate in the circuit of an instance, and its negative is the negated gate. `States` gives for
+a wire the mask of the sampled states in which it is true.
 """
 
 from collections.abc import Iterator, Sequence
@@ -37,6 +44,7 @@ class ClauseSpace:
         self._wire, self._wires = cache(self._new_wire), cache(self._new_wires)
 
     def _new_wire(self, instance: Instance, atom: int, values: Assignment) -> int:
+        """Return the wire of an atom, given the values of the variables that it uses."""
         names = {self.names[at].text: value for at, value in zip(self._places[atom], values, strict=True)}
         return int(instance.of(self.atoms[atom].formula, names))
 
@@ -62,6 +70,7 @@ class ClauseSpace:
         return prod(self._share(at) if row >> at & 1 else 1 - self._share(at) for at in _bits(atoms))
 
     def _new_share(self, atom: int) -> float:
+        """Estimate how often an atom is true in the largest sample, with Laplace smoothing."""
         states = max(self._samples, key=lambda candidate: candidate.many)
         ways = list(product(*(range(states.instance.sizes[self.names[at].sort]) for at in self._places[atom])))
         true = sum(states[self._wire(states.instance, atom, combination)].bit_count() for combination in ways)
@@ -94,11 +103,14 @@ class ClauseSpace:
         """Find a similar sample row that agrees with `row` on the atoms, and return the mask of its differences."""
         for states in sorted(self._samples, key=lambda candidate: candidate.instance is not instance):
             for values, mask in self._occurrences(states, row, atoms, like):
+                # Narrow the states down to one that keeps agreeing with the row, since few differences prune most.
                 differences = 0
-                left = mask
+                remaining = mask
                 for at, wire in enumerate(self._wires(states.instance, values)):
-                    agreeing = left & states[wire if row >> at & 1 else -wire]
-                    left, differences = (agreeing, differences) if agreeing else (left, differences | 1 << at)
+                    if agreeing := remaining & states[wire if row >> at & 1 else -wire]:
+                        remaining = agreeing
+                    else:
+                        differences |= 1 << at
                 self._rows.append(row ^ differences)
                 return differences
         return None
@@ -107,28 +119,52 @@ class ClauseSpace:
         """Yield the separators of at most `size` atoms, as masks."""
         differences = sorted((row ^ known_row for known_row in self._rows), key=int.bit_count)[:_NEAREST]
 
-        def extended(taken: int, allowed: int, more: int, passed: int) -> Iterator[int]:
-            first = None
-            allowed &= ~self.of_quorums if taken & self.of_quorums else -1
-            last = allowed
-            for at in range(passed, len(differences)):
-                if not differences[at] & taken:
-                    first = at if first is None else first
-                    last &= differences[at]
-                    if more != 1 or not last:
-                        break
-            if first is None:
-                if (new := self._refuting(row, taken, like, instance)) is None:
-                    yield taken
-                    return
-                differences.append(new)
-                first = len(differences) - 1
-                last = allowed & new
-            for atom in _bits(last if more else 0):
-                allowed ^= 1 << atom
-                yield from extended(taken | 1 << atom, allowed, more - 1, first + 1)
+        def extensions(chosen: int, allowed: int, room: int, start: int) -> Iterator[int]:
+            """Yield the separators that add at most `room` of the `allowed` atoms to the `chosen` ones.
 
-        return extended(0, (1 << len(self.atoms)) - 1 & ~(self._abbreviations & ~row), size, 0)
+            The chosen atoms already hit all differences before the index `start`.
+            """
+            if chosen & self.of_quorums:  # A clause has at most one atom that counts processes.
+                allowed &= ~self.of_quorums
+            missed_index, candidates = _first_missed(differences, start, chosen, allowed, is_last_atom=room == 1)
+            if missed_index is None:
+                difference = self._refuting(row, chosen, like, instance)
+                if difference is None:
+                    yield chosen
+                    return
+                missed_index = len(differences)
+                differences.append(difference)
+                candidates = allowed & difference
+            if not room:
+                return
+            for atom in _bits(candidates):
+                allowed ^= 1 << atom  # The later branches omit this atom, so no set is tried twice.
+                yield from extensions(chosen | 1 << atom, allowed, room - 1, missed_index + 1)
+
+        all_atoms = (1 << len(self.atoms)) - 1
+        false_abbreviations = self._abbreviations & ~row
+        return extensions(0, all_atoms & ~false_abbreviations, size, 0)
+
+
+def _first_missed(
+    differences: Sequence[int], start: int, chosen: int, allowed: int, *, is_last_atom: bool
+) -> tuple[int | None, int]:
+    """Return the index of the first difference without a chosen atom, and the allowed atoms that may be added for it.
+
+    The index is None if the chosen atoms hit every difference from `start` on. The last atom of a separator must hit
+    all the missed differences, not only the first.
+    """
+    missed_index = None
+    candidates = allowed
+    for index in range(start, len(differences)):
+        if differences[index] & chosen:
+            continue
+        if missed_index is None:
+            missed_index = index
+        candidates &= differences[index]
+        if not is_last_atom or not candidates:
+            break
+    return missed_index, candidates
 
 
 def _bits(mask: int) -> Iterator[int]:
