@@ -1,4 +1,4 @@
-"""The built-in sequential objects as IR expressions. They mirror those of `traces.linearizability.objects`."""
+"""The built-in sequential objects as IR expressions. They mirror those of `traces.histories.models`."""
 
 from collections.abc import Sequence
 

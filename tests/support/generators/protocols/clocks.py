@@ -1,4 +1,4 @@
-"""Random protocols with physical clocks, as data for `oracle/clocks.py` and as the text of a spec.
+"""Random protocols with physical clocks, as data for `oracles/interpreter/clocks.py` and as the text of a spec.
 
 There are the process sets `A` and `B`. Each process has a clock, a timer `t` and a time `x`, and sends `M(ts)` to the
 other set. Sends and starts spend the shared `fuel`, except that a timeout may restart its timer for ever.

@@ -1,4 +1,4 @@
-"""Brute force for the protocols of `generator/clocks.py`, on a grid of time. It imports nothing from dscheck.
+"""Brute force for the protocols of `generators/protocols/clocks.py` on a grid of time, without code from dscheck.
 
 Times are whole ticks relative to the present, and every possible reading of a clock is tried. Each run on the grid is
 a run in dense time. The converse needs a grid that is fine enough.
