@@ -22,7 +22,7 @@ from dscheck.language.syntax.traversal import children, walk
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.language.types import Bool, Id, Int, List, Map, Set, Type, Unknown
 
-_SIZE_FUNCTIONS = frozenset(map(BuiltinMeaning, ("len", "min", "max", "abs")))
+_SIZE_FUNCTIONS = tuple(map(BuiltinMeaning, ("len", "min", "max", "abs")))
 
 
 def check_conditions(ctx: Context, code: object, tables: Tables, *, is_property: bool) -> None:

@@ -22,7 +22,7 @@ from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import Expansion, ProcessInfo, Tables
 from dscheck.language.scopes import Context
-from dscheck.language.syntax.traversal import children, walk
+from dscheck.language.syntax.traversal import children, operands_of, walk
 from dscheck.language.typechecking.sharing import (
     Share,
     changed_depth,
@@ -232,6 +232,9 @@ class _Body:
         is_python = isinstance(loop, syntax.For) and _is_python_value(over)
         shares = self._visited_items(over) if is_python else ()
         self._store(_End(visited, 0), self._ends(nested(iter(shares))), over, state, is_rebinding=True)
+        items = [(0, _End(visited, 1))]
+        if isinstance(loop, syntax.For) and not is_python:
+            items = self._ends(elements_of(over, self._tables, {}))
         unpacked = (node.name.name for node in loop.body if syntax.is_plain(node) and node.span == node.name.span)  # type: ignore[union-attr]
         outer = self._loop_names
         self._loop_names = [*outer, loop.binder.name.name, *unpacked]
@@ -239,7 +242,7 @@ class _Body:
         while True:
             after = state.copy()
             self._analysis.report(one for one in after.stale if one.name == visited)
-            self._store(_End(item, 0), [(0, _End(visited, 1))], over, after, is_rebinding=True)
+            self._store(_End(item, 0), items, over, after, is_rebinding=True)
             self._block(loop.body, after)
             if isinstance(loop, syntax.Choose):
                 state.links, state.stale = after.links, after.stale
@@ -325,12 +328,12 @@ class _Body:
         ends = self._ends(shares)
         if not is_in_place and target.depth:
             self._unlink_entry(node.target, state)
-        twins = self._twins(node, target, ends, state)
+        twins = self._twins(node, target, ends, state) | self._added_again(node, name)
         if is_in_place:
             ends = [(position, end) for position, end in ends if end.name != name]
         value = node.value
-        if node.method and isinstance(value, syntax.ListOf) and len(value.items) == 1:
-            (value,) = value.items
+        if node.method and (item := _only_item(value)):
+            value = item
             target = _End(name, target.depth + 1)
             ends = [(position - 1, end) for position, end in ends]
         self._store(target, ends, value, state, is_rebinding=depth < 0, is_python=bool(node.method))
@@ -398,6 +401,23 @@ class _Body:
                 depths.append(own)
         return {_Link(own, own, value, value.span, bool(node.method), is_shallow=False) for own in depths}
 
+    def _added_again(self, node: syntax.Assign, name: _Name) -> set[_Link]:
+        """Like `_twins`, for a collection that keeps its items and gains one of them, as in `l.append(l[0])`."""
+        added = list(operands_of("+", node.value))
+        if node.operator == "=" and node.method:
+            added = [part for part in added if isinstance(part, syntax.ListOf)]
+        elif node.operator == "=":
+            if node.target not in added:
+                return set()
+            added.remove(node.target)
+        own = _End(name, depth_of(node.target) + 1)
+        links = set()
+        for part in added:
+            if (1, own) in self._ends(shallow_copy(part, self._tables, {})):
+                value = _only_item(part) or part
+                links.add(_Link(own, own, value, value.span, bool(node.method), is_shallow=False))
+        return links
+
     def _unlink_entry(self, entry: syntax.Expression, state: _State) -> None:
         """Forget that names share an entry which has just been removed or replaced, as in `job = m[k]; del m[k]`."""
         removed = _entry_named_by(entry)
@@ -450,6 +470,11 @@ def _is_python_value(value: syntax.Expression) -> bool:
         is_sorted_view = value.function.name == "sorted" and _is_python_value(value.arguments[0])
         return is_sorted_view or value.function.name in _SHALLOW_COPIES
     return isinstance(value, syntax.MemberCall | syntax.ClampedSlice)
+
+
+def _only_item(value: syntax.Expression) -> syntax.Expression | None:
+    """Return the `x` of `[x]`."""
+    return value.items[0] if isinstance(value, syntax.ListOf) and len(value.items) == 1 else None
 
 
 def _entry_named_by(value: syntax.Expression) -> tuple[syntax.Expression, syntax.Expression] | None:
