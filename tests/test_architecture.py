@@ -70,7 +70,9 @@ def test_the_c_runtime_has_no_dependency_cycle() -> None:
 
 @pytest.mark.second_tier
 def test_the_architecture_page_names_existing_files_and_definitions() -> None:
-    additions = (ROOT / "CONTRIBUTING.md").read_text("utf-8").partition("## Where to add things")[2].partition("## ")[0]
+    additions = (
+        (ROOT / "CONTRIBUTING.md").read_text("utf-8").partition("## Where to add things")[2].partition("\n## ")[0]
+    )
     text = (ROOT / "ARCHITECTURE.md").read_text("utf-8") + additions
     paths = re.findall(r"`([\w/]+(?:/|\.py|\.md))`", text)
     assert not [path for path in paths if not (PACKAGE / path).exists() and not (ROOT / path).exists()]
