@@ -10,6 +10,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events import packed_events
 from dscheck.verification.runner import deciding
 
+# The logs of one run: a sends m to b, which replies with n. A third node takes no part.
 A = [{"node": "a", "kind": "send", "msg": "m", "peer": "b"}, {"node": "a", "kind": "recv", "msg": "n"}]
 B = [{"node": "b", "kind": "recv", "msg": "m"}, {"node": "b", "kind": "send", "msg": "n", "peer": "a"}]
 IDLE = [{"node": "c", "action": "wait"}]
@@ -33,22 +34,50 @@ def written(tmp_path, monkeypatch):
     return write
 
 
-@pytest.mark.second_tier
-@pytest.mark.parametrize(
-    "files",
-    [
-        [A, B],
-        [IDLE, B, A],
-        [[{"node": "a", "vc": {"a": 1}}], [{"node": "b", "vc": {"a": 1, "b": 1}}]],
-        ['a {"a":1}\nbegin\n', 'b {"a":1, "b":1}\nreceive\n'],
-        [[{"node": "a", "dot": ["a", 1], "key": 1}], [{"node": "b", "vv": {"a": 1}, "key": 1}]],
-        [[{"node": "P1", "vc": [0, 1]}], [{"node": "P0", "vc": [1, 0]}, {"node": "P0", "vc": [2, 1]}]],
-        [[{"node": "b", "vc": [0, 1]}], [{"node": "a", "vc": [1, 0]}, {"node": "a", "vc": [2, 1]}]],
-        [[{"node": "P1", "vc": {"0": 0, "1": 1}}], [{"node": "P0", "vc": {"0": 1, "1": 1}}]],
+@pytest.fixture
+def decided(monkeypatch):
+    """The traces that `verify` hands to its checks. A report does not have their events."""
+    traces = []
+
+    def record(trace, _):
+        traces.append(trace)
+        return trace
+
+    monkeypatch.setattr(deciding, "with_known_facts", record)
+    return traces
+
+
+def numbered(files):
+    """Name some files 1, 2 and so on."""
+    return {str(number): file for number, file in enumerate(files, start=1)}
+
+
+def named(cases):
+    return [pytest.param(*values, id=name) for name, values in cases.items()]
+
+
+ONE_RUN = {
+    "messages": [A, B],
+    "messages, and an idle node": [IDLE, B, A],
+    "vector clocks": [[{"node": "a", "vc": {"a": 1}}], [{"node": "b", "vc": {"a": 1, "b": 1}}]],
+    "vector clocks in text": ['a {"a":1}\nbegin\n', 'b {"a":1, "b":1}\nreceive\n'],
+    "version vectors": [[{"node": "a", "dot": ["a", 1], "key": 1}], [{"node": "b", "vv": {"a": 1}, "key": 1}]],
+    "lists, with numbered nodes": [
+        [{"node": "P1", "vc": [0, 1]}],
+        [{"node": "P0", "vc": [1, 0]}, {"node": "P0", "vc": [2, 1]}],
     ],
-)  # fmt: skip
+    "lists, with named nodes": [
+        [{"node": "b", "vc": [0, 1]}],
+        [{"node": "a", "vc": [1, 0]}, {"node": "a", "vc": [2, 1]}],
+    ],
+    "numbered entries": [[{"node": "P1", "vc": {"0": 0, "1": 1}}], [{"node": "P0", "vc": {"0": 1, "1": 1}}]],
+}
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("files", ONE_RUN.values(), ids=ONE_RUN)
 def test_files_of_one_run_are_one_trace(files, written):
-    names = written(**{str(at): file for at, file in enumerate(files, start=1)})
+    names = written(**numbered(files))
     report = dscheck.verify(names)
     (trace,) = report.traces
     assert (trace.files, trace.name, report.apart) == (tuple(names), f"1 and {len(files) - 1} more", "")
@@ -58,21 +87,27 @@ def test_files_of_one_run_are_one_trace(files, written):
     assert {event.place.file for event in dscheck.read_trace(names).events} == set(names)
 
 
+# The files, and a part of the reason why they are separate. A second node z keeps a file from being that of one node.
+UNRELATED = {
+    "a node in two files": ([A, B, A], "a appears in 1 and in 3"),
+    "two runs in one file": ([[header(), *A, header(), *A], B], "1 holds 2 executions"),
+    "nothing in common": ([A, [*IDLE, {"node": "z"}]], "none refers to a message or a node of another"),
+    "another receiver of the id": ([A, [{"node": "c", "kind": "recv", "msg": "m"}, {"node": "z"}]], "none refers"),
+    "another sender of the id": (
+        [A, [{"node": "b", "kind": "recv", "msg": "m", "peer": "c"}, {"node": "z"}]],
+        "none refers",
+    ),
+    "an id that both files send": (
+        [A[:1], [{"node": "c", "kind": "send", "msg": "m", "peer": "d"}, {"node": "d", "kind": "recv", "msg": "m"}]],
+        "none refers",
+    ),
+}
+
+
 @pytest.mark.second_tier
-@pytest.mark.parametrize(
-    ("files", "why"),
-    [
-        ([A, B, A], "a appears in 1 and in 3"),
-        ([[header(), *A, header(), *A], B], "1 holds 2 executions"),
-        ([A, [*IDLE, {"node": "z"}]], "none refers to a message or a node of another"),
-        ([A, [{"node": "c", "kind": "recv", "msg": "m"}, {"node": "z"}]], "none refers"),  # m was sent to b
-        ([A, [{"node": "b", "kind": "recv", "msg": "m", "peer": "c"}, {"node": "z"}]], "none refers"),
-        ([A[:1], [{"node": "c", "kind": "send", "msg": "m", "peer": "d"}, {"node": "d", "kind": "recv", "msg": "m"}]],
-         "none refers"),
-    ],
-)  # fmt: skip
+@pytest.mark.parametrize(("files", "why"), named(UNRELATED))
 def test_unrelated_files_are_checked_separately(files, why, written):
-    names = written(**{str(at): file for at, file in enumerate(files, start=1)})
+    names = written(**numbered(files))
     report = dscheck.verify(names)
     assert len(report.traces) >= len(names)
     assert why in report.apart
@@ -84,7 +119,7 @@ def test_unrelated_files_are_checked_separately(files, why, written):
 
 
 @pytest.mark.second_tier
-def test_packed_files_are_one_trace_too(written, monkeypatch):
+def test_packed_files_are_one_trace_too(written, decided, monkeypatch):
     names = written(
         a=[{"node": "a", "ts": at, "vc": {"a": at}, "vars": {"x": at}} for at in range(1, 9)],
         b=[{"node": "b", "ts": 3 * at, "vc": {"b": at, "a": at}, "lc": 3 * at} for at in range(1, 4)],
@@ -92,53 +127,71 @@ def test_packed_files_are_one_trace_too(written, monkeypatch):
     )
     plain = dscheck.read_trace(names)
     merged = dscheck.verify(names)
-    seen = []
-    monkeypatch.setattr(deciding, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
     for limit in (1, 4, 9):
         monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", limit)
         packed = dscheck.verify(names)
         assert [finding.outcome for finding in packed.traces[0].findings] == [
             finding.outcome for finding in merged.traces[0].findings
         ]
-        assert [(event.place, event.vector, event.lamport) for event in seen[-1].events] == [
+        assert [(event.place, event.vector, event.lamport) for event in decided[-1].events] == [
             (event.place, event.vector, event.lamport) for event in plain.events
         ]
     assert [str(event.place) for event in plain.events][:5] == ["a:1", "a:2", "a:3", "b:1", "a:4"]
 
 
-RESTARTED = [{"node": "a", "kind": "recv", "msg": "n2", "vc": {"a": 1}}, {"node": "a", "vc": {"a": 2}}]
+def events_of_a(field, *values):
+    return [{"node": "a", field: value} for value in values]
 
 
-@pytest.mark.parametrize("limit", [1, 1000])
-@pytest.mark.parametrize(
-    ("files", "numbers"),
-    [
-        ({"a": A, "b": B, "a2": [{"node": "a", "lc": 1}]}, {"a": ["a:1", "a:2", "a2:1"], "b": ["b:1", "b:2"]}),
-        ({"new": [{"node": "a", "ts": 9}], "old": [{"node": "a", "ts": 1}, {"node": "a", "ts": 2}]},
-         {"a": ["old:1", "old:2", "new:1"]}),
-        ({"new": [{"node": "a", "seq": 3}], "old": [{"node": "a", "seq": 1}, {"node": "a", "seq": 2}]},
-         {"a": ["old:1", "old:2", "new:1"]}),
-        ({"a": [{"node": "a", "vc": {"a": 1}}, {"node": "a", "vc": {"a": 2}}], "a2": RESTARTED,
-          "b": [{"node": "b", "kind": "send", "msg": "n2", "vc": {"b": 1, "a": 1}}]},
-         {"a": ["a:1", "a:2", "a2:1", "a2:2"]}),
-        ({"a": [{"node": "a", "vc": {"a": 1}}], "a2": [{"node": "a", "vc": {"a": 2}}]},
-         {"a": ["a:1", "a2:1"]}),
-        ({"a": [{"node": "a", "seq": 2}, {"node": "a", "seq": 1}], "a2": [{"node": "a", "seq": 1}]},
-         {"a": ["a:2", "a:1", "a2:1"]}),
-        ({"a": [{"node": "a", "seq": 2}, {"node": "b"}], "a2": [{"node": "a", "seq": 1}, {"node": "b"}]},
-         {"a": ["a2:1", "a:1"], "b": ["a:2", "a2:2"]}),
-        ({"a": [{"node": "a", "seq": seq} for seq in (1, 2)], "a2": [{"node": "a", "seq": seq} for seq in (3, 1)]},
-         {"a": ["a:1", "a:2", "a2:1", "a2:2"]}),
-    ],
-)  # fmt: skip
-def test_node_may_continue_in_another_file(files, numbers, limit, written, monkeypatch):
+# The files, and the lines of each node in program order.
+CONTINUED = {
+    "by the order of the files": (
+        {"a": A, "b": B, "a2": events_of_a("lc", 1)},
+        {"a": ["a:1", "a:2", "a2:1"], "b": ["b:1", "b:2"]},
+    ),
+    "by timestamps": (
+        {"new": events_of_a("ts", 9), "old": events_of_a("ts", 1, 2)},
+        {"a": ["old:1", "old:2", "new:1"]},
+    ),
+    "by sequence numbers": (
+        {"new": events_of_a("seq", 3), "old": events_of_a("seq", 1, 2)},
+        {"a": ["old:1", "old:2", "new:1"]},
+    ),
+    "the vector clock restarts": (
+        {
+            "a": events_of_a("vc", {"a": 1}, {"a": 2}),
+            "a2": [{"node": "a", "kind": "recv", "msg": "n2", "vc": {"a": 1}}, {"node": "a", "vc": {"a": 2}}],
+            "b": [{"node": "b", "kind": "send", "msg": "n2", "vc": {"b": 1, "a": 1}}],
+        },
+        {"a": ["a:1", "a:2", "a2:1", "a2:2"]},
+    ),
+    "the vector clock continues": (
+        {"a": events_of_a("vc", {"a": 1}), "a2": events_of_a("vc", {"a": 2})},
+        {"a": ["a:1", "a2:1"]},
+    ),
+    "the numbers restart after swapped lines": (
+        {"a": events_of_a("seq", 2, 1), "a2": events_of_a("seq", 1)},
+        {"a": ["a:2", "a:1", "a2:1"]},
+    ),
+    "only one node has numbers": (
+        {"a": [{"node": "a", "seq": 2}, {"node": "b"}], "a2": [{"node": "a", "seq": 1}, {"node": "b"}]},
+        {"a": ["a2:1", "a:1"], "b": ["a:2", "a2:2"]},
+    ),
+    "the numbers restart within the second file": (
+        {"a": events_of_a("seq", 1, 2), "a2": events_of_a("seq", 3, 1)},
+        {"a": ["a:1", "a:2", "a2:1", "a2:2"]},
+    ),
+}
+
+
+@pytest.mark.parametrize("limit", [1, 1000], ids=["packed", "unpacked"])
+@pytest.mark.parametrize(("files", "program_orders"), named(CONTINUED))
+def test_node_may_continue_in_another_file(files, program_orders, limit, written, decided, monkeypatch):
     monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", limit)
-    seen = []
-    monkeypatch.setattr(deciding, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
     report = dscheck.verify(written(**files), merge=True)
     assert not any(finding.outcome == "rejected" for finding in report.traces[0].findings), str(report)
-    for node, places in numbers.items():
-        ordered = sorted((event for event in seen[0].events if event.node == node), key=lambda event: event.seq)
+    for node, places in program_orders.items():
+        ordered = sorted((event for event in decided[0].events if event.node == node), key=lambda event: event.seq)
         assert [str(event.place) for event in ordered] == places
         assert [event.seq for event in ordered] == list(range(1, len(places) + 1))
 
@@ -153,6 +206,7 @@ def test_operation_interrupted_by_a_restart_is_indeterminate(written):
 
 
 def operation(node, function, value, begins, ends):
+    """Return the invocation and the completion of an operation. They have no timestamps if `begins` is None."""
     call = {"node": node, "f": function}
     argument, result = (value, None) if function == "write" else (None, value)
     times = [{}, {}] if begins is None else [{"ts": begins}, {"ts": ends}]
@@ -176,6 +230,7 @@ WRITTEN = operation("a", "write", 7, 1, 9)
             "b": operation("a", "write", 8, 3, 4)[:1],
         },
     ],
+    ids=["one file spans the other", "an event without a timestamp", "an invocation within another operation"],
 )
 def test_verdict_does_not_rest_on_files_that_timestamps_cannot_order(files, check, written):
     report = dscheck.verify(written(**files), merge=True, checks=check)
@@ -220,10 +275,10 @@ def test_restart_does_not_hide_skipped_or_repeated_numbers(numbers, written):
 @pytest.mark.parametrize(
     ("write", "read", "skew", "outcome"),
     [
-        ((10, 20), (1, 5), None, "rejected"),  # read before it was written
-        ((10, 20), (15, 30), None, "accepted"),
-        ((10, 20), (1, 5), 50, "unknown"),
-        ((None, None), (None, None), None, "unknown"),
+        pytest.param((10, 20), (1, 5), None, "rejected", id="read before the write"),
+        pytest.param((10, 20), (15, 30), None, "accepted", id="read during the write"),
+        pytest.param((10, 20), (1, 5), 50, "unknown", id="within the skew"),
+        pytest.param((None, None), (None, None), None, "unknown", id="no timestamps"),
     ],
 )
 def test_client_histories_are_merged_by_timestamp(write, read, skew, outcome, written):
@@ -253,9 +308,9 @@ PRODUCER, CONSUMER = 4, 5
 @pytest.mark.parametrize(
     ("one", "other", "messages"),
     [
-        (span(1, CLIENT, 1, 9), span(2, SERVER, 2, 8, parent=1), 2),
-        (span(1, PRODUCER, 1, 2), span(2, CONSUMER, 5, 8, link=1), 1),
-        (span(1, CLIENT, 1, 9), span(1, SERVER, 2, 8), 2),  # as Zipkin does
+        pytest.param(span(1, CLIENT, 1, 9), span(2, SERVER, 2, 8, parent=1), 2, id="call"),
+        pytest.param(span(1, PRODUCER, 1, 2), span(2, CONSUMER, 5, 8, link=1), 1, id="linked consumer"),
+        pytest.param(span(1, CLIENT, 1, 9), span(1, SERVER, 2, 8), 2, id="shared id, as in Zipkin"),
     ],
 )
 @pytest.mark.parametrize("first", [0, 1])
@@ -329,7 +384,8 @@ def test_fields_that_the_spec_needs_are_read_from_all_files_or_requested(written
     )
     (error,) = dscheck.verify(names).errors
     assert (error.file, error.help) == ("a", "name it for all files: --spec x.dsc")
-    assert len(dscheck.verify(["b", "a", "b", "c"], merge=True, checks="delivery").traces) <= 1
+    reordered = dscheck.verify(["b", "a", "b", "c"], merge=True, checks="delivery")
+    assert (reordered.traces, [error.file for error in reordered.errors]) == ((), ["a"])
 
 
 def test_a_file_that_cannot_be_read_leaves_a_gap(written):
