@@ -21,6 +21,7 @@ from dscheck.model_checking.verdicts.vacuity.detection import cautions
 from dscheck.model_checking.verdicts.vacuity.endless_runs import endless_run_remarks
 from dscheck.model_checking.verdicts.vacuity.unused_faults import unused_faults
 from dscheck.results.counterexample import Counterexample
+from dscheck.results.marked_text import CommandAdvice
 from dscheck.results.verdict import BlockResult, Caution, CheckResult, Outcome, PropertyResult, Statistics
 
 if TYPE_CHECKING:
@@ -114,7 +115,8 @@ def _with_advice_after_proof(
     if not exploration.proof or undecided != ["deadlock"] or options.verdicts_only:
         return result
     name = plan.name if plan.line else None
-    return replace(result, advice=options.command("check", checked.source.path, name, "--set", "deadlock=false"))
+    command = options.command("check", checked.source.path, name, "--set", "deadlock=false")
+    return replace(result, advice=CommandAdvice(command))
 
 
 def _unchecked_vacuity(plan: Plan, system: System, exploration: Exploration, verdict: CheckVerdict) -> Iterator[str]:

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule
+from dscheck.traces.wording.rule_summaries import is_rule_summary
 
 
 def without_repeated_reasons(findings: Iterable[TraceFinding]) -> Iterator[TraceFinding]:
@@ -24,8 +25,7 @@ def without_repeated_reasons(findings: Iterable[TraceFinding]) -> Iterator[Trace
         earlier_rules: dict[str, None] = {}
         for line in finding.reason.split("\n"):
             first_rule = first_rules.setdefault(line, finding.check)
-            counts_own_events = line.startswith(("undecided", "violated"))
-            if first_rule == finding.check or counts_own_events:
+            if first_rule == finding.check or is_rule_summary(line):  # A summary counts the rule's own events.
                 lines.append(line)
             else:
                 earlier_rules[f"`{first_rule}`"] = None
