@@ -2,13 +2,14 @@
 
     python bench/idle_time.py [--baseline OTHER/bin/dscheck] [--runs 3] [--rows PATTERN ...] [RUN_FILE ...]
 
-The rows are the shipped examples, the table of `lock_run`, a program that cannot skip, and the given run files. With
-`--baseline`, that program performs the runs in true time. CPU times include the program under test. It needs user
-namespaces, `ip`, `perf`, and an idle machine.
+The rows are the shipped examples, the table of `lock_run`, a program that cannot skip, two Go programs if `go` is
+installed, and the given run files. With `--baseline`, that program performs the runs in true time. CPU times include
+the program under test. It needs user namespaces, `ip`, `perf`, and an idle machine.
 """
 
 import argparse
 import re
+import shutil
 import statistics
 import sys
 import tempfile
@@ -21,6 +22,7 @@ from processes import Cost, Program, ProgramFailed, completed, machine, measured
 
 DSCHECK = (sys.executable, "-m", "dscheck")
 EXAMPLES = ("lock", "election", "replication", "ledger", "clock", "multicast", "store")
+GO_PROGRAMS = {"lease": "Go: leases of 6 s", "raft": "Go: Raft that polls every 10 ms"}
 KEY = re.compile(r"^skip_idle_time *=.*\n", re.MULTILINE)
 
 
@@ -43,8 +45,19 @@ def rows(folder: Path, files: Sequence[Path]) -> Iterator[Row]:
     text = lock.read_text("utf-8").replace("run = 'python3", "run = 'env -u LD_PRELOAD python3")
     without_library.write_text(text, "utf-8")
     yield Row("lock_run with a server that cannot skip", without_library)
+    if shutil.which("go"):
+        yield from go_rows(folder / "go")
     for file in files:
         yield Row(file.name, file.absolute())
+
+
+def go_rows(folder: Path) -> Iterator[Row]:
+    root = Path(__file__).parents[1]
+    shutil.copytree(root / "bench/go_programs", folder)
+    shutil.copy(root / "specs/rules/raft_rules.dsc", folder)
+    for name, title in GO_PROGRAMS.items():
+        completed(["env", "CGO_ENABLED=0", "go", "build", "-buildmode=pie", f"{name}.go"], folder)
+        yield Row(title, folder / f"{name}.run.toml")
 
 
 def copied(folder: Path, name: str) -> Path:

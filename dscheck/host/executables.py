@@ -12,6 +12,7 @@ from pathlib import Path
 _ELF_MAGIC = b"\x7fELF"
 _HEAD_BYTES = 256  # The kernel reads no more of a script's first line.
 _PT_INTERP = 3  # The segment that names the dynamic linker, which a static program lacks.
+_MAX_NAME_BYTES = 1 << 16  # of all section names together
 _MAX_INTERPRETERS = 4  # The interpreter of a script may be a script.
 
 STATIC = "is linked statically"
@@ -35,6 +36,22 @@ def obstacle_to_preloading(program: Path, library: Path) -> str | None:
     except (OSError, ValueError, struct.error):
         pass
     return None
+
+
+def is_go(program: Path) -> bool:
+    """Return whether a file is a Go program of 64 bits, by the names of its sections."""
+    try:
+        head = _head(program)
+        if not head.startswith(_ELF_MAGIC + b"\2"):
+            return False
+        table_start, entry_size, index = struct.unpack_from("=Q10xH2xH", head, 40)  # e_shoff, e_shentsize, e_shstrndx
+        with program.open("rb") as opened:
+            opened.seek(table_start + index * entry_size)
+            start, size = struct.unpack_from("=24xQQ", opened.read(entry_size))  # sh_offset, sh_size
+            opened.seek(start)
+            return b".go.buildinfo\0" in opened.read(min(size, _MAX_NAME_BYTES))
+    except (OSError, ValueError, OverflowError, struct.error):
+        return False
 
 
 def _head(file: Path) -> bytes:

@@ -16,7 +16,7 @@ from dscheck.fault_injection import preloading
 from dscheck.fault_injection.idle_time import run_clock
 from dscheck.host.linux import close_descriptors_except
 
-_FILE_BYTES = 1 << 18  # at least the size of `struct run_file`
+_FILE_BYTES = 33 << 20  # at least the size of `struct run_file`. Most of it stays a hole.
 
 
 class Timekeeper:
@@ -35,7 +35,8 @@ class Timekeeper:
         with ExitStack() as cleanup:
             self._library = cleanup.enter_context(preloading.public_copy())
             self._path = self._library.with_suffix(preloading.RUN_SUFFIX)
-            self._path.write_bytes(bytes(_FILE_BYTES))
+            self._path.touch()
+            os.truncate(self._path, _FILE_BYTES)
             self._path.chmod(0o666)
             self._connection, other_end = socket.socketpair()
             child = os.fork()
@@ -59,7 +60,7 @@ class Timekeeper:
 
     @property
     def obstacle(self) -> str:
-        """What has prevented jumps for the longest time, such as "`etcd` is written in Go"."""
+        """What has prevented jumps for the longest time, such as "`server` uses the signal SIGURG"."""
         return str(self._file.obstacle.decode(errors="replace"))
 
     def has_died(self) -> bool:

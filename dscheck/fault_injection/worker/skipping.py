@@ -3,7 +3,7 @@
 `skip_idle_time` only makes a run faster, so it is never a reason to refuse one. If anything is missing, the run goes on
 in true time, with a note such as:
 
-    Idle time could not be skipped: `etcd` is written in Go, whose waits bypass the C library.
+    Idle time could not be skipped: `server` uses the signal SIGURG.
 """
 
 import os
@@ -23,7 +23,7 @@ from dscheck.fault_injection.network.namespaces import IMPOSSIBLE, enter_private
 from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.fault_injection.processes.guard import Guard
 from dscheck.host import linux
-from dscheck.host.executables import obstacle_to_preloading
+from dscheck.host.executables import STATIC, is_go, obstacle_to_preloading
 from dscheck.report.text.columns import printable
 from dscheck.traces.run_results import RunOutcome, RunVerdict
 
@@ -32,6 +32,7 @@ _BUSY_SECONDS = 5  # A longer run that has skipped less than a second says why.
 _LONG_SECONDS = 30  # A longer run in true time may suggest skipping,
 _SLEEPY_SHARE = 0.05  # if its processes have used less than this share of one core.
 _WITHOUT_LIBRARY = "without LD_PRELOAD"  # the end of that obstacle in runtime/wall_clock/idleness.c
+_STATIC_ADVICE = " Link programs dynamically: omit -static, or for Go use `go build -buildmode=pie`."
 _NETWORK_TOOL = re.compile(r"\b(tc|ip|ip6?tables|nft)\s")
 _SUGGESTION = "The processes mostly slept. With `skip_idle_time = true` in the run file, such a run takes seconds."
 
@@ -90,9 +91,11 @@ class Skipping:
             elif keeper.obstructed_seconds > _OBSTRUCTED_SHARE * seconds:
                 obstacle = keeper.obstacle
             elif skipped < 1 and seconds > _BUSY_SECONDS:
-                obstacle = "the processes hardly ever slept all at once"
+                obstacle = _static_program(cluster) or "the processes hardly ever slept all at once"
         extent = "Not all idle time could be" if skipped >= 1 else "Idle time could not be"
         note = f"{extent} skipped: {printable(obstacle)}." if obstacle else ""
+        if STATIC in obstacle:
+            note += _STATIC_ADVICE
         if skipped >= 1 and obstacle.endswith(_WITHOUT_LIBRARY):
             note += " Its clock may have been behind by the skipped time, which `skip_idle_time = false` avoids."
         return replace(result, skipped_seconds=round(skipped, 3), time_note=note)
@@ -128,18 +131,34 @@ def _obstacle_in_network() -> str:
     return obstacle
 
 
+def _process_ids(cluster: Cluster) -> list[int]:
+    return [pid for name in cluster.running for pid in cluster.process_ids(name)]
+
+
+def _static_program(cluster: Cluster) -> str:
+    """Return the obstacle that a static program is, or nothing. The timekeeper misses one that rarely sleeps."""
+    for pid in _process_ids(cluster):
+        if obstacle_to_preloading(_program_of(pid), preloading.library()) == STATIC:
+            return f"`{Path(os.path.realpath(_program_of(pid))).name}` {STATIC}"
+    return ""
+
+
+def _program_of(pid: int) -> Path:
+    return Path(f"/proc/{pid}/exe")
+
+
 def _would_gain(config: RunConfig, cluster: Cluster, seconds: float) -> bool:
     """Return whether the processes of a run in true time have mostly slept, and nothing is known to prevent jumps."""
-    pids = [pid for name in cluster.running for pid in cluster.process_ids(name)]
+    pids = _process_ids(cluster)
     ended = os.times()
     cpu_seconds = ended.children_user + ended.children_system + sum(map(linux.cpu_seconds, pids))
     if not pids or cpu_seconds > _SLEEPY_SHARE * seconds:
         return False
-    if any(linux.catches_signal(pid, signal.SIGURG) for pid in pids):  # as every Go program does
+    if any(linux.catches_signal(pid, signal.SIGURG) and not is_go(_program_of(pid)) for pid in pids):
         return False
     try:
         library = preloading.library()
-        is_unfit = any(obstacle_to_preloading(Path(f"/proc/{pid}/exe"), library) for pid in pids)
+        is_unfit = any(obstacle_to_preloading(_program_of(pid), library) for pid in pids)
         return not is_unfit and not _obstacle_to_skipping(config)
     except UserError:
         return False

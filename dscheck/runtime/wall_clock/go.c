@@ -3,12 +3,13 @@
  * Go bypasses the C library. When its runtime starts, it looks up the clock's functions in the vDSO: the ELF image
  * whose address is in the auxiliary vector (see vdso(7), and runtime/vdso_linux.go). A constructor runs earlier, so
  * it can put another image there. Go makes a system call for each function that the image lacks. */
-#include "wall_clock.h"
+#include "run_clock.h"
 
 #include <dlfcn.h>
 #include <elf.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #ifdef __x86_64__
@@ -46,10 +47,30 @@ static struct image {
     .names = NAMES,
 };
 
+#define GRAIN 32767 /* Readings are noted rounded up, by less than the kernel's timer slack. */
+#define PAGE_BITS 12
+#define RECENT_STACKS 251
+
+/* Notes each thread's last reading for go_waits.c. A thread of Go may lack thread-local storage, so its id costs a
+ * system call. That is saved if the same stack has just noted the same time. */
+static int read_clock_for_go(clockid_t clock, struct timespec *time)
+{
+    static _Atomic uint64_t recent[RECENT_STACKS];
+    int result = read_clock(clock, time);
+    if (!run || clock != CLOCK_MONOTONIC) return result;
+    int64_t reading = nanoseconds_of(time) | GRAIN;
+    uint64_t page = (uintptr_t)&result >> PAGE_BITS, mark = (uint64_t)reading ^ page;
+    _Atomic uint64_t *slot = &recent[page % RECENT_STACKS];
+    if (*slot == mark) return result;
+    *slot = mark;
+    run->go_readings[raw_system_call(SYS_gettid, 0, 0, 0, 0, 0, 0)] = reading;
+    return result;
+}
+
 bool substitute_vdso(char **initial_environment)
 {
     if (!initial_environment) return false;
-    image.symbols[1].st_value = (uintptr_t)read_clock - (uintptr_t)&image;
+    image.symbols[1].st_value = (uintptr_t)read_clock_for_go - (uintptr_t)&image;
     image.symbols[2].st_value = (uintptr_t)read_time_of_day - (uintptr_t)&image;
     char **end = initial_environment;
     while (*end) end++;

@@ -17,23 +17,17 @@
 
 /* Older headers lack these. The numbers are the same on both processors. */
 #define CALL_IO_URING_ENTER 426
-#define CALL_PIDFD_OPEN 434
-#define CALL_PIDFD_GETFD 438
 #define CALL_EPOLL_PWAIT2 441
 
-#define NOT_YET (-2)            /* no CPU time, and not the -1 of a process that is gone */
 #define CAUGHT_SIGNALS_FIELD 31 /* `sigcatch` in proc_pid_stat(5), if the state has index 0 */
-#define PATH_BYTES 96
 
 /* --- Reading /proc --- */
 
-static const char *path_of(char *buffer, int process, int thread, const char *name)
+const char *path_of(char *buffer, int process, int thread, const char *name)
 {
     snprintf(buffer, PATH_BYTES, "/proc/%d/task/%d/%s", process, thread, name);
     return buffer;
 }
-
-#define PATH_OF(process, thread, name) path_of((char[PATH_BYTES]){0}, process, thread, name)
 
 static bool read_text(int file, char *text, size_t size)
 {
@@ -42,7 +36,7 @@ static bool read_text(int file, char *text, size_t size)
     return length > 0;
 }
 
-static bool read_file(const char *path, char *text, size_t size)
+bool read_file(const char *path, char *text, size_t size)
 {
     int file = open(path, O_RDONLY | O_CLOEXEC);
     bool has_text = read_text(file, text, size);
@@ -68,6 +62,15 @@ bool is_alive(int id)
     char text[128];
     read_file(PATH_OF(id, id, "stat"), text, sizeof text);
     return !strchr("XZ", *fields_of(text));
+}
+
+/* Under a tracer, a pause has the state of any other stop. But disks/interrupted_waits.py then ends the call. */
+bool is_paused(struct thread *thread)
+{
+    char text[128];
+    read_text(thread->stat_file, text, sizeof text);
+    char state = *fields_of(text);
+    return state == 'T' || (state == 't' && read_text(thread->call_file, text, sizeof text) && atol(text) == -1);
 }
 
 int64_t cpu_time_of(int process)
@@ -112,8 +115,8 @@ static bool add_process(struct watch *watch, int id)
 {
     if (process_with(watch, id)) return true;
     if (watch->process_count == MAX_THREADS) return obstruct(watch, id, "is one of too many processes");
-    watch->processes[watch->process_count++] =
-        (struct process){id, .cpu_time = -1, .listed_at = NOT_YET, .connected_at = NOT_YET};
+    watch->processes[watch->process_count++] = (struct process){
+        id, .cpu_time = -1, .listed_at = NOT_YET, .connected_at = NOT_YET, .descriptors_examined_at = NOT_YET};
     return true;
 }
 
@@ -195,6 +198,7 @@ static void note_cpu_times(struct watch *watch)
     for (int i = watch->process_count - 1; i >= 0; i--) {
         struct process *process = &watch->processes[i];
         process->cpu_time = cpu_time_of(process->id);
+        process->is_searched = false;
         if (process->cpu_time >= 0) continue;
         remove_ended_threads(watch, process->id);
         *process = watch->processes[--watch->process_count];
@@ -374,6 +378,15 @@ static bool awaits_file_server(struct thread *thread)
     return strstr(name, "request_wait_answer") || (strstr(name, "fuse_") && strstr(name, "_request"));
 }
 
+/* Parses the file `syscall`. */
+static struct call call_in(char *text)
+{
+    struct call call = {.number = strtol(text, &text, 10)};
+    for (int i = 0; i < 6; i++) call.arguments[i] = strtoul(text, &text, 16);
+    call.stack = strtoul(text, NULL, 16);
+    return call;
+}
+
 /* Reading `syscall` also waits until the thread has left its processor, which its state does not prove. */
 static bool sleeps_harmlessly(struct watch *watch, struct thread *thread, bool is_stopped)
 {
@@ -382,18 +395,19 @@ static bool sleeps_harmlessly(struct watch *watch, struct thread *thread, bool i
     if (!read_text(thread->call_file, text, sizeof text))
         return is_alive(thread->id) && obstruct(watch, thread->process, "may not be examined");
     if (text[0] == 'r') return false; /* "running" */
+    struct call call = call_in(text);
+    bool is_go = watch->run->go_readings[thread->process];
+    enum go_wait_kind go_wait = is_go ? note_go_wait(watch, thread, &call, is_stopped) : OTHER_WAIT;
+    if (is_go && watch->run->has_short_queue) watch->run->has_connected = true; /* It may have, unseen. */
     if (is_stopped) return true;
-    char *rest = text;
-    unsigned long a[6];
-    long number = strtol(rest, &rest, 10);
-    for (int i = 0; i < 6; i++) a[i] = strtoul(rest, &rest, 16);
-    int state = state_as_sleeper(watch->run, thread->id);
-    if (state == WAITING) return true;
-    if (has_timeout_argument(number, a))
+    if (go_wait != OTHER_WAIT) return go_wait == NOTED;
+    if (state_as_sleeper(watch->run, thread->id) == WAITING) return true;
+    if (has_timeout_argument(call.number, call.arguments))
         return obstruct(watch, thread->process, "waits with a timeout that dscheck cannot shorten");
-    if (watch->run->has_socket_timeouts && may_have_socket_timeout(thread, number, (int)a[0]))
+    bool may_have_set_one = is_go || watch->run->has_socket_timeouts;
+    if (may_have_set_one && may_have_socket_timeout(thread, call.number, (int)call.arguments[0]))
         return obstruct(watch, thread->process, "waits with a socket timeout that dscheck cannot shorten");
-    if (number != SYS_futex && awaits_file_server(thread))
+    if (call.number != SYS_futex && awaits_file_server(thread))
         return obstruct(watch, thread->process, "waits for a FUSE file system");
     return true;
 }
@@ -430,6 +444,20 @@ static bool is_asleep(struct watch *watch, struct thread *thread)
     return true;
 }
 
+/* The worker is dscheck's own, and wakes most often. A main thread that has ended has no descriptors in /proc. */
+static bool awaits_any_descriptor_timer(struct watch *watch)
+{
+    for (int i = 0; i < watch->thread_count; i++) {
+        struct thread *thread = &watch->threads[i];
+        struct process *process = process_with(watch, thread->process);
+        if (process->is_searched || process->id == watch->run->worker || thread->examined_at != process->cpu_time)
+            continue;
+        process->is_searched = true;
+        if (awaits_descriptor_timer(watch, thread, process)) return true;
+    }
+    return false;
+}
+
 /* Looks at the thread that was busy last. That spares most rounds their costly part. */
 static bool is_still_busy(struct watch *watch)
 {
@@ -452,7 +480,7 @@ bool is_idle(struct watch *watch)
         watch->busy_thread = index;
         return false;
     }
-    if (has_any_run(watch)) return false;
+    if (awaits_any_descriptor_timer(watch) || has_any_run(watch)) return false;
     /* An id is taken before its thread can be seen, so only a quiet round proves that the lists are complete. */
     watch->listed_after = id;
     for (int i = 0; i < watch->process_count; i++) watch->processes[i].listed_at = watch->processes[i].cpu_time;

@@ -23,8 +23,6 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define PID_LIMIT (1 << 22) /* PID_MAX_LIMIT in proc(5) */
-
 struct node_file {
     struct shared_clock clock;
     bool is_connected[PID_LIMIT]; /* by process id, for a process whose memory map the runner may not read */

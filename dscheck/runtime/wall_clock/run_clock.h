@@ -20,6 +20,7 @@
 #define MAX_VETOES 256
 #define NEVER INT64_MAX
 #define MILLISECOND INT64_C(1000000)
+#define TIMER_LATENCY (10 * MILLISECOND) /* The kernel starts a timer after it is noted, and may fire it late. */
 
 enum slot_state {
     FREE,
@@ -35,9 +36,10 @@ struct sleeper {
     _Atomic int32_t thread;
     _Atomic int64_t deadline;         /* by `run_time` */
     _Atomic int64_t skipped_at_start; /* If nothing has been skipped since, the kernel ends the wait in time. */
+    _Atomic bool was_paused;          /* when the timekeeper last sent the signal */
 };
 
-enum veto_reason { KERNEL_TIMER, GO_RUNTIME, OWN_HANDLER };
+enum veto_reason { KERNEL_TIMER, OWN_HANDLER };
 
 /* A process that needs true time, until a deadline by `run_time` or its end. `key` tells its timers apart. */
 struct veto {
@@ -61,11 +63,14 @@ struct run_file {
     _Atomic int64_t sleepers_used, vetoes_used; /* No later slot has ever been claimed. */
     _Atomic bool has_socket_timeouts;           /* A process has set SO_RCVTIMEO or SO_SNDTIMEO. */
     _Atomic bool has_connected;                 /* A process has called `connect` since the timekeeper cleared this. */
+    _Atomic bool has_short_queue;               /* A process listens with less room than Go asks for. */
     struct veto vetoes[MAX_VETOES];
     struct sleeper sleepers[MAX_SLEEPERS];
+    /* By thread: what Go's runtime has last read on the monotonic clock. It is 0 for the id of any other process. */
+    _Atomic int64_t go_readings[PID_LIMIT];
 };
 
-_Static_assert(sizeof(struct run_file) <= 1 << 18, "fault_injection/idle_time/timekeeper.py creates a smaller file");
+_Static_assert(sizeof(struct run_file) <= 33 << 20, "fault_injection/idle_time/timekeeper.py creates a smaller file");
 
 /* NULL unless this process belongs to a run that skips idle time. */
 extern struct run_file *run;
@@ -145,6 +150,12 @@ bool end_wait(bool is_published);
         if (end_wait(is_published) && outcome == -1 && errno == EINTR) outcome = (timed_out);                          \
         outcome;                                                                                                       \
     })
+
+/* Returns whether the thread was paused when the timekeeper ended its last wait. */
+bool was_paused(void);
+
+/* Like TIMED, for a call that fails with EINTR after SIGSTOP and SIGCONT; see signal(7). It still does. */
+#define TIMED_UNLESS_PAUSED(nanoseconds, call, timed_out) TIMED(nanoseconds, call, was_paused() ? -1 : (timed_out))
 
 /* Replaces the veto of this process with this reason and key. A deadline of 0 withdraws it. */
 void set_veto(enum veto_reason reason, int64_t key, int64_t deadline);

@@ -14,6 +14,7 @@
 #define MAX_SIGNAL_POLLS 10000 /* Only a timekeeper that somebody has stopped or killed takes so long. */
 
 struct run_file *run;
+static bool has_go_runtime; /* It handles the signal itself, so the waits of C code cannot be published. */
 
 /* In another model, glibc may allocate at the first access. musl never does, and refuses this one in `dlopen`. */
 #ifdef __GLIBC__
@@ -24,7 +25,7 @@ struct run_file *run;
 
 static THREAD_LOCAL struct {
     struct sleeper *volatile sleeper;
-    volatile bool is_due;
+    volatile bool is_due, was_paused;
     volatile enum on_signal reaction;
     struct timespec until;
     int64_t lateness; /* that the next wait tolerates */
@@ -89,6 +90,7 @@ static void wake(int number)
     struct sleeper *sleeper = own.sleeper;
     if (!sleeper || sleeper->state != SIGNALLED) return;
     own.is_due = true;
+    own.was_paused = sleeper->was_paused;
     if (own.reaction == READS_DEADLINE_AGAIN) {
         own.until = (struct timespec){0, 0};
         sleeper->state = EXPIRED;
@@ -109,7 +111,7 @@ static bool is_function(handler action)
 /* Node.js and many daemons reset all signals, so the handler stays unless the program has one of its own. */
 WRAP(int, sigaction, (int number, const struct sigaction *action, struct sigaction *previous))
 {
-    if (!run || number != WAKE_SIGNAL) return ORIGINAL(sigaction)(number, action, previous);
+    if (!run || has_go_runtime || number != WAKE_SIGNAL) return ORIGINAL(sigaction)(number, action, previous);
     if (action) {
         bool is_own = is_function(action->sa_handler);
         set_veto(OWN_HANDLER, 0, is_own ? NEVER : 0);
@@ -143,8 +145,16 @@ struct run_file *map_run_file(const char *path)
     return mapped == MAP_FAILED ? NULL : mapped;
 }
 
+/* An earlier thread or program with this id may have left a reading. A needless write would allocate a page. */
+static void declare_language(bool is_go)
+{
+    _Atomic int64_t *reading = &run->go_readings[own_process()];
+    if (*reading != is_go) *reading = is_go;
+}
+
 static void after_fork(void)
 {
+    declare_language(false);
     own.id = 0;
     own.sleeper = NULL;
     struct sigaction action;
@@ -161,7 +171,9 @@ bool join_run(const char *path, bool is_go)
     int32_t process = own_process();
     for (int i = 0; i < run->sleepers_used; i++)
         if (run->sleepers[i].state >= WAITING && run->sleepers[i].thread == process) run->sleepers[i].state = FREE;
-    set_veto(GO_RUNTIME, 0, is_go ? NEVER : 0);
+    set_veto(OWN_HANDLER, 0, 0);
+    has_go_runtime = is_go;
+    declare_language(is_go);
     struct sigaction action;
     if (replaced_sigaction(WAKE_SIGNAL, NULL, &action) == 0) replaced_sigaction(WAKE_SIGNAL, &action, NULL);
     pthread_atfork(NULL, NULL, after_fork);
@@ -196,6 +208,7 @@ static struct sleeper *claim_sleeper(void)
 /* If there is no room, the timekeeper finds an unpublished timeout, and skips nothing. */
 static bool publish(int64_t deadline, enum on_signal reaction)
 {
+    if (has_go_runtime) return false;
     end_wait(true); /* A signal handler may have left the previous wait with `siglongjmp`, as that of bash does. */
     struct sleeper *sleeper = claim_sleeper();
     if (!sleeper) return false;
@@ -246,4 +259,9 @@ bool end_wait(bool is_published)
     own.sleeper = NULL;
     sleeper->state = FREE;
     return own.is_due;
+}
+
+bool was_paused(void)
+{
+    return own.was_paused;
 }

@@ -12,6 +12,13 @@
 /* Between two looks at a busy run, the timekeeper naps for longer and longer. */
 #define SHORTEST_NAP (MILLISECOND / 25)
 #define LONGEST_NAP (20 * MILLISECOND)
+
+/* Jumps pay if they skip so many times the CPU time of the timekeeper. Otherwise it looks at the run only rarely. */
+#define MIN_RETURN 8
+#define MAX_CREDIT (500 * MILLISECOND)
+#define MAX_DEBT (20 * MILLISECOND)
+#define NAP_IN_DEBT (50 * MILLISECOND)
+
 #define CONNECT_RETRY (1100 * MILLISECOND) /* TCP repeats a dropped connection request after a second. */
 
 struct timekeeper {
@@ -19,6 +26,8 @@ struct timekeeper {
     int64_t first_drop;    /* when a series of dropped connection requests began, or 0 */
     int64_t retry_time;    /* when TCP has repeated the latest of them; 0 if that is not awaited yet */
     int64_t obstacle_lead; /* by how much the reported obstacle has outlasted others */
+    int64_t credit;        /* the recently skipped time, less MIN_RETURN times its cost */
+    int64_t cpu_time;      /* when `credit` was updated */
 };
 
 static int64_t skipped_by(struct run_file *file)
@@ -36,14 +45,12 @@ static int64_t time_of(struct run_file *file)
 static void signal_sleeper(struct watch *watch, struct sleeper *sleeper)
 {
     struct thread *thread = thread_with(watch, sleeper->thread);
+    sleeper->was_paused = thread && is_paused(thread);
     if (thread && raw_system_call(SYS_tgkill, thread->process, thread->id, WAKE_SIGNAL, 0, 0, 0) == 0)
         watch->busy_thread = (int)(thread - watch->threads);
     else /* It was killed in its sleep. */
         sleeper->state = FREE;
 }
-
-/* The kernel ends a wait in time unless a jump has shortened it. */
-enum selection { SHORTENED, ALL };
 
 static bool is_selected(struct run_file *file, struct sleeper *sleeper, enum selection selection)
 {
@@ -54,7 +61,7 @@ static bool is_selected(struct run_file *file, struct sleeper *sleeper, enum sel
 static int64_t wake_due(struct watch *watch, enum selection selection)
 {
     struct run_file *file = watch->run;
-    int64_t now = time_of(file), next = NEVER;
+    int64_t now = time_of(file), next = wake_go_threads(watch, now, selection);
     for (int i = 0; i < file->sleepers_used; i++) {
         struct sleeper *sleeper = &file->sleepers[i];
         if (sleeper->state != WAITING || !is_selected(file, sleeper, selection)) continue;
@@ -71,9 +78,10 @@ static int64_t wake_due(struct watch *watch, enum selection selection)
     return next - now;
 }
 
-static int64_t earliest_deadline(struct run_file *file)
+static int64_t earliest_deadline(struct watch *watch)
 {
-    int64_t earliest = NEVER;
+    struct run_file *file = watch->run;
+    int64_t earliest = earliest_go_deadline(watch);
     for (int i = 0; i < file->sleepers_used; i++) {
         int64_t deadline = file->sleepers[i].deadline;
         if (file->sleepers[i].state == WAITING && deadline < earliest) earliest = deadline;
@@ -97,8 +105,7 @@ static void free_dead_sleepers(struct watch *watch)
 static bool has_veto(struct watch *watch, int64_t now)
 {
     static const char *const reasons[] = {
-        [KERNEL_TIMER] = "has armed a timer of the kernel, such as alarm or timerfd",
-        [GO_RUNTIME] = "is written in Go, whose waits bypass the C library",
+        [KERNEL_TIMER] = ARMED_TIMER,
         [OWN_HANDLER] = "uses the signal SIGURG",
     };
     for (int i = 0; i < watch->run->vetoes_used; i++) {
@@ -155,12 +162,25 @@ static bool try_jump(struct timekeeper *keeper)
     int64_t proposal = atomic_fetch_or(&file->skipped, JUMP_PROPOSED) | JUMP_PROPOSED;
     if (!is_idle(watch) || file->holds > 0 || has_veto(watch, time_of(file)) || awaits_connection(keeper)) return false;
     free_dead_sleepers(watch);
-    int64_t next = earliest_deadline(file);
+    int64_t next = earliest_deadline(watch);
     int64_t length = next - time_of(file);
     if (length <= 0) wake_due(watch, ALL); /* The deadline of a paused thread would stay the earliest for ever. */
     if (length <= 0 || next == NEVER) return false;
     /* The sum is rounded up to an even number, which clears the proposal. */
-    return atomic_compare_exchange_strong(&file->skipped, &proposal, (proposal + length) & ~JUMP_PROPOSED);
+    if (!atomic_compare_exchange_strong(&file->skipped, &proposal, (proposal + length) & ~JUMP_PROPOSED)) return false;
+    shorten_go_waits(watch);
+    return true;
+}
+
+/* Returns whether the recent jumps have paid. Those of a program that polls every 10 ms are too short for that. */
+static bool is_worthwhile(struct timekeeper *keeper, int64_t jump_length)
+{
+    int64_t cpu_time = true_time(CLOCK_THREAD_CPUTIME_ID);
+    keeper->credit += jump_length - MIN_RETURN * (cpu_time - keeper->cpu_time);
+    keeper->cpu_time = cpu_time;
+    if (keeper->credit > MAX_CREDIT) keeper->credit = MAX_CREDIT;
+    if (keeper->credit < -MAX_DEBT) keeper->credit = -MAX_DEBT;
+    return keeper->credit >= 0;
 }
 
 /* Returns whether the connection is still open. */
@@ -169,6 +189,17 @@ static bool nap(int connection, int64_t nanoseconds)
     struct timespec time = timespec_of(nanoseconds);
     struct pollfd file = {.fd = connection, .events = POLLIN};
     return raw_system_call(SYS_ppoll, (long)&file, 1, (long)&time, 0, 0, 0) <= 0;
+}
+
+/* Like `nap`, but wakes each sleeper that becomes due meanwhile. */
+static bool rest(struct watch *watch, int connection, int64_t nanoseconds)
+{
+    int64_t end = true_time(CLOCK_MONOTONIC) + nanoseconds;
+    for (int64_t remaining = nanoseconds; remaining > 0; remaining = end - true_time(CLOCK_MONOTONIC)) {
+        int64_t until_next = wake_due(watch, SHORTENED);
+        if (!nap(connection, until_next < remaining ? until_next : remaining)) return false;
+    }
+    return true;
 }
 
 /* Keeps the clock in the file `path` until the other end of `connection` is closed. */
@@ -182,11 +213,11 @@ EXPORTED void dscheck_keep_time(const char *path, int connection)
     prctl(PR_SET_TIMERSLACK, 1000);
     int64_t pause = SHORTEST_NAP;
     for (bool is_open = true; is_open;) {
-        int64_t start = true_time(CLOCK_MONOTONIC);
+        int64_t start = true_time(CLOCK_MONOTONIC), skipped = skipped_by(file);
         watch->obstacle[0] = 0;
         if (try_jump(keeper)) pause = SHORTEST_NAP;
-        int64_t until_next = wake_due(watch, SHORTENED);
-        is_open = nap(connection, until_next < pause ? until_next : pause);
+        bool is_in_debt = !is_worthwhile(keeper, skipped_by(file) - skipped);
+        is_open = rest(watch, connection, is_in_debt ? NAP_IN_DEBT : pause);
         pause += pause / (pause < MILLISECOND / 2 ? 2 : 8);
         if (pause > LONGEST_NAP) pause = LONGEST_NAP;
         if (watch->obstacle[0]) report_obstacle(keeper, true_time(CLOCK_MONOTONIC) - start);

@@ -13,6 +13,7 @@
 #define SEND_TIMEOUT 21    /* SO_SNDTIMEO */
 #define DONT_WAIT 0x40     /* MSG_DONTWAIT */
 
+#define GO_QUEUE 4096 /* Go listens with `net.core.somaxconn`, whose default this is. */
 #define NO_TIME (&(struct timespec){0, 0})
 
 typedef const struct timespec *duration;
@@ -80,21 +81,22 @@ WRAP(int, ppoll, (void *files, unsigned long count, duration time, const sigset_
 
 WRAP(int, epoll_wait, (int set, void *events, int count, int timeout))
 {
-    return (int)TIMED(timeout * MILLISECOND, ORIGINAL(epoll_wait)(set, events, count, timeout),
-                      original_epoll_wait(set, events, count, 0));
+    return (int)TIMED_UNLESS_PAUSED(timeout * MILLISECOND, ORIGINAL(epoll_wait)(set, events, count, timeout),
+                                    original_epoll_wait(set, events, count, 0));
 }
 
 WRAP(int, epoll_pwait, (int set, void *events, int count, int timeout, const sigset_t *mask))
 {
-    return (int)TIMED(timeout * MILLISECOND, ORIGINAL(epoll_pwait)(set, events, count, timeout, WAKING(mask)),
-                      original_epoll_pwait(set, events, count, 0, mask));
+    return (int)TIMED_UNLESS_PAUSED(timeout * MILLISECOND,
+                                    ORIGINAL(epoll_pwait)(set, events, count, timeout, WAKING(mask)),
+                                    original_epoll_pwait(set, events, count, 0, mask));
 }
 
 WRAP(int, epoll_pwait2, (int set, void *events, int count, duration time, const sigset_t *mask))
 {
     if (!ORIGINAL(epoll_pwait2)) return (int)with_errno(-ENOSYS);
-    return (int)TIMED(nanoseconds_of(time), original_epoll_pwait2(set, events, count, time, WAKING(mask)),
-                      original_epoll_pwait2(set, events, count, NO_TIME, mask));
+    return (int)TIMED_UNLESS_PAUSED(nanoseconds_of(time), original_epoll_pwait2(set, events, count, time, WAKING(mask)),
+                                    original_epoll_pwait2(set, events, count, NO_TIME, mask));
 }
 
 WRAP(int, select, (int count, void *reading, void *writing, void *failing, struct timeval *time))
@@ -125,6 +127,12 @@ WRAP(int, setsockopt, (int socket, int level, int option, const void *value, uns
     return ORIGINAL(setsockopt)(socket, level, option, value, size);
 }
 
+WRAP(int, listen, (int socket, int room))
+{
+    if (run && room < GO_QUEUE) run->has_short_queue = true;
+    return ORIGINAL(listen)(socket, room);
+}
+
 WRAP(int, connect, (int socket, const void *address, unsigned size))
 {
     if (run) run->has_connected = true;
@@ -141,37 +149,39 @@ static int64_t receive_timeout(int socket)
     return nanoseconds_of_timeval(&time);
 }
 
+#define RECEIVING(socket, call, timed_out) TIMED_UNLESS_PAUSED(receive_timeout(socket), call, timed_out)
+
 WRAP(ssize_t, recvfrom, (int socket, void *data, size_t size, int flags, void *address, void *address_size))
 {
-    return TIMED(receive_timeout(socket), ORIGINAL(recvfrom)(socket, data, size, flags, address, address_size),
-                 original_recvfrom(socket, data, size, flags | DONT_WAIT, address, address_size));
+    return RECEIVING(socket, ORIGINAL(recvfrom)(socket, data, size, flags, address, address_size),
+                     original_recvfrom(socket, data, size, flags | DONT_WAIT, address, address_size));
 }
 
 WRAP(ssize_t, recv, (int socket, void *data, size_t size, int flags))
 {
-    return TIMED(receive_timeout(socket), ORIGINAL(recv)(socket, data, size, flags),
-                 original_recv(socket, data, size, flags | DONT_WAIT));
+    return RECEIVING(socket, ORIGINAL(recv)(socket, data, size, flags),
+                     original_recv(socket, data, size, flags | DONT_WAIT));
 }
 
 WRAP(ssize_t, recvmsg, (int socket, void *message, int flags))
 {
-    return TIMED(receive_timeout(socket), ORIGINAL(recvmsg)(socket, message, flags),
-                 original_recvmsg(socket, message, flags | DONT_WAIT));
+    return RECEIVING(socket, ORIGINAL(recvmsg)(socket, message, flags),
+                     original_recvmsg(socket, message, flags | DONT_WAIT));
 }
 
 WRAP(ssize_t, read, (int file, void *data, size_t size))
 {
-    return TIMED(receive_timeout(file), ORIGINAL(read)(file, data, size), ORIGINAL(recv)(file, data, size, DONT_WAIT));
+    return RECEIVING(file, ORIGINAL(read)(file, data, size), ORIGINAL(recv)(file, data, size, DONT_WAIT));
 }
 
 WRAP(int, accept, (int socket, void *address, void *size))
 {
-    return (int)TIMED(receive_timeout(socket), ORIGINAL(accept)(socket, address, size), with_errno(-EAGAIN));
+    return (int)RECEIVING(socket, ORIGINAL(accept)(socket, address, size), with_errno(-EAGAIN));
 }
 
 WRAP(int, accept4, (int socket, void *address, void *size, int flags))
 {
-    return (int)TIMED(receive_timeout(socket), ORIGINAL(accept4)(socket, address, size, flags), with_errno(-EAGAIN));
+    return (int)RECEIVING(socket, ORIGINAL(accept4)(socket, address, size, flags), with_errno(-EAGAIN));
 }
 
 /* --- For _FORTIFY_SOURCE. The originals report an overflow, but bypass the functions above. --- */

@@ -3,8 +3,6 @@
 
 #include <sys/syscall.h>
 
-#define TIMER_LATENCY (10 * MILLISECOND) /* The kernel starts a timer after it is noted here, and may fire it late. */
-
 /* `length` is 0 if the timer is disarmed, and negative if the setting is invalid. */
 static void note_timer(long number, long timer, int64_t length, bool is_periodic)
 {

@@ -14,6 +14,8 @@
  *   sleepers.c      publishes the deadline of each wait, and ends the wait when the timekeeper signals
  *   timekeeper.c    runs in one process above the run, and makes the jumps
  *   idleness.c      finds out for it whether all threads sleep
+ *   descriptors.c   finds the timers of the kernel behind their descriptors
+ *   go_waits.c      finds the deadlines of Go, which publishes none
  *
  * The other side is in fault_injection. A reading must neither allocate nor lock: allocators and signal handlers read
  * clocks. */
@@ -33,6 +35,7 @@
 #endif
 
 #define NANOSECONDS_PER_SECOND INT64_C(1000000000)
+#define PID_LIMIT (1 << 22) /* PID_MAX_LIMIT in proc(5) */
 #define EXPORTED __attribute__((visibility("default")))
 
 /* The clock of a condition variable or a timer cannot be queried, but the value reveals it. Monotonic clocks count

@@ -6,12 +6,14 @@ import subprocess
 import sys
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from dscheck.fault_injection.messages import Finished
 from dscheck.fault_injection.worker import skipping
 from dscheck.host import linux
-from dscheck.traces.run_results import RunOutcome
+from dscheck.traces.run_results import RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import (
     NODE,
     WORKER,
@@ -150,6 +152,18 @@ def test_obstacle_is_named_once(tmp_path):
     assert "without LD_PRELOAD" in text_of(first)
     assert "behind" in first.time_note
     assert not second.time_note
+
+
+def test_busy_static_program_gets_advice(tmp_path, monkeypatch):
+    monkeypatch.setattr(skipping, "_BUSY_SECONDS", 0)
+    monkeypatch.setattr(skipping, "obstacle_to_preloading", lambda *_: skipping.STATIC)
+    time = skipping.Skipping(config_of(tmp_path))
+    time.config = config_of(tmp_path, skip_idle_time=True)
+    time._timekeeper = SimpleNamespace(has_died=bool, obstructed_seconds=0)
+    cluster = SimpleNamespace(running=["1"], process_ids=lambda _: [os.getpid()])
+    note = time.annotated(Finished(RunVerdict(RunOutcome.ACCEPTED)), cluster).time_note
+    assert "-buildmode=pie" in note
+    assert "hardly" not in note
 
 
 def test_run_without_namespaces_goes_on_in_true_time(tmp_path):

@@ -16,6 +16,7 @@ import pytest
 
 from dscheck.fault_injection.messages import Finished
 from dscheck.fault_injection.preloading import worker_variables
+from dscheck.host.executables import is_go
 from dscheck.traces.run_results import RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import config_of, needs_linux, require_idle_time
 
@@ -31,6 +32,7 @@ BUILDS = {
     "fortified": "cc -O2 -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -pthread waits.c -lrt -o {}",
     "static": "cc -static -pthread waits.c -lrt -o {}",
     "go": "CGO_ENABLED=0 go build -buildmode=pie -o {} waits.go",
+    "go-with-cgo": "CC=cc go build -ldflags=-linkmode=external -o {} waits.go",
     "static-go": "CGO_ENABLED=0 go build -o {} waits.go",
 }
 INTERPRETED = {
@@ -109,6 +111,75 @@ def test_each_wait_ends_at_its_deadline(language, command_of):
         assert all(WAIT - ROUNDING <= seconds < WAIT + LOAD for seconds in by_both_clocks), name
 
 
+# A first build with -buildmode=pie compiles the standard library again.
+@pytest.mark.parametrize("build", [*tiered(pytest.mark.second_tier, "go-with-cgo"), *tiered(pytest.mark.slow, "go")])
+def test_each_wait_of_go_ends_at_its_deadline(build, command_of):
+    assert is_go(Path(*shlex.split(command_of(build))))
+    assert not is_go(Path(sys.executable))
+    (outcome,) = kept(command_of(build))
+    durations = outcome.durations()
+    assert durations.pop("work")[0] < LOAD
+    assert durations.keys() == {"sleep", "context", "socket", "child", "pause"}
+    for name, by_both_clocks in durations.items():
+        assert all(WAIT - ROUNDING <= seconds < WAIT + LOAD for seconds in by_both_clocks), name
+
+
+@pytest.mark.second_tier
+def test_pause_interrupts_the_same_waits_as_in_true_time():
+    code = """
+import ctypes, os, select, subprocess
+libc, poller = ctypes.CDLL(None), select.epoll()
+for name, call in [
+    ("epoll", lambda: libc.epoll_wait(poller.fileno(), bytes(12), 1, 1000_000)),
+    ("poll", lambda: libc.poll(None, 0, 1000_000)),
+]:
+    with subprocess.Popen("sleep 500; kill -STOP $PPID; sleep 2000; kill -CONT $PPID", shell=True):
+        print(name, call())
+print("unpaused", libc.epoll_wait(poller.fileno(), bytes(12), 1, 1000_000))
+"""
+    (outcome,) = kept(f"{PYTHON} -c {shlex.quote(code)}")
+    assert outcome.durations() == {"epoll": [-1], "poll": [0], "unpaused": [0]}
+
+
+UNSEEN_TIMERS = {
+    "timerfd": """
+import ctypes, os
+libc = ctypes.CDLL("libc.so.6")  # This bypasses a preloaded library.
+timer = libc.timerfd_create(time.CLOCK_MONOTONIC, 0)
+libc.timerfd_settime(timer, 0, (ctypes.c_long * 4)(0, 0, 0, 300_000_000), None)
+os.read(timer, 8)
+""",
+    "cork": """
+import socket
+server = socket.create_server(("127.0.0.1", 0))
+client = socket.create_connection(server.getsockname())
+client.send(b"x", socket.MSG_MORE)
+server.accept()[0].recv(1)
+""",
+}
+
+
+@pytest.mark.parametrize("name", UNSEEN_TIMERS)
+def test_clock_waits_for_a_timer_that_the_library_has_not_seen(name):
+    code = f"import time; start = time.monotonic(){UNSEEN_TIMERS[name]}print('wait', time.monotonic() - start)"
+    outcome, afterwards = kept(f"sleep {WAIT} > /dev/null & {PYTHON} -c {shlex.quote(code)}; kill $!", f"sleep {WAIT}")
+    assert outcome.durations()["wait"][0] < LOAD
+    assert afterwards.skipped > WAIT - LOAD
+
+
+@pytest.mark.second_tier
+def test_data_for_which_the_peer_has_no_room_does_not_hold_the_clock():
+    code = """
+import contextlib, socket, time
+server = socket.create_server(("127.0.0.1", 0))
+client = socket.create_connection(server.getsockname(), timeout=1000)
+with contextlib.suppress(TimeoutError):
+    client.sendall(bytes(100 << 20))
+"""
+    (outcome,) = kept(f"{PYTHON} -c {shlex.quote(code)}")
+    assert outcome.skipped > WAIT - LOAD
+
+
 @pytest.mark.second_tier
 def test_paused_sleeper_neither_stops_the_clock_nor_wakes_early():
     script = """
@@ -135,7 +206,7 @@ def test_paused_sleeper_neither_stops_the_clock_nor_wakes_early():
             ("c", "sigurg", "uses the signal SIGURG"),
             ("static", "sleep", UNLOADED),
         ),
-        *tiered(pytest.mark.slow, ("go", "", "is written in Go"), ("static-go", "", UNLOADED)),
+        *tiered(pytest.mark.slow, ("go", "raw", "waits with a timeout"), ("static-go", "sleep", UNLOADED)),
     ],
 )
 def test_wait_that_cannot_be_shortened_keeps_the_run_in_true_time(program, way, obstacle, command_of):
