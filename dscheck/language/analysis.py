@@ -25,7 +25,7 @@ from dscheck.language.pitfalls import warn_about_pitfalls
 from dscheck.language.restrictions import check_timers
 from dscheck.language.rounded_factors import warn_about_rounded_factors
 from dscheck.language.scopes import CONSTANT, Context, DeclaredTypes, Usage
-from dscheck.language.shorthands import without_declaration_shorthands, without_shorthands
+from dscheck.language.shorthands import without_declaration_shorthands, without_shorthands, without_stars
 from dscheck.language.spellings import with_plain_spellings
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.syntax_errors.edits import with_validated_fixes
@@ -103,6 +103,7 @@ def analyse(
         from dscheck.language.exact_rounding import with_exact_rounding
 
         spec = with_exact_rounding(spec, findings)
+    spec = without_stars(spec, source, receivers)
     spec = without_declaration_shorthands(spec, source, findings)
     decimals: set[str] = set()
     if any(isinstance(node, syntax.Decimal) for node in walk(spec)):

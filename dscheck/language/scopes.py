@@ -136,6 +136,7 @@ class Usage:
         signed: The message types that occur in calls to `signed`.
         queued_sends: See `CheckedSpec`.
         receivers: The kind of each collection that `shorthands.methods` took for another, by the span of its change.
+            Also the size of each tuple after `*`, for `shorthands.stars`.
     """
 
     read: set[tuple[str, str]] = field(default_factory=set)

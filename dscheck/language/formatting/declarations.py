@@ -124,6 +124,12 @@ def _block(body: syntax.Block, level: int) -> Iterator[Line]:
         yield from _statement(statement, level, "kept" if number else "none")
 
 
+def _else(before: syntax.Block, otherwise: syntax.Block | None, level: int) -> Iterator[Line]:
+    if otherwise is not None:
+        yield Line(level, "else:", before[-1].span.end, "none")
+        yield from _block(otherwise, level + 1)
+
+
 def _statement(statement: syntax.Statement, level: int, gap: Gap) -> Iterator[Line]:
     start = statement.span.start
     match statement:
@@ -136,12 +142,11 @@ def _statement(statement: syntax.Statement, level: int, gap: Gap) -> Iterator[Li
                 word = "elif"
                 at = body[-1].span.end
                 gap = "none"
-            if otherwise is not None:
-                yield Line(level, "else:", at, "none")
-                yield from _block(otherwise, level + 1)
+            yield from _else(branches[-1][1], otherwise, level)
         case _:
             yield Line(level, format_node(statement), start, gap)
             if isinstance(statement, syntax.For):
                 yield from _block(syntax.joined_loops(statement)[-1].body, level + 1)
+                yield from _else(syntax.joined_loops(statement)[-1].body, statement.otherwise, level)
             elif isinstance(statement, syntax.Choose):
                 yield from _block(statement.body, level + 1)

@@ -99,6 +99,10 @@ def _format_bare(expression: syntax.Expression) -> tuple[str, int]:
             return f"[{format_arguments(items)}]", ATOM
         case syntax.MapOf(pairs):
             return f"{{{', '.join(_pair(key, value) for key, value in pairs)}}}", ATOM
+        case syntax.Starred(value):
+            return f"*{format_operand(value, UNION)}", QUANTIFIER
+        case syntax.LazyGenerator(_, element):
+            return f"({format_expression(element)}{_clauses(syntax.generators_of(expression))})", ATOM
         case syntax.Comprehension(kind, element):
             inside = f"{format_expression(element)}{_clauses(syntax.generators_of(expression))}"
             return (f"{{{inside}}}" if kind == "set" else f"[{inside}]"), ATOM

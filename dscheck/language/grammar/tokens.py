@@ -15,10 +15,10 @@ from dscheck.language.keywords import HARD_KEYWORDS
 LEXEME = re.compile(
     r"[ \t]*(?:(?P<line_end>(?:\n[ \t]*|#[^\n]*)+)|(?P<word>[A-Za-z_][A-Za-z0-9_]*)"
     r'|(?P<DECIMAL>[0-9]+\.[0-9]+)|(?P<NUMBER>[0-9]+)|(?P<STRING>"[^"\n]*")'
-    r"|(?P<sign>\.\.|->|~>|\|\||[=!<>]=|[-+*%|&]=|//=?|\*\*|[^ \t\n]))"
+    r"|(?P<sign>\.\.|->|~>|\|\||[=!<>]=|[-+*%|&^]=|//=?|\*\*|[^ \t\n]))"
 )
 TERMINAL_SPELLINGS = {
-    "ASSIGN": ("=", "+=", "-=", "*=", "//=", "%=", "|=", "&="),
+    "ASSIGN": ("=", "+=", "-=", "*=", "//=", "%=", "|=", "&=", "^="),
     "COMPARE": ("==", "!=", "<=", ">=", "<", ">"),
 }
 """The terminals that have more than one spelling."""

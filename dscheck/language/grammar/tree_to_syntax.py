@@ -134,11 +134,19 @@ def _call_on_generator(tree: Tree) -> syntax.Call:
     return syntax.Call(identifier(function), (_generated(head, clauses),), span=span_of(tree))
 
 
-def _generated(head: Tree, clauses: list[Tree]) -> syntax.Comprehension:
+def _generator_and_default(tree: Tree) -> syntax.Call:
+    function, head, *clauses, default = children_of(tree)
+    generator = _generated(head, clauses, syntax.LazyGenerator)
+    return syntax.Call(identifier(function), (generator, _node(default)), span=span_of(tree))
+
+
+def _generated(
+    head: Tree, clauses: list[Tree], kind: type[syntax.Comprehension] = syntax.Comprehension
+) -> syntax.Comprehension:
     """Return the list comprehension that a generator expression stands for."""
     first, *more = _generators(clauses)
     span = Span(head.start_pos, clauses[-1].end_pos)
-    return syntax.Comprehension("list", _node(head), first.binder, first.condition, tuple(more), span=span)
+    return kind("list", _node(head), first.binder, first.condition, tuple(more), span=span)
 
 
 def _helper(tree: Tree) -> syntax.Helper | syntax.Function:
@@ -219,13 +227,13 @@ def _always(tree: Tree) -> syntax.Progress | syntax.TemporalProperty:
 
 def _for(tree: Tree) -> syntax.For:
     """Convert a loop. Each further binder becomes a nested loop."""
-    first, *more, block = children_of(tree)
+    first, *more, block, otherwise = children_of(tree)
     if len(more) >= MAX_BLOCKS:
         raise DepthError(more[MAX_BLOCKS - 1].start_pos)
     body = _node(block)
     for binder in reversed(more):
-        body = (syntax.For(_for_binder(binder), body, True, span=Span(binder.start_pos, tree.end_pos)),)
-    return syntax.For(_for_binder(first), body, span=span_of(tree))
+        body = (syntax.For(_for_binder(binder), body, True, span=Span(binder.start_pos, block.end_pos)),)
+    return syntax.For(_for_binder(first), body, otherwise=_node(otherwise), span=span_of(tree))
 
 
 def _parallel_assignment(tree: Tree) -> syntax.ParallelAssignment:
@@ -673,6 +681,8 @@ BUILDERS: dict[str, Builder] = {
     "slice_step": only_child(_node),
     "clamped_slice": build(syntax.ClampedSlice, _node, _node, _node, _node),
     "call_on_generator": _call_on_generator,
+    "generator_and_default": _generator_and_default,
+    "starred": build(syntax.Starred, _node),
     "interval_set": build(syntax.Interval, _node, ..., _node),
     "call": build(syntax.Call, identifier, _node),
     "call_gatherer": build(syntax.Call, only_child(identifier), _node),

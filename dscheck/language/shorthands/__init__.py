@@ -4,6 +4,7 @@ The type checker and all later stages thus never see them, and need no code for 
 
     written                     rewritten
     on Vote(true), and so on    see `declarations`
+    f(*pair), [*l, x]           see `stars`
     x = e, l.append(x), break   see `python_forms`
     expect violates assert      expect violates assertion
     expect violates final       expect deadlock
@@ -25,6 +26,15 @@ from dscheck.language.syntax.traversal import walk
 _BUILT_IN_CHECKS = {"assert": "assertion", "final": "deadlock", "deadlock": "deadlock"}
 _CORE_SIGNS = ("=", "+=", "-=")
 _MAY_BE_REWRITTEN = syntax.Shorthand | syntax.MemberCall | syntax.FunctionBody | syntax.Unpacking | syntax.LocalVariable
+
+
+def without_stars(spec: syntax.Spec, source: SourceFile, receivers: Mapping[Span, str]) -> syntax.Spec:
+    """Return `spec` with the rewrites that `stars` lists. That module is loaded only if there is a star."""
+    if syntax.Starred not in map(type, walk(spec)):
+        return spec
+    from dscheck.language.shorthands.stars import expand_stars
+
+    return expand_stars(spec, source, receivers)
 
 
 def without_declaration_shorthands(spec: syntax.Spec, source: SourceFile, findings: Findings) -> syntax.Spec:
@@ -112,6 +122,8 @@ def _has_shorthand(node: syntax.Process | syntax.Function, shared: set[str]) -> 
             return True
         if isinstance(part, syntax.For) and isinstance(part.binder.over, syntax.Call | syntax.IfElse):
             return True
-        if isinstance(part, syntax.For) and syntax.Return() in walk(part):
+        if isinstance(part, syntax.Assign) and isinstance(part.target, syntax.ClampedSlice):
+            return True
+        if isinstance(part, syntax.For) and (part.otherwise or syntax.Return() in walk(part)):
             return True
     return False

@@ -14,6 +14,7 @@ from dscheck.language import syntax
 from dscheck.language.mutating_methods import RECEIVERS
 from dscheck.language.syntax.traversal import walk
 
+IN_PLACE_SIGNS = ("|=", "&=", "^=")
 Definition = syntax.Helper | syntax.Function
 _EFFECTS = (
     syntax.Send | syntax.StartTimer | syntax.StopTimer | syntax.EmitEvent | syntax.InvokeOperation | syntax.Respond
@@ -116,9 +117,14 @@ class Changes:
     def _direct(self, code: object) -> Iterator[Change]:
         for node in walk(code):
             match node:
+                case syntax.Assign(syntax.ClampedSlice(base)) if place := place_of(base):
+                    yield Change(place, len(place.steps), node, True)
                 case syntax.Assign(target, operator) if place := place_of(target):
-                    yield Change(place, len(place.steps) - (operator == "="), node, operator in ("|=", "&="))
+                    yield Change(place, len(place.steps) - (operator == "="), node, operator in IN_PLACE_SIGNS)
                 case syntax.ParallelAssignment(targets) | syntax.Delete(targets):
+                    for target in targets:
+                        if isinstance(target, syntax.ClampedSlice) and (place := place_of(target.base)):
+                            yield Change(place, len(place.steps), node, True)
                     for part in filter(None, map(place_of, syntax.single_targets(targets))):
                         yield Change(part, len(part.steps) - 1, node, isinstance(node, syntax.Delete))
                 case syntax.MemberCall() if place := self.receiver_of(node):

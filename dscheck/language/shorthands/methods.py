@@ -13,6 +13,7 @@ assumes one kind, and notes that in the assignment. If the type checker finds an
 """
 
 from dataclasses import replace
+from functools import partial, reduce
 
 from dscheck.base.diagnostics import Fix
 from dscheck.base.source import Span
@@ -24,7 +25,13 @@ from dscheck.language.shorthands.environment import Environment
 from dscheck.language.syntax.traversal import copied, has_key
 
 _Arguments = tuple[syntax.Expression, ...]
-_KINDS = RECEIVERS | {"del": {"map": (1, 1), "list": (1, 1)}, "|=": RECEIVERS["update"], "&=": RECEIVERS["add"]}
+_KINDS = RECEIVERS | {
+    "del": {"map": (1, 1), "list": (1, 1)},
+    "[:]": {"list": (1, 2)},  # Its arguments are the slice and, unless that is deleted, the new value.
+    "|=": RECEIVERS["update"],
+    "&=": RECEIVERS["add"],
+    "^=": {"set": (1, 1), "Boolean": (1, 1), "number": (1, 1)},
+}
 _COUNTERPARTS = {("append", "set"): "add", ("add", "list"): "append", ("extend", "set"): "update"}
 _ADVICE = {
     ("pop", "set"): "which element it takes is unspecified; write `choose x in s:` and then `s.remove(x)`",
@@ -68,13 +75,19 @@ class Mutation:
             return None
         # Only a `let` may choose among the ties of `min` and `max`.
         arguments = tuple(self._taken(one) if _is_extreme(one) else one for one in arguments)
-        return {"list": self._on_list, "set": self._on_set, "map": self._on_map}[self._kind](arguments)
+        rewrites = {"list": self._on_list, "set": self._on_set, "map": self._on_map}
+        return rewrites.get(self._kind, self._toggle)(arguments)
 
     def _on_list(self, arguments: _Arguments) -> syntax.Expression | None:
         span = self._span
         match self._method.name, arguments:
             case "append", _:
                 self._assign("+=", syntax.ListOf(arguments, span=span))
+            case "[:]", (syntax.ClampedSlice(step=None) as part, *value):
+                self._replace_slice(part, value)
+            case "[:]", (syntax.ClampedSlice() as part, *_):
+                positions = syntax.builtin_call("range", self._length(), span=span)
+                self._remove_all_at(self._taken(replace(part, base=positions)), "not in")
             case "extend", (more,):
                 self._assign("+=", more)
             case "appendleft", _:
@@ -138,6 +151,21 @@ class Mutation:
                 self._assign("+=", other)
             case "&=", (other,):
                 self._assign("=", self._binary("&", self._whole(), other))
+            case "^=", (other,):
+                self._assign("=", self._binary("^", self._whole(), other))
+
+    def _toggle(self, arguments: _Arguments) -> None:
+        """Rewrite `^=` on a Boolean or a number."""
+        [other] = arguments
+        if self._kind == "Boolean":
+            self._assign("=", syntax.Comparison((self._whole(), other), ("!=",), span=self._span))
+        elif other == syntax.Number(1):
+            twice_last_bit = self._binary("*", self._number(2), self._binary("%", self._whole(), self._number(2)))
+            self._assign("=", self._binary("-", self._binary("+", self._whole(), other), twice_last_bit))
+        else:
+            advice = "for two bits, write `a = (a + b) % 2`; for several flags, use a set"
+            message = "on a number, `^=` takes only `1`"
+            self._environment.findings.error("DS0310", message, other.span, advice=advice)
 
     def _on_map(self, arguments: _Arguments) -> syntax.Expression | None:
         span = self._span
@@ -170,13 +198,31 @@ class Mutation:
         item = syntax.Assign(self._target, operator, value, *method, span=self._span)
         self._into.append(syntax.Assignments((item,), span=self._span))
 
+    def _replace_slice(self, part: syntax.ClampedSlice, value: list[syntax.Expression]) -> None:
+        """Assign what precedes a slice, the value if there is one, and what follows the slice."""
+        span = self._span
+        # Measuring slices leaves negative, omitted and excessive bounds to their typing rule.
+        from_start = syntax.builtin_call("len", copied(replace(part, high=None)), span=span)
+        start = self._taken(self._binary("-", self._length(), from_start))
+        pieces = [syntax.Slice(self._whole(), None, start, span=span), *value]
+        if part.high is not None:
+            stop = self._taken(self._binary("+", copied(start), syntax.builtin_call("len", part, span=span)))
+            pieces.append(syntax.Slice(self._whole(), stop, None, span=span))
+        self._assign("=", reduce(partial(self._binary, "+"), pieces))
+
     def _remove_at(self, position: syntax.Name) -> None:
+        self._remove_all_at(position, "!=")
+
+    def _remove_all_at(self, positions: syntax.Name, operator: str) -> None:
+        """Keep the entries whose index is `!=` one position, or `not in` a list of them."""
         span = self._span
         index = syntax.Name(self._environment.fresh_name("index"), span=span)
         last = self._binary("-", self._length(), self._number(1))
         indices = syntax.Positions(self._number(0), last, self._whole(), span=span)
         binder = syntax.Binder(syntax.Identifier(index.name, span=span), indices, span=span)
-        stays = syntax.Comparison((copied(index), copied(position)), ("!=",), span=span)
+        stays: syntax.Expression = self._binary(operator, copied(index), copied(positions))
+        if operator == "!=":
+            stays = syntax.Comparison((copied(index), copied(positions)), (operator,), span=span)
         item = syntax.Index(self._whole(), index, span=span)
         self._assign("=", syntax.Comprehension("list", item, binder, stays, span=span))
 

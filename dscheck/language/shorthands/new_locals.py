@@ -115,6 +115,7 @@ class _Local:
 
     def _first_unassigned_use(self, block: _Statements) -> syntax.Name | None:
         """Return the first use that needs the value from before a block."""
+        previous = None
         for node in syntax.single_statements(tuple(block)):
             blocks: list[syntax.Block] = []
             evaluated: object = node
@@ -128,18 +129,19 @@ class _Local:
             uses = [*self._free_uses(evaluated), *filter(None, map(self._first_unassigned_use, blocks))]
             if uses:
                 return uses[0]
-            if self._declares(node) or self._always_assigns(node):
+            if self._declares(node) or self._always_assigns(node) or self._loop_assigns(previous, node):
                 break
+            previous = node
         return None
 
     def _always_assigns(self, node: object) -> bool:
         """Return whether the name has a value on every path that goes on after a statement. A loop may not run."""
         match node:
             case tuple():
-                for statement in node:
+                for previous, statement in zip((None, *node), node, strict=False):
                     if self._declares(statement):
                         return any(isinstance(later, _LEAVES_BLOCK) for later in node)
-                    if self._always_assigns(statement):
+                    if self._always_assigns(statement) or self._loop_assigns(previous, statement):
                         return True
                 return False
             case syntax.Assignments(items):
@@ -149,6 +151,31 @@ class _Local:
             case syntax.Choose(_, body):
                 return not self._binds(node) and self._always_assigns(body)
         return isinstance(node, _LEAVES_BLOCK) or self._is_whole_assignment(node)
+
+    def _loop_assigns(self, loop: object, after: object) -> bool:
+        """Return whether these are a loop and its `else`, and the name has a value whichever way the loop ends."""
+        if not (isinstance(loop, syntax.For) and isinstance(after, syntax.If) and after.completes_loop):
+            return False
+        return self._always_assigns(after.otherwise) and self._assigns_before_break((replace(loop, joined=True),))
+
+    def _assigns_before_break(self, block: Sequence[object]) -> bool:
+        """Return whether a part of a loop assigns the name on every path to a `break` of that loop."""
+        for node in block:
+            blocks: list[syntax.Block] = []
+            match node:
+                case syntax.Break():
+                    return False
+                case syntax.If():
+                    blocks = syntax.blocks_of(node)
+                case syntax.Choose(_, body) | syntax.For(_, body, True):
+                    blocks = [body]
+            if self._declares(node) or (blocks and self._binds(node)):
+                return syntax.Break() not in walk(tuple(block))
+            if not all(map(self._assigns_before_break, blocks)):
+                return False
+            if self._always_assigns(node):
+                break
+        return True
 
     def _is_assigned_in(self, block: _Statements) -> bool:
         return any(isinstance(node, syntax.Assign) and node.root.name == self._name for node in walk(tuple(block)))

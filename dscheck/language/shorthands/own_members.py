@@ -77,7 +77,7 @@ def _targets_in(member: syntax.Member) -> list[syntax.Expression]:
                 targets += syntax.single_targets(several)
             case syntax.MemberCall(method):
                 targets.append(method)
-    return targets
+    return [target.base if isinstance(target, syntax.ClampedSlice) else target for target in targets]
 
 
 def _warn_about_bare_targets(targets: list[syntax.Expression], read: set[str], findings: Findings) -> None:

@@ -1,6 +1,6 @@
 """Runs the rewrites of statements on each body, in the order in which they depend on each other.
 
-1. `own_members` removes `self.`.
+1. `own_members` removes `self.`, and `loop_else` the `else` of each loop.
 2. `visited_collections` checks the loops and calls as they were written.
 3. `simple_statements` leaves only plain assignments, with the help of `methods` and `inlining`.
 4. `new_locals` declares the names that these assign.
@@ -24,6 +24,7 @@ from dscheck.language.shorthands.changes import Changes, Definition
 from dscheck.language.shorthands.environment import Environment
 from dscheck.language.shorthands.inlining import Inlined, inlined, without_returns_in_loops
 from dscheck.language.shorthands.jumps import without_jumps
+from dscheck.language.shorthands.loop_else import without_loop_else
 from dscheck.language.shorthands.new_locals import with_declared_locals
 from dscheck.language.shorthands.own_members import parameters_of, without_self
 from dscheck.language.shorthands.simple_statements import SimpleStatements
@@ -106,14 +107,17 @@ class _Bodies:
             case syntax.Function():
                 return self.function(node)
             case syntax.Action() | syntax.Handler() | syntax.Hook() | syntax.Timeout() | syntax.Helper():
-                body = without_returns_in_loops(self._simplified(node.body, node), self._environment)
+                body = without_loop_else(node.body, self._environment)
+                body = without_returns_in_loops(self._simplified(body, node), self._environment)
                 return replace(node, body=self._without_jumps(body, has_coverage=True))
         return node
 
     def function(self, node: syntax.Function) -> syntax.Function:
         if not isinstance(node.body, syntax.FunctionBody):
             return node
-        statements = self._without_jumps(self._simplified(_statements_of(node), node), has_coverage=False)
+        statements = self._without_jumps(
+            self._simplified(_statements_of(node, self._environment), node), has_coverage=False
+        )
         return replace(node, body=replace(node.body, statements=statements))
 
     def _simplified(self, body: syntax.Block, owner: syntax.Member) -> syntax.Block:
@@ -128,7 +132,7 @@ class _Bodies:
         name = node.name.name
         if name not in self._inlined:
             self._active.append(name)
-            statements = self._simplified(_statements_of(node), node)
+            statements = self._simplified(_statements_of(node, self._environment), node)
             self._active.pop()
             if sum(1 for _ in walk(statements)) > MAX_INLINED_NODES:
                 self._give_up("this function is too large after its calls are inlined", node.name.span, "call it less")
@@ -203,11 +207,11 @@ class _Bodies:
         raise SpecError(self._environment.source, self._findings.errors())
 
 
-def _statements_of(function: syntax.Function) -> syntax.Block:
+def _statements_of(function: syntax.Function, environment: Environment) -> syntax.Block:
     """Return the body of a function as statements, of which every path ends in `return` with a value."""
     match function.body:
         case syntax.FunctionBody(statements):
-            block = _returning_none(statements)
+            block = _returning_none(without_loop_else(statements, environment))
         case syntax.LetBlock(values, result):
             block = (*values, syntax.Return(result, span=result.span))
         case result:

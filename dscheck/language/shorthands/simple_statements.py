@@ -17,11 +17,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TypeVar
 
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.builtins import METHODS
 from dscheck.language.mutating_methods import WITH_RESULT
 from dscheck.language.omitted_features import method_call
-from dscheck.language.shorthands.changes import place_of
+from dscheck.language.shorthands.changes import IN_PLACE_SIGNS, place_of
 from dscheck.language.shorthands.environment import Environment
 from dscheck.language.shorthands.inlining import Inlined
 from dscheck.language.shorthands.methods import Mutation
@@ -130,14 +131,22 @@ class SimpleStatements:
     # --- Assignments ---
 
     def _is_simple(self, item: syntax.Assign) -> bool:
-        return item.operator in ("=", "+=", "-=") and not self._has_effect(item)
+        is_slice = isinstance(item.target, syntax.ClampedSlice)
+        return item.operator in ("=", "+=", "-=") and not is_slice and not self._has_effect(item)
 
     def _assignment(self, item: syntax.Assign, into: _Statements) -> None:
         target, operator, value = item.target, item.operator, item.value
+        if isinstance(target, syntax.ClampedSlice):
+            if operator != "=" or target.step is not None:
+                message = "only `=` assigns a slice, and it takes no step"
+                advice = "write `l[i:j] = …`, or assign each entry in a loop over `range(…)`"
+                self._environment.findings.error("DS0315", message, item.span, advice=advice)
+            self._change_slice(target, self._kept(self._value(value, into), target, into), item.span, into)
+            return
         if operator == "=":  # Python evaluates the value before the target.
             value = self._kept(self._value(value, into), target, into)
             target = self._place(target, (), into)
-        elif operator in ("|=", "&="):
+        elif operator in IN_PLACE_SIGNS:
             target, (value,) = self._receiver_and_arguments(target, (value,), into)
             sign = syntax.Identifier(operator, span=item.span)
             Mutation(self._environment, into, target, sign, item.span).rewrite((value,))
@@ -188,14 +197,29 @@ class SimpleStatements:
         return [pair for one, part in zip(target.items, values, strict=True) for pair in self._pairs(one, part, into)]
 
     def _delete(self, target: syntax.Expression, into: _Statements) -> None:
+        if isinstance(target, syntax.ClampedSlice):
+            self._change_slice(target, None, target.span, into)
+            return
         if not isinstance(target, syntax.Index):
-            advice = "write `del m[k]` or `del l[i]`; to reset a variable, assign `none`, `{}` or `[]`"
+            advice = "write `del m[k]`, `del l[i]` or `del l[i:j]`; to reset a variable, assign `none`, `{}` or `[]`"
             message = "`del` removes an entry of a map or list"
             self._environment.findings.error("DS0315", message, target.span, "not an entry", advice=advice)
             return
         collection, arguments = self._receiver_and_arguments(target.base, (target.index,), into)
         word = syntax.Identifier("del", span=target.span)
         Mutation(self._environment, into, collection, word, target.span).rewrite(arguments)
+
+    def _change_slice(
+        self, part: syntax.ClampedSlice, value: syntax.Expression | None, span: Span, into: _Statements
+    ) -> None:
+        """Replace a slice by a value that has no effect, or delete it."""
+        omitted = syntax.Name("none", span=part.span)
+        items, (low, high) = self._receiver_and_arguments(
+            part.base, (part.low or omitted, part.high or copied(omitted)), into
+        )
+        part = replace(part, base=copied(items), low=part.low and low, high=part.high and high)
+        word = syntax.Identifier("[:]", span=part.span)
+        Mutation(self._environment, into, items, word, span).rewrite((part,) if value is None else (part, value))
 
     # --- Effects in expressions ---
 
@@ -221,7 +245,14 @@ class SimpleStatements:
 
     def _in_order(self, operands: tuple[syntax.Expression, ...], into: _Statements) -> tuple[syntax.Expression, ...]:
         values = []
+        tuples: dict[Span, syntax.Name] = {}
         for position, operand in enumerate(operands):
+            if isinstance(operand, syntax.Spread) and self._has_effect(operand):  # `f(*l.pop())` pops only once.
+                if operand.span not in tuples:
+                    whole = self._value(operand.base, into)
+                    tuples[operand.span] = self._environment.saved(whole, into, syntax.PlainValue)
+                values.append(replace(operand, base=copied(tuples[operand.span])))
+                continue
             values.append(self._kept(self._value(operand, into), operands[position + 1 :], into))
         return tuple(values)
 

@@ -6,7 +6,7 @@ Assignments to a `var` keep that meaning. Methods, `del`, views and plain locals
 
 from collections.abc import Iterator
 
-from dscheck.base.diagnostics import Fix, Label
+from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.shorthands.changes import Change, Place, place_of
 from dscheck.language.shorthands.environment import Environment
@@ -64,8 +64,7 @@ def _report_argument(change: Change, argument: syntax.Expression, environment: E
         change.node.span,
         "changed in place",
         related=(Label(argument.span, "in Python, this is shared"),),
-        advice=f"pass `{text}.copy()`, or read `{text}` itself in the helper",
-        fix=Fix(argument.span, f"{text}.copy()", "make a copy"),
+        advice=f"read `{text}` itself in the helper; only if it should see the earlier value, pass `{text}.copy()`",
     )
 
 
@@ -138,6 +137,5 @@ def _report(change: Change, collection: syntax.Expression, environment: Environm
         change.node.span,
         "Python would see the change in later iterations",
         related=(Label(collection.span, "the loop visits this"),),
-        advice=f"visit a copy, `{text}.copy()`, or `break` after the change",
-        fix=Fix(collection.span, f"{text}.copy()", "visit a copy"),
+        advice=f"`break` after the change; only if the loop should not see it, visit a copy, `{text}.copy()`",
     )

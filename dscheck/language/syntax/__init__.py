@@ -12,7 +12,7 @@
     expression  = Number | Decimal | Placeholder | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf
                 | Interval | MapOf | ListOf | Comprehension | MapComprehension | Quantifier | EventQuantifier | Count
                 | Aggregate | Binary | Comparison | EventOrder | Unary | IfElse | NamedArgument | Temporal
-                | MemberCall | LetBlock | Quantity | Scaled | Lambda | SortKey | FunctionBody | ClampedSlice
+                | MemberCall | LetBlock | Quantity | Scaled | Lambda | SortKey | FunctionBody | ClampedSlice | Starred
     type        = NamedType | RangeType | InlineEnum | OptionalType | SetType | MapType | ListType | TupleType
                 | VectorType
 

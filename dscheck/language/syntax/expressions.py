@@ -110,6 +110,11 @@ class Unpacked(Index):
 
 
 @record
+class Spread(Unpacked):
+    """What the analysis makes of `*pair` among arguments: one of these for each item, all with the same span"""
+
+
+@record
 class PositionOf(Index):
     """What the analysis makes of `l.index(x)`: a lookup in the map from each element to its first position"""
 
@@ -166,6 +171,13 @@ class NamedArgument(Node):
     """`term = 1` in a record or message, or an option of `sorted`, `min` or `max`, such as `default = 0`"""
 
     name: Identifier
+    value: "Expression"
+
+
+@record
+class Starred(Node):
+    """`*pair` among the arguments of a call or the items of a literal"""
+
     value: "Expression"
 
 
@@ -261,6 +273,11 @@ class Comprehension(Node):
 @record
 class View(Comprehension):
     """What the analysis makes of `m.values()` or `list(s)`: a list that has no order, whatever it ranges over"""
+
+
+@record
+class LazyGenerator(Comprehension):
+    """The first argument of `next((e for x in l if c), default)`, which is evaluated only up to its first element"""
 
 
 @record
@@ -419,7 +436,7 @@ Expression = (
     Number | Decimal | Placeholder | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf | Interval | MapOf
     | ListOf | Comprehension | MapComprehension | Quantifier | EventQuantifier | Count | Aggregate | Binary | Comparison
     | EventOrder | Unary | IfElse | NamedArgument | Temporal | MemberCall | LetBlock | Quantity | Scaled
-    | Lambda | SortKey | FunctionBody | ClampedSlice
+    | Lambda | SortKey | FunctionBody | ClampedSlice | Starred
 )  # fmt: skip
 
 

@@ -13,6 +13,7 @@ from dscheck.base.record import record
 from dscheck.language.syntax.expressions import (
     Attribute,
     Binder,
+    ClampedSlice,
     ConstantUse,
     Expression,
     Identifier,
@@ -30,7 +31,7 @@ from dscheck.language.syntax.expressions import (
 
 @record
 class Assign(Node):
-    """`left -= 1`; the target is a name, or a chain of indices and fields on one.
+    """`left -= 1`; the target is a name, or a chain of indices and fields on one, or as a shorthand a slice.
 
     Attributes:
         operator: `=`, `+=` or `-=`. The others, such as `|=`, are shorthands.
@@ -50,7 +51,7 @@ class Assign(Node):
     def root(self) -> Name:
         """The variable or local that is changed."""
         target = self.target
-        while isinstance(target, Index | Attribute):
+        while isinstance(target, Index | Attribute | ClampedSlice):
             target = target.base
         if isinstance(target, ConstantUse):  # The type checker refuses it.
             return Name(target.function.name, span=target.span)
@@ -108,7 +109,7 @@ class CallMethod(Node):
 
 @record
 class Delete(Node):
-    """`del held[key], log[0]`"""
+    """`del held[key], log[n:]`"""
 
     targets: tuple[Expression, ...]
 
@@ -246,12 +247,14 @@ class If(Node):
     Attributes:
         tests_flag: It skips the statements after a jump, which has been replaced by setting a Boolean local.
         covers_search: It does nothing, but records whether a branch runs in a loop that has become a quantifier.
+        completes_loop: Its `else` is that of the loop before it, and its test says that `break` has left the loop.
     """
 
     branches: tuple[tuple[Expression, "Block"], ...]
     otherwise: "Block | None"
     tests_flag: bool = field(default=False, repr=False)
     covers_search: bool = field(default=False, repr=False)
+    completes_loop: bool = field(default=False, repr=False)
 
 
 @record
@@ -262,12 +265,14 @@ class For(Node):
         binder: The part `q in S`.
         joined: It is the inner loop of `for p in R, q in S:`, and thus the whole body of the outer one.
         flags: The names of the Boolean locals that have replaced its `break` and `continue`.
+        otherwise: Its `else`, until `language.shorthands` has rewritten it.
     """
 
     binder: Binder
     body: "Block"
     joined: bool = False
     flags: tuple[str, ...] = field(default=(), repr=False)
+    otherwise: "Block | None" = field(default=None, repr=False)
 
 
 @record

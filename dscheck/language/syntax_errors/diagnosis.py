@@ -17,6 +17,7 @@ from dscheck.language.keywords import DECLARATIONS, KEYWORDS, MEMBERS, STATEMENT
 from dscheck.language.syntax_errors.edits import insertion, replacement
 from dscheck.language.syntax_errors.foreign_forms import diagnose_foreign_form, diagnose_omitted_feature
 from dscheck.language.syntax_errors.foreign_operators import diagnose_foreign_operator
+from dscheck.language.syntax_errors.python_lines import keeping_python
 from dscheck.language.syntax_errors.repairs import best_repair, count_parsed, if_all_parses, if_parses, spelling
 from dscheck.language.syntax_errors.text_errors import shortened, suggest_keyword, unmatched_bracket
 
@@ -96,7 +97,7 @@ def diagnose(text: str, chunk: Chunk) -> Diagnostic:
         only_a_name = isinstance(strict, UnexpectedToken) and strict.accepts - {"LPAR"} == {"NAME"}
         if strict is not None and not (only_a_name and _start(strict, chunk) == before.start("word")):
             error = strict
-    return explain(lark, error, text, chunk)
+    return keeping_python(explain(lark, error, text, chunk), text)
 
 
 def _parse_error(
@@ -214,7 +215,7 @@ def _diagnose_character(lark: Lark, text: str, chunk: Chunk, at: int) -> Diagnos
         help=_ADVICE.get(
             character, "names are made of the letters A to Z, digits and `_`" if character.isalpha() else ""
         ),
-        fix=None if character.isalpha() else if_all_parses(lark, text, chunk, removal),
+        fix=None if character.isalpha() or character == "@" else if_all_parses(lark, text, chunk, removal),
     )
 
 

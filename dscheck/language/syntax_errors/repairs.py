@@ -19,10 +19,10 @@ LOOKAHEAD = 40
 """The number of tokens after the error on which a repair is tested."""
 
 SUPERFLUOUS = frozenset({"then", "do"})
-"""The only words that a repair may delete. Other names and numbers are assumed to be intentional."""
+"""The only tokens that a repair may delete. Without its colon, `del log[1:]` would compile and mean something else."""
 
-MEANINGFUL = frozenset({"+=", "-=", "+", "-", "*", "/", "%", "&", "<", ">", "<=", ">=", "!="})
-"""The operators that a repair keeps. Without them, `x =+ 1` and `let x += 1` would compile and mean something else."""
+MEANINGFUL = frozenset({"+=", "-=", "+", "-", "*", "/", "%", "&", "<", ">", "<=", ">=", "!=", "**", "//", "^", "|"})
+"""The operators that a repair keeps. With others, `x =+ 1` and `let x += 1` would compile and mean something else."""
 
 MAX_TRIAL_LENGTH = 100_000
 """The maximum number of characters to reparse in order to confirm a repair."""
@@ -98,8 +98,7 @@ def _repairs(lark: Lark, state: InteractiveParser, error: UnexpectedToken, line:
         return count if count == LOOKAHEAD else count - bool(new)
 
     is_replaceable = written != "\n" and written not in MEANINGFUL
-    is_punctuation = not written[0].isalnum() and written[0] not in '_"'
-    if is_replaceable and (is_punctuation or written in SUPERFLUOUS):
+    if written in SUPERFLUOUS:
         yield Repair(reach("", rest), 0.0, "", replaces=True)
     for terminal in sorted(accepted):
         text = "" if terminal.startswith(("_", "$")) else spelling(lark, terminal)

@@ -9,12 +9,18 @@ changed in place, and the other is used afterwards:
 A forward data-flow analysis tracks which names may share an object. A change through one makes the other *stale*, and
 reading a stale name is an error. Only a *plain local* shares, which is one declared by a bare `name = value`. Locals
 declared with `var`, and variables of the state, always copy. See `sharing` for the term *depth*.
+
+Copying and sharing also agree if the local is stored back, before anything reads or changes the original:
+
+    signers = votes.get(k, [])
+    signers.append(p)           This change is *pending*,
+    votes[k] = signers          until here.
 """
 
 from dataclasses import field
 from typing import NamedTuple
 
-from dscheck.base.diagnostics import Fix, Label
+from dscheck.base.diagnostics import Label
 from dscheck.base.record import mutable
 from dscheck.base.source import Span
 from dscheck.language import syntax
@@ -30,11 +36,9 @@ from dscheck.language.typechecking.sharing import (
     changed_depth,
     depth_of,
     elements_of,
-    is_flat_collection,
     shallow_copy,
     shares_of,
 )
-from dscheck.language.types import Unknown
 
 _LOOP_PASSES = 3  # One iteration links two names, the next changes one, and a third reads the other.
 _MAX_DEPTH = 8
@@ -52,20 +56,38 @@ class _Link(NamedTuple):
 
 @mutable
 class _State:
+    """What may be the case at one point of a body.
+
+    Attributes:
+        stale: For each stale local, the link and the change that made it so.
+        pending: The change of each local that has yet to be stored back, by its link to the original.
+        moved: The links whose entry may have been replaced or moved since, so that storing back settles nothing.
+    """
+
     links: set[_Link] = field(default_factory=set)
     stale: dict[str, tuple[_Link, Span]] = field(default_factory=dict)
+    pending: dict[_Link, Span] = field(default_factory=dict)
+    moved: set[_Link] = field(default_factory=set)
 
     def copy(self) -> "_State":
-        return _State(set(self.links), dict(self.stale))
+        return _State(set(self.links), dict(self.stale), dict(self.pending), set(self.moved))
 
     def include(self, other: "_State") -> None:
         self.links |= other.links
         self.stale |= other.stale
+        self.pending |= other.pending
+        self.moved |= other.moved
+
+    def covers(self, other: "_State") -> bool:
+        has_changes = other.stale.keys() <= self.stale.keys() and other.pending.keys() <= self.pending.keys()
+        return has_changes and other.links <= self.links and other.moved <= self.moved
 
 
 def check_aliases(ctx: Context, body: syntax.Block) -> None:
     """Report the changes in a type-checked body that Python would make visible under another name."""
-    _Analysis(ctx, body).block(body, _State(), {})
+    analysis, state = _Analysis(ctx, body), _State()
+    analysis.block(body, state, {})
+    analysis.leave(state)
 
 
 class _Analysis:
@@ -74,7 +96,13 @@ class _Analysis:
         declarations = [node for node in walk(body) if isinstance(node, syntax.LocalValue | syntax.LocalVariable)]
         self._locals = {node.name.name for node in declarations}
         self._plain = {node.name.name for node in declarations if syntax.is_plain(node)}
-        self._copyable: set[Span] = set()
+        self._entries: dict[_Link, syntax.Expression] = {}  # the entry or variable that a local is another name for
+
+    def leave(self, state: _State) -> None:
+        """Report the changes of variables and parameters that are still pending at an end of the body."""
+        for link, change in state.pending.items():
+            if link.other not in self._locals:
+                self._report(link, change)
 
     def block(self, block: syntax.Block, state: _State, bound: Bindings) -> None:
         """Update `state` to that after a block. `bound` says what the loop variables and temporaries stand for."""
@@ -84,7 +112,7 @@ class _Analysis:
                 case syntax.If(branches):
                     self._read(tuple(condition for condition, _ in branches), state)
                     before = state.copy()
-                    state.links, state.stale = set(), {}
+                    state.links, state.stale, state.pending = set(), {}, {}
                     for branch in syntax.blocks_of(node):
                         after = before.copy()
                         self.block(branch, after, bound)
@@ -94,9 +122,10 @@ class _Analysis:
                     self._read(binder.over, state)
                     inner = {**bound, binder.name.name: elements_of(binder.over, tables, bound)}
                     for _ in range(_LOOP_PASSES if isinstance(node, syntax.For) else 1):
+                        self._move_entries(binder.name.name, state)
                         after = state.copy()
                         self.block(body, after, inner)
-                        if after.links <= state.links and after.stale.keys() <= state.stale.keys():
+                        if state.covers(after):
                             break
                         state.include(after)
                 case syntax.LocalValue(name, value, saved_for) if saved_for:  # a value of `a, b = x, y`
@@ -104,7 +133,12 @@ class _Analysis:
                     bound = {**bound, name.name: frozenset(shares_of(value, tables, bound))}
                 case syntax.LocalValue() | syntax.LocalVariable():
                     self._read(node.value, state)
+                    self._move_entries(node.name.name, state)
                     self._store(node.name.name, 0, node.value, state, bound, is_rebinding=True)
+                    self._note_entry(node.name.name, node.value, node.value.span, state, bound)
+                case syntax.Return():
+                    self._read(node, state)
+                    self.leave(state)
                 case syntax.Assign():
                     self._assign(node, state, bound)
                 case _:
@@ -117,6 +151,9 @@ class _Analysis:
 
     def _assign(self, node: syntax.Assign, state: _State, bound: Bindings) -> None:
         is_rebinding = isinstance(node.target, syntax.Name) and changed_depth(node, self._ctx.tables) < 0
+        is_plain_store = node.operator == "=" and not node.method
+        if is_plain_store:
+            self._store_back(node, state)
         self._read(node.value if is_rebinding and node.operator == "=" else node, state)
         self._change(node, self._ctx.tables, state)
         depth = depth_of(node.target)
@@ -124,6 +161,36 @@ class _Analysis:
             self._store(node.root.name, depth, node.value, state, bound, is_rebinding=is_rebinding)
         elif node.operator == "+=":
             self._store(node.root.name, depth, node.value, state, bound, only_elements=True)
+        if is_plain_store and isinstance(node.value, syntax.Name):
+            self._note_entry(node.value.name, node.target, node.value.span, state, bound)
+        if is_plain_store and is_rebinding:
+            self._note_entry(node.root.name, node.value, node.value.span, state, bound)
+
+    def _note_entry(self, name: str, other: syntax.Expression, span: Span, state: _State, bound: Bindings) -> None:
+        """Note that the local `name` is now another name for `other`, if that is an entry or a variable."""
+        match other:
+            case syntax.MemberCall(syntax.Attribute(base, syntax.Identifier("get")), (key, *defaults)):
+                if not any(any(shares_of(default, self._ctx.tables, bound)) for default in defaults):
+                    other = syntax.Index(base, key, span=other.span)
+        root = other
+        while isinstance(root, syntax.Index | syntax.Attribute):
+            root = root.base
+        has_call = any(isinstance(part, syntax.Call | syntax.MemberCall) for part in walk(other))
+        if name in self._locals and isinstance(root, syntax.Name) and not has_call:
+            link = _Link(name, 0, root.name, depth_of(other), span)
+            self._entries[link] = other
+            state.moved.discard(link)
+
+    def _store_back(self, node: syntax.Assign, state: _State) -> None:
+        """If an assignment puts a local back into its entry, end the link. The assignment makes a new one."""
+        for link, entry in self._entries.items():
+            if node.value == syntax.Name(link.name) and node.target == entry and link not in state.moved:
+                state.pending.pop(link, None)
+                state.links -= {link, _reversed(link)}
+
+    def _move_entries(self, changed: str, state: _State) -> None:
+        """Note that a name has changed, which may be the collection or a key of an entry."""
+        state.moved.update(link for link, entry in self._entries.items() if syntax.Name(changed) in walk(entry))
 
     def _store(
         self,
@@ -146,20 +213,24 @@ class _Analysis:
             direct = _Link(name, depth + position, root, root_depth, value.span)
             links.add(direct)
             links.update(_composed(direct, onward) for onward in state.links if onward.name == root)
-        if is_flat_collection(tables.type_of.get(id(value), Unknown())) and _is_postfix(value):
-            self._copyable.add(value.span)
         if is_rebinding:
             state.links = {link for link in state.links if name not in (link.name, link.other)}
             state.stale.pop(name, None)
+            state.moved.update(link for link in state.pending if link.name == name)
+            if name in self._locals:
+                state.pending = {link: change for link, change in state.pending.items() if link.other != name}
         for link in links:
             if link.other != name and max(link.depth, link.other_depth) <= _MAX_DEPTH:
-                state.links |= {link, _Link(link.other, link.other_depth, name, link.depth, link.value)}
+                state.links |= {link, _reversed(link)}
 
     def _change(self, node: syntax.Assign, tables: Tables, state: _State) -> None:
         depth = changed_depth(node, tables)
+        self._move_entries(node.root.name, state)
         for link in sorted(state.links):
             if link.name == node.root.name and depth >= link.depth:
-                if link.other in self._locals:
+                if link in self._entries:
+                    state.pending.setdefault(link, node.span)
+                elif link.other in self._locals:
                     state.stale[link.other] = link, node.span
                 else:  # A variable or a parameter outlives this body.
                     self._report(link, node.span)
@@ -168,23 +239,44 @@ class _Analysis:
         for node in walk(code):
             if isinstance(node, syntax.Name) and node.name in state.stale:
                 self._report(*state.stale[node.name])
+        for link, change in state.pending.items():
+            if self._reads(code, link.other):
+                self._report(link, change)
+
+    def _reads(self, code: object, name: str) -> bool:
+        """Return whether code may read a local or a variable. A function or helper can read only the latter."""
+        if name in self._locals:
+            return syntax.Name(name) in walk(code)
+        parts = (part for part, _ in walk_with_callees(code, self._ctx.tables))
+        return any(isinstance(part, syntax.Name | syntax.Identifier) and part.name == name for part in parts)
 
     def _report(self, link: _Link, change: Span) -> None:
         text = self._ctx.source.slice(link.value)
-        fix = None
-        advice = "change the original itself, or declare a full copy: `var x = …`"
-        if link.value in self._copyable:
-            fix = Fix(link.value, f"{text}.copy()", "make a copy")
-            advice = f"write `{text}.copy()` for a copy, or change the original itself"
         self._ctx.findings.error(
             "DS0443",
             f"Python would also change the value of `{text}`, or a name for it, but here an assignment copies",
             change,
             "changed in place",
             related=(Label(link.value, "in Python, this is shared"),),
-            advice=advice,
-            fix=fix,
+            advice=self._advice(link),
         )
+
+    def _advice(self, link: _Link) -> str:
+        """Say how to keep Python's meaning. A copy is no fix, since it drops the change that Python makes."""
+        text = self._ctx.text
+        match self._entries.get(link):
+            case syntax.Index(base, syntax.Name(name) as key) if text(key) != name:  # as in `for v in m.values():`
+                return f"loop over the keys, `for k in {text(base)}:`, and change `{text(base)}[k]` itself"
+            case syntax.Index(base, key):
+                entry = f"{text(base)}[{text(key)}]"
+                return f"change `{entry}` itself, or assign the changed value to `{entry}` right afterwards"
+            case syntax.Name(name):
+                return f"change `{name}` itself; only if it should stay as it is, assign `{name}.copy()`"
+        return "change the original itself; only if it should stay as it is, declare a copy: `var x = …`"
+
+
+def _reversed(link: _Link) -> _Link:
+    return _Link(link.other, link.other_depth, link.name, link.depth, link.value)
 
 
 def _composed(first: _Link, second: _Link) -> _Link:
@@ -196,10 +288,3 @@ def _composed(first: _Link, second: _Link) -> _Link:
     depth = first.depth + meeting_depth - first.other_depth
     other_depth = second.other_depth + meeting_depth - second.depth
     return _Link(first.name, depth, second.other, other_depth, first.value)
-
-
-def _is_postfix(value: syntax.Expression) -> bool:
-    """Return whether `.copy()` can follow an expression."""
-    if isinstance(value, syntax.MemberCall):
-        return value.member.name.name == "get"
-    return isinstance(value, syntax.Name | syntax.Index | syntax.Attribute | syntax.Call)

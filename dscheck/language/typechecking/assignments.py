@@ -13,7 +13,7 @@ from dscheck.language.typechecking.local_types import learn_from
 from dscheck.language.typechecking.names import WORDS
 from dscheck.language.typechecking.operators import combine
 from dscheck.language.typechecking.type_rules import fits, plain
-from dscheck.language.types import Id, List, Map, Set, Type, Unknown
+from dscheck.language.types import Bool, Id, Int, List, Map, Set, Type, Unknown
 
 
 def check_assign(ctx: Context, node: syntax.Assign) -> None:
@@ -61,7 +61,7 @@ def _check_value(ctx: Context, node: syntax.Assign, because: Label) -> None:
 
 def _is_assumed_receiver(ctx: Context, node: syntax.Assign, actual: Type) -> bool:
     """Return whether a method was rewritten for the right kind of collection. If not, the analysis starts again."""
-    kinds = {"list": List, "set": Set, "map": Map}
+    kinds = {"list": List, "set": Set, "map": Map, "Boolean": Bool, "number": Int}
     kind = next((name for name, kind in kinds.items() if isinstance(actual, kind)), "other")
     if kind == node.receiver or isinstance(actual, Unknown):
         return True

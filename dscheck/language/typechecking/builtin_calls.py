@@ -45,6 +45,10 @@ def infer_builtin(ctx: Context, node: syntax.Call, expected: Type | None) -> Typ
     builtin = BUILTINS[node.function.name]
     if not _check_allowed_here(ctx, node, builtin):
         return Unknown()
+    if builtin.name == "next" and node.arguments and isinstance(node.arguments[0], syntax.Comprehension):
+        from dscheck.language.typechecking.first_match import infer_first_match
+
+        return infer_first_match(ctx, node, node.arguments[0], expected)
     if len(node.arguments) < builtin.min_arguments or (
         builtin.max_arguments is not None and len(node.arguments) > builtin.max_arguments
     ):

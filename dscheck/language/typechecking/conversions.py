@@ -8,13 +8,17 @@ bool(x)        true if x else false
 all(l)         all(x for x in l)
 """
 
+from dataclasses import replace
+
 from dscheck.language import syntax
+from dscheck.language.checked import Tables
+from dscheck.language.findings import Findings
 from dscheck.language.scopes import Context
-from dscheck.language.syntax.traversal import walk
+from dscheck.language.syntax.traversal import copied, walk
 from dscheck.language.typechecking.expectations import check_inferred, check_iterable, infer_unwrapped
 from dscheck.language.typechecking.templates import Template
 from dscheck.language.typechecking.type_rules import plain
-from dscheck.language.types import Bool, Empty, Int, List, Map, Set, Type, Unknown
+from dscheck.language.types import Bool, Empty, Int, List, Map, Set, Tuple, Type, Unknown
 
 
 def infer_conversion(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
@@ -36,8 +40,21 @@ def infer_conversion(ctx: Context, node: syntax.Call, expected: Type | None) -> 
             return form.infer(form.binary(operand, "+", syntax.Number(0)))
         case "all" | "any":
             return _quantified(form, name, operand)
+        case "list" | "set" if isinstance(node, syntax.BuiltinCall) and (size := _size_of_tuple(ctx, operand)):
+            items = tuple(  # for `[*pair]`
+                syntax.Unpacked(copied(operand) if at else operand, syntax.Number(at), size, span=node.span)
+                for at in range(size)
+            )
+            return form.infer((syntax.ListOf if name == "list" else syntax.SetOf)(items, span=node.span), expected)
         case _:
             return _collection(ctx, form, name, operand, expected)
+
+
+def _size_of_tuple(ctx: Context, operand: syntax.Expression) -> int:
+    """Return the number of items if `operand` is a tuple, and else 0. No type or error is recorded."""
+    trial = replace(ctx, findings=Findings(), tables=Tables(), expansions=dict(ctx.expansions))
+    actual = plain(trial.infer(operand))
+    return len(actual.items) if isinstance(actual, Tuple) else 0
 
 
 def _refuse_quotient(ctx: Context, operand: syntax.Expression) -> None:

@@ -6,6 +6,7 @@
     values(m)              {m[k] for k in m}, or the list [m[k] for k in m] without an order where repetitions count
     max(m)                 max(keys(m)), given a map
     log[-1]                log[len(log) - 1]
+    log[-k]                log[len(log) + -k if -k < 0 else -k], and likewise for a constant index
     max(s, default = d)    max(s) if len(s) > 0 else d
     R(b = 1, a = 2)        R(2, 1)
     Epoch                  0..EPOCHS, given `type Epoch = 0..EPOCHS`
@@ -17,9 +18,8 @@ functions only through `syntax.builtin_call` and binds only fresh names, so no d
 
 from dataclasses import replace
 
-from dscheck.base.diagnostics import Fix
 from dscheck.language import syntax
-from dscheck.language.checked import BuiltinMeaning
+from dscheck.language.checked import BuiltinMeaning, ConstantMeaning, ProcessSetMeaning
 from dscheck.language.named_fields import in_field_order
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import copied
@@ -102,17 +102,41 @@ def view_as_set(ctx: Context, node: syntax.Expression, actual: Type) -> Type:
 
 def refuse_lazy_sequence(ctx: Context, node: syntax.Expression, reason: str) -> Type:
     """Report a use of `range`, `reversed`, `enumerate` or `zip` in which Python's result differs from a list."""
-    fix = Fix(node.span, f"list({ctx.source.slice(node.span)})", "make it a list")
-    ctx.findings.error("DS0342", f"`{ctx.text(node)}` is not a list", node.span, reason, fix=fix)
+    advice = f"if you mean a list, write `list({ctx.text(node)})`"
+    ctx.findings.error("DS0342", f"`{ctx.text(node)}` is not a list", node.span, reason, advice=advice)
     return Unknown()
 
 
 def check_position(ctx: Context, items: syntax.Expression, position: syntax.Expression) -> None:
-    """Check an index or slice bound of a list. A negative literal counts from the end."""
+    """Check an index or slice bound of a list. One that is constant or begins with `-` may count from the end."""
     check(ctx, position, Int())
     match position:
         case syntax.Unary("-", syntax.Number(distance) as number) if distance > 0:
             infer_as(ctx, position, syntax.Binary("-", _length(items), number))
+        case syntax.Number():
+            pass
+        case _ if _begins_with_minus(position) or _is_constant(ctx, position):
+            is_negative = syntax.Comparison((copied(position), syntax.Number(0)), ("<",))
+            from_end = syntax.Binary("+", _length(items), copied(position), span=position.span)
+            infer_as(ctx, position, syntax.IfElse(from_end, is_negative, copied(position), span=position.span))
+
+
+def _begins_with_minus(node: syntax.Expression) -> bool:
+    return _begins_with_minus(node.left) if isinstance(node, syntax.Binary) else isinstance(node, syntax.Unary)
+
+
+def _is_constant(ctx: Context, node: syntax.Expression) -> bool:
+    """Return whether a typed integer is arithmetic on numbers, constants and the sizes of process sets."""
+    match node:
+        case syntax.Name():
+            return isinstance(ctx.tables.name.get(id(node)), ConstantMeaning)
+        case syntax.Binary(_, left, right):
+            return _is_constant(ctx, left) and _is_constant(ctx, right)
+        case syntax.Unary(_, operand):
+            return _is_constant(ctx, operand)
+        case syntax.Call(syntax.Identifier("len"), (members,)):
+            return isinstance(ctx.tables.name.get(id(members)), ProcessSetMeaning)
+    return isinstance(node, syntax.Number)
 
 
 def infer_with_default(

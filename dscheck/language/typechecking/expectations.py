@@ -135,6 +135,8 @@ def check_condition(ctx: Context, node: syntax.Expression) -> None:
         case Set() | Map() | List():
             size = syntax.builtin_call("len", replace(node), span=node.span)
             test = syntax.Comparison((size, syntax.Number(0)), (">",), span=node.span)
+        case Optional(Bool()) if id(node) not in ctx.tables.unwrap:
+            test = syntax.Comparison((replace(node), syntax.Name("true")), ("==",), span=node.span)
         case Optional(inner) if _is_always_true(ctx, inner):
             test = syntax.Comparison((replace(node), syntax.Name("none")), ("!=",), span=node.span)
         case _:
@@ -169,7 +171,10 @@ def as_number(ctx: Context, node: syntax.Expression, actual: Type) -> Type:
     """Count `node` as 0 or 1 if its `actual` type is Boolean. Return the type that results."""
     if plain(actual) != Bool():
         return actual
-    return convert(ctx, node, syntax.IfElse(syntax.Number(1), replace(node), syntax.Number(0), span=node.span))
+    truth = replace(node)
+    if isinstance(ctx.tables.type_of.get(id(node)), Optional):  # `none` is false, but it is not 0.
+        ctx.tables.unwrap.add(id(truth))
+    return convert(ctx, node, syntax.IfElse(syntax.Number(1), truth, syntax.Number(0), span=node.span))
 
 
 def convert(ctx: Context, node: syntax.Expression, conversion: syntax.Expression) -> Type:

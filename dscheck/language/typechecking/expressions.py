@@ -65,6 +65,10 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
             return infer_interval(ctx, node, expected)
         case syntax.MapOf() | syntax.MapComprehension():
             return infer_map(ctx, node, expected)
+        case syntax.LazyGenerator() | syntax.Starred():
+            from dscheck.language.typechecking.sequences import refuse_outside_call
+
+            return refuse_outside_call(ctx, node)
         case syntax.Comprehension():
             return infer_comprehension(ctx, node, expected)
         case syntax.Quantifier(_, binders, condition):

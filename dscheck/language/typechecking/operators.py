@@ -16,6 +16,7 @@ from dscheck.language.typechecking.expectations import (
     check,
     check_condition,
     check_inferred,
+    convert,
     report_unordered,
     report_wrong_type,
     takes_hint,
@@ -26,6 +27,7 @@ from dscheck.language.types import (
     Bool,
     Difference,
     Empty,
+    Enumeration,
     Id,
     Int,
     List,
@@ -55,11 +57,14 @@ def infer_binary(ctx: Context, node: syntax.Binary, expected: Type | None) -> Ty
                 left = left.left
             # Outside a condition, Python's `a or b` would be one of its operands, and not a Boolean.
             is_value = node.operator in {"and", "or"} and expected is not CONDITION
-            for operand in [left, *reversed(spine)]:
+            operands = [left, *reversed(spine)]
+            for operand in operands:
                 if is_value:
                     _check_boolean_operand(ctx, operand, node)
                 else:
                     check_condition(ctx, operand)
+            if is_value and any(ctx.tables.type_of[id(operand)] == Optional(Bool()) for operand in operands):
+                return _deciding_operand(ctx, node, operands)
             return Bool()
         case "in" | "not in":
             return infer_membership(ctx, node)
@@ -71,6 +76,10 @@ def infer_binary(ctx: Context, node: syntax.Binary, expected: Type | None) -> Ty
             return infer_as(ctx, node, syntax.Union("+", node.left, node.right, span=node.span), expected)
         case "^":
             return _symmetric_difference(ctx, node, expected)
+        case "*" if _is_repetition(node):
+            from dscheck.language.typechecking.sequences import infer_repetition
+
+            return infer_repetition(ctx, node, expected)
         case "**":
             check(ctx, node.left, Int())
             check(ctx, node.right, Int())
@@ -87,20 +96,33 @@ def _check_boolean_operand(ctx: Context, operand: syntax.Expression, whole: synt
         if isinstance(actual, Optional):
             advice = f"test `{ctx.text(operand)} != none`; for a default, write `a if a != none else b`"
         report_wrong_type(ctx, "DS0301", message, operand, actual, advice)
-    else:
+    elif actual != Optional(Bool()):
         check_inferred(ctx, operand, actual, Bool())
+
+
+def _deciding_operand(ctx: Context, node: syntax.Binary, operands: list[syntax.Expression]) -> Type:
+    """The type of `a and b` or `a or b` as a value, if an operand may be `none`. As in Python, so may the result."""
+    *tested, result = operands
+    for operand in reversed(tested):
+        if node.operator == "or":
+            result = syntax.IfElse(syntax.Name("true"), operand, result, span=node.span)
+        else:
+            result = syntax.IfElse(result, operand, copied(operand), span=node.span)
+    return convert(ctx, node, result)
 
 
 def _refuse_identity(ctx: Context, node: syntax.Binary) -> Type:
     """Report an `is` that `spellings` has left, because its right side is not `None`, a Boolean or an enum value."""
-    ctx.infer(node.left)
-    ctx.infer(node.right)
+    sides = plain(ctx.infer(node.left)), plain(ctx.infer(node.right))
     sign = "==" if node.operator == "is" else "!="
     between = Span(node.left.span.end, node.right.span.start)
     text = re.sub(r"\bis(\s+not)?\b", sign, ctx.source.slice(between))
     message = f"`{node.operator}` tests only for `None`, `True`, `False` or an enum value"
-    fix = Fix(between, text, f"write `{sign}`")
-    ctx.findings.error("DS0302", message, node.span, "values have no identity", fix=fix)
+    # In Python, two equal collections, records or tuples may be different objects.
+    is_same = all(isinstance(side, Bool | Int | Id | Enumeration) for side in sides)
+    fix = Fix(between, text, f"write `{sign}`") if is_same else None
+    advice = "" if fix else f"to compare the contents, write `{sign}`"
+    ctx.findings.error("DS0302", message, node.span, "values have no identity", advice=advice, fix=fix)
     return Bool()
 
 
@@ -116,11 +138,17 @@ def _symmetric_difference(ctx: Context, node: syntax.Binary, expected: Type | No
     return infer_as(ctx, node, syntax.Binary("+", only_left, only_right, span=node.span), expected)
 
 
+def _is_repetition(node: syntax.Binary) -> bool:
+    return node.operator == "*" and any(isinstance(side, syntax.ListOf) for side in (node.left, node.right))
+
+
 def _arithmetic_chain(ctx: Context, node: syntax.Binary, expected: Type | None) -> Type:
     """Type a left-associative chain of arithmetic operators without recursion."""
     chain = [node]
-    while isinstance(chain[-1].left, syntax.Binary) and chain[-1].left.operator in ARITHMETIC:
-        chain.append(chain[-1].left)
+    while isinstance(inner := chain[-1].left, syntax.Binary) and inner.operator in ARITHMETIC:
+        if _is_repetition(inner):
+            break
+        chain.append(inner)
     left = chain[-1].left
     actual = ctx.infer(left, _collection(expected))
     for operation in reversed(chain):
@@ -282,7 +310,9 @@ def _report_arithmetic(
         case Map(), _ if operator == "-":
             advice = "remove a set of keys: `m -= {key}`"
         case (List(), Int()) | (Int(), List()) if operator == "*":
-            advice = "repeat an element with a comprehension: `[x for i in 1..N]`"
+            advice = (
+                "only a literal can be repeated, as in `[0] * n`; otherwise write `[x for _ in range(n) for x in l]`"
+            )
         case List(), _ if operator == "-":
             advice = "to remove every `x`, filter the list: `[y for y in l if y != x]`"
         case Set(), List():

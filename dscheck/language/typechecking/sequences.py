@@ -1,10 +1,11 @@
-"""Typing rules for Python's slices, `range`, `reversed`, `enumerate` and `zip`. All are lists over indices.
+"""Typing rules for Python's slices, `range`, `reversed`, `enumerate`, `zip` and `*`. All are lists over indices.
 
 l[a:b]          l[i..j], where i and j are a and b counted from the end if negative, and clamped
 range(a, b)     [i for i in a..b - 1]
 reversed(l)     [l[len(l) - 1 - i] for i in 0..len(l) - 1]
 enumerate(l)    [(i, l[i]) for i in 0..len(l) - 1]
 zip(k, l)       [(k[i], l[i]) for i in 0..len(k) - 1 if i < len(l)]
+[x] * n         [x for i in 1..n]
 """
 
 from functools import reduce
@@ -15,9 +16,10 @@ from dscheck.language.syntax.traversal import copied, literal_integer
 from dscheck.language.typechecking.collections import report_not_indexable
 from dscheck.language.typechecking.derived_forms import refuse_lazy_sequence
 from dscheck.language.typechecking.expectations import check, infer_unwrapped, refuse_order, report_wrong_type
+from dscheck.language.typechecking.sharing import mutable_parts
 from dscheck.language.typechecking.templates import Template, Use
 from dscheck.language.typechecking.type_rules import plain
-from dscheck.language.types import Int, List, Map, Nothing, Optional, Set, Type, Unknown, Unordered
+from dscheck.language.types import Int, List, Map, Nothing, Optional, Set, Tuple, Type, Unknown, Unordered
 
 
 def infer_clamped_slice(ctx: Context, node: syntax.ClampedSlice) -> Type:
@@ -91,6 +93,42 @@ def _step(ctx: Context, node: syntax.Expression | None) -> int | None:
     advice = "for a computed step, filter the indices: `[i for i in range(n) if i % step == 0]`"
     ctx.findings.error("DS0310", "a step must be a number other than 0, such as 2 or -1", node.span, advice=advice)
     return None
+
+
+def infer_repetition(ctx: Context, node: syntax.Binary, expected: Type | None) -> Type:
+    """The type of `[x] * n` or `n * [x]`."""
+    literal, times = (node.left, node.right) if isinstance(node.left, syntax.ListOf) else (node.right, node.left)
+    assert isinstance(literal, syntax.ListOf)
+    listed = ctx.infer(literal, expected)
+    if check(ctx, times, Int()) == Unknown():
+        return Unknown()
+    if isinstance(listed, List) and mutable_parts(listed.element):
+        message = "in Python, the items of this list would all be one object"
+        advice = "for separate objects, write `[… for _ in range(n)]`"
+        ctx.findings.error("DS0443", message, node.span, "a change of one would change all", advice=advice)
+        return Unknown()
+    form = Template(ctx, node)
+    binder, _ = form.each("repetition", syntax.Interval(syntax.Number(1), times, span=times.span))
+    match literal.items:
+        case (syntax.Name() | syntax.Number() as item,):  # Without a `let`, it takes its type from `expected`.
+            return form.infer(form.listed(item, binder), expected)
+    inner, each = form.each("item", form.let("items", literal)())
+    more = (syntax.Generator(inner, None),)
+    return form.infer(syntax.Comprehension("list", each(), binder, None, more, span=node.span))
+
+
+def refuse_outside_call(ctx: Context, node: syntax.Starred | syntax.LazyGenerator) -> Type:
+    """Report a generator outside `next`, or a `*` that `shorthands.stars` has left. It may only lack a tuple's size."""
+    if isinstance(node, syntax.LazyGenerator):
+        message = "only `next` takes a generator and another positional argument"
+        ctx.findings.error("DS0124", message, node.span, advice="build a list first: `[e for x in l]`")
+        return Unknown()
+    actual = infer_unwrapped(ctx, node.value)
+    if isinstance(actual, Tuple):
+        ctx.usage.receivers[node.span] = str(len(actual.items))
+    advice = "pass each item, as in `f(l[0], l[1])`; a list, a set, `min`, `max`, `union` and `difference` take any `*`"
+    report_wrong_type(ctx, "DS0341", "the number of items after this `*` is not known", node.value, actual, advice)
+    return Unknown()
 
 
 def infer_sequence(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:

@@ -3,6 +3,9 @@
 Each lists its elements and their keys once. `sorted` then places an element by the number of those that precede it,
 which is a stable sort. A collection without an order cannot break ties, so there `sorted` takes no key, and `min` and
 `max` become a choice among all best elements.
+
+The keys of a map ascend, but in Python the first inserted key wins a tie. So a call that is spelt as in Python, such as
+`max(tally, key = tally.get)`, also becomes a choice. Where there can be no choice, it gets a warning.
 """
 
 from collections.abc import Callable, Collection
@@ -10,14 +13,27 @@ from dataclasses import replace
 
 from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
-from dscheck.language.builtins import BUILTINS
+from dscheck.language.builtins import BUILTINS, METHODS
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import substituted, walk
 from dscheck.language.typechecking.comparisons import check_ordered
 from dscheck.language.typechecking.derived_forms import infer_as, refuse_named_argument
 from dscheck.language.typechecking.expectations import as_number, check_condition, check_iterable, unwrapped
 from dscheck.language.typechecking.type_rules import element_of, has_order, parts_of, phrase, plain, process_within
-from dscheck.language.types import Bool, Difference, Empty, Int, List, Time, Tuple, Type, Unknown, Unordered, Vector
+from dscheck.language.types import (
+    Bool,
+    Difference,
+    Empty,
+    Int,
+    List,
+    Map,
+    Time,
+    Tuple,
+    Type,
+    Unknown,
+    Unordered,
+    Vector,
+)
 
 KEY = Tuple(())
 """The expected type of a key. In a tuple, it unwraps optional items and counts Booleans as numbers."""
@@ -90,6 +106,8 @@ def infer_sorted(ctx: Context, node: syntax.Call) -> Type:
             advice = f"let the values decide a tie: {twice}"
         _refuse_ties(ctx, node, unordered, advice)
         return Unknown()
+    if "key" in options and (mapping := form.map_of_python()):
+        _warn_about_ties(ctx, node, mapping)
     return infer_as(ctx, node, form.sorted(options.get("reverse")))
 
 
@@ -107,6 +125,11 @@ def infer_best(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
     if not form.is_valid():
         return Unknown()
     unordered = form.source_without_order()
+    if unordered is None and (mapping := form.map_of_python()):
+        if ctx.choosing is node:
+            unordered = mapping
+        else:
+            _warn_about_ties(ctx, node, mapping)
     if unordered is None:
         return infer_as(ctx, node, form.first_best(options.get("default")), expected)
     if ctx.choosing is not node:
@@ -171,6 +194,20 @@ def _refuse_ties(ctx: Context, node: syntax.Call, unordered: syntax.Expression, 
     )
 
 
+def _warn_about_ties(ctx: Context, node: syntax.Call, mapping: syntax.Expression) -> None:
+    name = node.function.name
+    advice = f"if the lowest key should come first, write `{name}(sorted({ctx.text(mapping)}), key = …)`"
+    if name != "sorted":
+        advice += f"; to explore every tie, assign the result in a statement of its own, `best = {name}(…)`"
+    ctx.findings.warning(
+        "DS0499",
+        f"in a tie, `{name}` takes the lowest key of `{ctx.text(mapping)}` first",
+        node.span,
+        "Python takes the key that was inserted first",
+        advice=advice,
+    )
+
+
 class _Expansion:
     """Builds the expression that a call abbreviates. It shares the operands, and each name is a new node."""
 
@@ -205,6 +242,11 @@ class _Expansion:
     def source_without_order(self) -> syntax.Expression | None:
         """Return the collection, or one that its comprehension ranges over, if that has no order."""
         return _without_order(self._ctx, self._source)
+
+    def map_of_python(self) -> syntax.Expression | None:
+        """Return the map whose keys are the elements, if the call uses a method, function or slice of Python."""
+        is_python = any(map(_is_python, walk(self._call.arguments)))
+        return _visited_map(self._ctx, self._source) if is_python else None
 
     # --- Expansions ---
 
@@ -323,6 +365,23 @@ def _is_totally_ordered(ctx: Context, call: syntax.Call, node: syntax.Expression
         ctx.findings.error("DS0304", f"`{name}` cannot order by a Boolean", node.span, "it has no order", advice=advice)
         return False
     return check_ordered(ctx, node, culprit, f"`{name}` compares")
+
+
+def _is_python(node: object) -> bool:
+    match node:
+        case syntax.MemberCall(syntax.Attribute(_, method)):
+            return method.name in METHODS
+        case syntax.Call(function):
+            return function.name in BUILTINS and BUILTINS[function.name].is_python
+    return isinstance(node, syntax.ClampedSlice | syntax.Union)
+
+
+def _visited_map(ctx: Context, collection: syntax.Expression) -> syntax.Expression | None:
+    """Return a collection if it is a map, or else a map that its list comprehension ranges over."""
+    if isinstance(collection, syntax.Comprehension) and collection.kind == "list":
+        maps = (_visited_map(ctx, generator.binder.over) for generator in syntax.generators_of(collection))
+        return next(filter(None, maps), None)
+    return collection if isinstance(plain(ctx.tables.type_of[id(collection)]), Map) else None
 
 
 def _without_order(ctx: Context, collection: syntax.Expression) -> syntax.Expression | None:

@@ -4,7 +4,7 @@ A form is a text with holes, such as `<list>[<int>:]`. Each hole takes a variabl
 is a bound name that is renamed in each use. `PLAIN` forms must be accepted. `RISKY` ones may be refused, since their
 result can depend on the order of insertion, or is not what it seems.
 
-No form is one of the documented differences: `/`, a computed negative index, or the order of `for k in m`.
+No form is one of the documented differences: `/`, a negative index that a variable holds, or the order of `for k in m`.
 """
 
 import re
@@ -43,12 +43,16 @@ PLAIN = {
         *("<int> + <int>", "<int> - <int>", "<int> // <int>", "<int> % <int>", "n ** 2", "2 ** abs(n)", "-n ** 2"),
         *("n ** abs(n)", "7 - n // 2 * 3", "len(<list>)", "len(<bag>)", "len(<set>)", "sum(<list>)", "sum(<bag>)"),
         *("max(<bag>)", "min(<bag>, default=<int>)", "min(<list>)", "<list>[0]", "<list>[-1]", "<list>[abs(n)]"),
+        *("<list>[-abs(n)]", "<list>[-1 - abs(n)]", "<list>[1 - 3]"),
         *("<list>.index(<int>)", "<list>.count(<int>)", "list(<bag>).count(<int>)", "<map>.get(<int>, <int>)"),
         *("<map>.get(<int>, l[0])", "<map>[<int>]", "<pair>[0]", "<pair>[-1]", "int(<bool>)", "<int> + <bool>"),
         *("sum(x# > <int> for x# in <bag>)", "sum([x# > 0 for x# in <list>])", "<int> if <test> else <int>"),
         *("sum(x# * y# for x#, y# in <pairs>)", "sum(x# * y# for x#, y# in <map>.items())", "0 if o is None else o"),
         *("sum(y# for _, y# in w.items() if y# > <int>)", "max(<list>, key=lambda x#: x# > 0)"),
         "sum(i# * x# - y# for i#, (x#, y#) in enumerate(<pairs>))",
+        *("next((x# for x# in <list> if x# > <int>), <int>)", "next((6 // x# for x# in <list> if 2 // x#), l[0])"),
+        *("next((x# - y# for x#, y# in <pairs> if y#), 7)", "max(<int>, *<bag>)", "min(*<pair>)", "m.get(*<pair>)"),
+        "next((x# * 3 + y# for x# in <list> for y# in <list> if y# > x#), -1)",
     ],
     "bool": [
         *("not <test>", "bool(<test>)", "<bool> and <bool>", "<bool> or <bool>", "o is None", "o is not None"),
@@ -58,6 +62,7 @@ PLAIN = {
         *("<map>.get(<int>) is None", "<map>.get(<int>) == o", "all(<list>)", "any(<bag>)", "b is True"),
         *("any(6 // x# > 3 for x# in <bag>)", "all(l[abs(x#)] for x# in <bag>)", "any(x# for x# in <list>)"),
         "all(x# <= y# for x#, y# in zip(l, l[1:]))",
+        *("{1: b}.get(n) or b", "({1: b}.get(n) and n > 0) is None", "(b and n < 2 and {1: b}.get(n)) == False"),
     ],
     "test": [
         "<test> and <test>",
@@ -69,6 +74,7 @@ PLAIN = {
         "<bag>",
         "range(<int>)",
         "<map>.get(<int>)",
+        "[None, b][abs(n) % 2]",
     ],
     "list": [
         *("<list>[<int>:]", "<list>[:<int>]", "<list>[<int>:<int>]", "<list>[:]", "<list>[::-1]", "<list>[:o]"),
@@ -78,12 +84,15 @@ PLAIN = {
         *("[x# - y# for x#, y# in <pairs>]", "[x# for x# in <list> if x#]", "[x# for x# in (<int>, <int>)]"),
         *("sorted(<list>, key=lambda x#: (x# % 2 == 0, -x#))", "sorted(<set>, reverse=True)"),
         *("list(x# + 1 for x# in reversed(range(<int>)))", "sorted(list(<bag>) + <list>)"),
+        *("[0] * <int>", "<int> * [<int>, <int>] + <list>", "[*<list>, <int>]", "[<int>, *<pair>, *<list>]"),
+        "list(range(*<pair>))",
     ],
     "set": [
         *("<set> | <set>", "<set> & <set>", "<set> - <set>", "<set> ^ <set>", "s | {0} & {1} ^ {2} - s", "set(<bag>)"),
         *("set(<list>)", "<set>.union(<list>, <set>)", "<set>.intersection(<bag>)", "<set>.difference(<set>)"),
         *("<set>.symmetric_difference(<list>)", "<set>.copy()", "<map>.keys() - <set>", "<set> | <map>.keys()"),
         *("{x# + 1 for x# in <bag>}", "set(x# for x#, _ in <pairs>)", "<set> | set()", "frozenset(<list>)"),
+        *("{*<bag>, <int>}", "{*<pair>, *<set>}", "set().union(*[<set>, <set>])", "<set>.difference(*[<list>])"),
     ],
     "map": [
         *("<map> | {<int>: <int>}", "<map>.copy()", "dict(<pairs>)", "dict(<map>)", "{x#: 1 for x# in <bag>}"),
@@ -120,6 +129,14 @@ PLAIN = {
         "for x#, y# in enumerate(<list>):\n    if y# == <int>:\n        r = x#\n        break",
         "for x# in reversed(k[:]):\n    if not x#:\n        continue\n    <statement>",
         "for x# in list(m.keys()):\n    if m[x#] == 0:\n        del m[x#]",
+        *("del l[<int>:]", "del l[:<int>]", "del l[<int>:<int>]", "del l[:]", "del l[o:<int>:2]", "del l[::-2], k[o:]"),
+        *("l[<int>:] = <list>", "l[<int>:<int>] = <list>", "l[:] = reversed(l)", "l[k.pop():] = [k.pop()]"),
+        *("s ^= <set>", "b ^= <bool>", "r ^= 1", "x# = (*ts.pop(), <int>)\nr = x#[0] - x#[1] * x#[2]"),
+        "for x# in <list>:\n    if x# == <int>:\n        y# = x#\n        break\nelse:\n    y# = 7\nr = y#",
+        "for x# in <bag>:\n    if x# > <int>:\n        break\nelse:\n    <statement>",
+        "for x# in <list>:\n    r += x#\nelse:\n    r += 1",
+        "for x# in l:\n    for y# in k:\n        if x# == y#:\n            break\n"
+        "    else:\n        break\nelse:\n    r = 7",
         "if <test>:\n    <statement>\nelif <test>:\n    <statement>",
     ],
 }

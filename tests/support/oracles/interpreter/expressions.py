@@ -99,6 +99,9 @@ class Evaluator:
                 return value
             case syntax.Scaled(operand, factor):
                 return self.required(operand) * self.program.fraction(factor) // 1
+            case syntax.Binary("and" | "or" as word, left, right) if node.span in self.program.converted:
+                first = self.value(left)
+                return first if bool(first) == (word == "or") else self.value(right)
             case syntax.Binary():
                 return self._binary(node.operator, node.left, node.right)
             case syntax.Comparison(operands, operators):
@@ -107,6 +110,11 @@ class Evaluator:
                 return self._attribute(base, name.name)
             case syntax.Call(syntax.Identifier("values"), (entries,)) if self._repeats_values(node):
                 return python_forms.method(self.required(entries), "values", ())
+            case syntax.Call(syntax.Identifier("next"), (syntax.LazyGenerator(_, element) as generator, default)):
+                otherwise = self.value(default)
+                return next(
+                    (scope.value(element) for scope in self._scopes(syntax.generators_of(generator))), otherwise
+                )
             case syntax.BuiltinCall(function, arguments):
                 return self._call_built_in(function.name, arguments)
             case syntax.Call(function, arguments):
@@ -162,10 +170,26 @@ class Evaluator:
         return call.span in self.program.counted and not is_defined
 
     def index_into(self, collection, node):
-        """Evaluate an index. In a list, a negative literal counts from the end."""
+        """Evaluate an index. In a list, a negative one counts from the end if it is constant or begins with `-`."""
         index = self.value(node)
-        is_literal = isinstance(node, syntax.Unary) and isinstance(node.operand, syntax.Number)
-        return index + len(collection) if isinstance(collection, tuple) and is_literal and index < 0 else index
+        if not isinstance(collection, tuple) or index is None or index >= 0:
+            return index
+        first = node
+        while isinstance(first, syntax.Binary):
+            first = first.left
+        return index + len(collection) if isinstance(first, syntax.Unary) or self._is_constant(node) else index
+
+    def _is_constant(self, node):
+        match node:
+            case syntax.Binary(_, left, right):
+                return self._is_constant(left) and self._is_constant(right)
+            case syntax.Unary(_, operand):
+                return self._is_constant(operand)
+            case syntax.Call(syntax.Identifier("len"), (syntax.Name(name),)):
+                return name in self.program.processes
+            case syntax.Name(name):
+                return name in self.program.constants
+        return isinstance(node, syntax.Number)
 
     def _name(self, name):
         program = self.program
@@ -381,7 +405,8 @@ class Evaluator:
             case syntax.Call(syntax.Identifier("min" | "max" as name), arguments) if "key" in _options(arguments):
                 best = self._best(name, arguments)
                 is_one_collection = len(arguments) - len(_options(arguments)) == 1
-                return best if is_one_collection and not self._has_order(arguments[0]) else best[:1]
+                is_open = is_one_collection and (node.span in self.program.tied or not self._has_order(arguments[0]))
+                return best if is_open else best[:1]
         return [self.value(node)]
 
     def _has_order(self, node):

@@ -69,6 +69,8 @@ class Program:
         for table in tables:
             tables += [call.tables for call in table.call.values() if hasattr(call, "tables")]
         self.converted = {table.core[node].span for table in tables for node in table.converted}
+        # They also tell a map from a set, and only the keys of a map may tie although they are ordered.
+        self.tied = {binder.span for table in tables for binder in table.choices.values()}
         self.counted = {node.span for table in tables for node in table.counted.values()}
         self.traffic = sorted({pair for pairs in checked.senders.values() for pair in pairs})
         self.probed = checked.linked_sets()

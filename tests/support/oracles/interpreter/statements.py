@@ -204,7 +204,13 @@ class Executor:
                 for element in elements(evaluator.value(binder.over)):
                     paths = extend(paths, partial(self.bind(binder.name.name, element)._block, body))
                     paths = [end._replace(jump=None) if end.jump is syntax.Continue else end for end in paths]
-                return paths if joined else [end._replace(jump=None) for end in paths]
+                if joined:
+                    return paths
+                completed = [end for end in paths if end.jump is None]
+                left = [end._replace(jump=None) for end in paths if end.jump is not None]
+                if node.otherwise is None:
+                    return [end._replace(jump=None) for end in paths]
+                return extend(completed, partial(self._block, node.otherwise)) + left
             case syntax.Choose(binder, body, by_chance):
                 collection = evaluator.required(binder.over)
                 weights = _positive_weights(collection) if by_chance else dict.fromkeys(elements(collection), 0)
