@@ -16,8 +16,9 @@ A log has fewer types than a spec, so the type in the spec decides how a recorde
     message     an object with some of its fields
     vector      its entries in order, or by process without those that are 0
 
-A collection may also be recorded as its length, and any value as the text that dscheck prints for it. A variant
-is a tagged value as ITF or Rust writes it: `{"tag": "Some", "value": 1}`, `{"Some": 1}` or `Some(1)`.
+A collection may also be recorded as its length, and any value as the text that dscheck prints for it. The text of a
+collection or record, such as `(1, 0)`, is compared item by item. A variant is a tagged value as ITF or Rust writes it:
+`{"tag": "Some", "value": 1}`, `{"Some": 1}` or `Some(1)`.
 """
 
 import re
@@ -29,6 +30,7 @@ from math import prod
 from typing import Any, Protocol, assert_never
 
 from dscheck.base.record import record
+from dscheck.conformance.printed_collections import collection_in
 from dscheck.model_checking.model import domains
 from dscheck.model_checking.model.domains import Domain, Value, contains, members, order_key
 from dscheck.model_checking.model.values import show
@@ -40,6 +42,7 @@ MAX_VALUES = 1_000  # the largest number of matches that are enumerated for one 
 _NOTHING = frozenset({"none", "None", "null", "nil", ""})
 _EMPTY: tuple[object, ...] = (None, "", {}, [], ())  # how a variant without a payload is written
 _VARIANT = re.compile(r"([A-Za-z_]\w*)\((.*)\)", re.DOTALL)
+_WITHOUT_ITEMS = (domains.Bool, domains.Int, domains.Stamp, domains.Enum, domains.Id, domains.Optional)
 _Fields = tuple[tuple[str, Domain], ...]
 
 
@@ -84,6 +87,7 @@ class TypedValues:
             if self.report_partial and recorded == len(value):
                 self.report_partial("a collection by its length")
             return bool(recorded == len(value))
+        recorded = _with_items(recorded, domain)
         match domain:
             case domains.Bool():
                 return recorded is value or (isinstance(recorded, str) and recorded.lower() == str(value).lower())
@@ -216,6 +220,7 @@ class TypedValues:
 
     def _possible(self, recorded: Any, domain: Domain) -> Iterable[Value] | None:
         """Return a superset of the matching values, or None if the whole domain must be enumerated."""
+        recorded = _with_items(recorded, domain)
         match domain:
             case domains.Int() | domains.Stamp():
                 number = _integer(self._bound(recorded, domain))
@@ -267,6 +272,13 @@ class TypedValues:
                 return None
             candidates.append(values)
         return product(*candidates) if prod(map(len, candidates)) <= MAX_VALUES else None
+
+
+def _with_items(recorded: Any, domain: Domain) -> Any:
+    """Split a text into its items, if the spec has a collection or a record there."""
+    if not isinstance(recorded, str) or isinstance(domain, _WITHOUT_ITEMS):
+        return recorded
+    return collection_in(recorded, domain.name if isinstance(domain, domains.Record) else "")
 
 
 def _paired(parts: Sequence[Any] | None, value: Iterable[Value], fit: Callable[[Any, Value], bool]) -> bool:

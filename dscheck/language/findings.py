@@ -1,5 +1,6 @@
 """Collects diagnostics, removes duplicates and follow-on errors, and suggests spellings."""
 
+import builtins
 from bisect import bisect_left, insort
 from collections.abc import Iterable
 from dataclasses import replace
@@ -139,7 +140,8 @@ def did_you_mean(name: str, span: Span, candidates: Iterable[str]) -> tuple[str,
     candidate = nearest(name, candidates)
     if candidate is None:
         return "", None
-    return f"did you mean `{candidate}`?", Fix(span, candidate, f"write `{candidate}`")
+    is_python = hasattr(builtins, name)  # Then it is no slip, and another name would compute something else.
+    return f"did you mean `{candidate}`?", None if is_python else Fix(span, candidate, f"write `{candidate}`")
 
 
 def quoted_names(words: Iterable[str], limit: int = 20) -> str:

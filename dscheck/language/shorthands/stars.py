@@ -15,6 +15,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from functools import reduce
 from itertools import groupby
+from typing import Any
 
 from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
@@ -27,12 +28,10 @@ def expand_stars(spec: syntax.Spec, source: SourceFile, sizes: Mapping[Span, str
     """Return the rewritten spec. `sizes` has the size of each tuple that is known, by the span of its star."""
 
     def convert(node: object) -> object | None:
-        if not isinstance(node, syntax.Node):
-            return None
-        field = "arguments" if hasattr(node, "arguments") else "items"
+        field = "items" if isinstance(node, syntax.ListOf | syntax.SetOf | syntax.TupleOf) else "arguments"
         if not any(map(_is_starred, getattr(node, field, ()))):
             return None
-        whole = substituted(node, lambda part: None if part is node else convert(part))
+        whole: Any = substituted(node, lambda part: None if part is node else convert(part))
         items: _Items = getattr(whole, field)
         match whole:
             case syntax.ListOf() | syntax.SetOf():
@@ -42,7 +41,8 @@ def expand_stars(spec: syntax.Spec, source: SourceFile, sizes: Mapping[Span, str
             case syntax.MemberCall(syntax.Attribute(_, syntax.Identifier("union" | "difference"))):
                 return replace(whole, arguments=tuple(_united(item, source) for item in items))
         spread = {field: tuple(part for item in items for part in _spread(item, sizes))}
-        return replace(whole, **spread)  # type: ignore[arg-type]  # The field holds expressions.
+        rewritten: object = replace(whole, **spread)
+        return rewritten
 
     return substituted(spec, convert)
 

@@ -40,7 +40,7 @@ def _as_python(line: str) -> str | None:
     if prefix is None:
         return None
     code = line[prefix.end() :].partition("#")[0].rstrip()
-    for completed in (code, f"{code} pass", f"if {code} pass"):
+    for completed in (code.removesuffix(":"), f"{code} pass"):
         try:
             with warnings.catch_warnings():
                 warnings.simplefilter("ignore")

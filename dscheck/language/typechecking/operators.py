@@ -105,9 +105,9 @@ def _deciding_operand(ctx: Context, node: syntax.Binary, operands: list[syntax.E
     *tested, result = operands
     for operand in reversed(tested):
         if node.operator == "or":
-            result = syntax.IfElse(syntax.Name("true"), operand, result, span=node.span)
+            result = syntax.IfElse(syntax.Name("true"), copied(operand), result, span=node.span)
         else:
-            result = syntax.IfElse(result, operand, copied(operand), span=node.span)
+            result = syntax.IfElse(result, copied(operand), operand, span=node.span)
     return convert(ctx, node, result)
 
 

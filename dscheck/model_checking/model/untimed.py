@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
+from dscheck.model_checking.model.always_invariants import with_always_as_invariants
 from dscheck.model_checking.model.analysis.rewriting import map_effects
 from dscheck.model_checking.model.durations import refuse_physical_clocks
 from dscheck.model_checking.model.effects import Effect, Effects, Write
@@ -33,6 +34,7 @@ def lower_without_time(
     Raises:
         SpecError: The spec is invalid under this configuration.
     """
+    checked = with_always_as_invariants(checked)
     durations = configuration.durations
     refuse_physical_clocks(checked, "a recorded trace cannot be compared with a spec")
     refuse_tallies(checked, configuration, "a recorded trace cannot be compared with a spec")

@@ -24,6 +24,7 @@ from dscheck.model_checking.engines.parameterized.logic import Untranslatable
 from dscheck.model_checking.engines.parameterized.obligations import Clause, Obligations, in_words
 from dscheck.model_checking.engines.parameterized.translation import translations
 from dscheck.model_checking.engines.strategy import explore_system
+from dscheck.model_checking.model.always_invariants import with_always_as_invariants
 from dscheck.model_checking.model.constants import evaluate_constant
 from dscheck.model_checking.model.lower import lower
 from dscheck.model_checking.model.lowering.assumptions import assumed
@@ -53,7 +54,7 @@ def for_every_size(checked: CheckedSpec, plan: Plan, options: CheckOptions, obse
         KeyboardInterrupt: the user interrupted it.
     """
     try:
-        return _Check(checked, plan, options, observer).result()
+        return _Check(with_always_as_invariants(checked), plan, options, observer).result()
     except SpecError as error:
         reason = f"the spec is invalid for some size: {error.diagnostics[0].message}; declare a range for the constant"
         return _unknown(checked, plan, options, reason)

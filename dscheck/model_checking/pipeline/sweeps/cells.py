@@ -17,6 +17,7 @@ from dscheck.base.property_kinds import KINDS
 from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
+from dscheck.model_checking.model.always_invariants import with_always_as_invariants
 from dscheck.model_checking.model.plans import Plan
 from dscheck.model_checking.model.selected_properties import built_in_names, narrowed, selected_kinds
 from dscheck.model_checking.model.system import System
@@ -98,7 +99,7 @@ def decide_row(check: RowCheck, heading: SweepRow) -> SweepRow:
 
 def applicable_kinds(checked: CheckedSpec, plan: Plan) -> tuple[dict[str, str], dict[str, str]]:
     """Return the kinds of the selected properties that a row checks, and the reasons why it omits the others."""
-    kinds = selected_kinds(checked, plan)
+    kinds = selected_kinds(with_always_as_invariants(checked) if plan.every else checked, plan)
     omitted = {}
     for name, kind in kinds.items():
         if kind == "within" and plan.configuration.durations.ignored:
