@@ -45,7 +45,7 @@ STATEMENTS = [
     ("l += s", "[x for x in s]", "l += [x for x in s]"),
     ("l = list(s)", "`sorted(…)`", "l = sorted(s)"),
     ("l = sort(l)", "`sorted(l)`", "l = sorted(l)"),
-    ("l = [0] * N", "[x for i in 1..N]", "l = [0 for i in 1..N]"),
+    ("l = l * N", "`[0] * n`", "l = [0] * N"),
     ("n = b", "1 if b else 0", "n = 1 if b else 0"),
     ("n = R(1)[0]", "R(1).…", "n = R(1).a"),
     ("if o: pass", "o != none", "if o != none: pass"),
@@ -141,6 +141,6 @@ def test_no_fix_is_offered_that_would_compile_with_another_meaning(wrong):
 
 
 @pytest.mark.parametrize(("rest", "is_offered"), [("", True), ("\n        n = = =", False)])
-@pytest.mark.parametrize("line", ["n 1", "n = , 1"])
+@pytest.mark.parametrize("line", ["n 1", "n = max(1 2)"])
 def test_a_guessed_token_is_offered_only_if_the_declaration_then_parses(line, rest, is_offered):
     assert (errors_of(f"    action go:\n        {line}{rest}")[0].fix is not None) is is_offered

@@ -50,7 +50,7 @@ def test_each_code_of_the_parser_has_a_page() -> None:
 MISTAKES = [
     (PROCESS + "    action go when m == 0\n            «+» 1 < 3:\n        m = 1\n", "DS0111", None),
     (PROCESS + "    action go when m «=» 0:\n        m = 1\n", "DS0103", "    action go when m == 0:"),
-    (ACTION + "        m «==» 1\n", "DS0103", "        m = 1"),
+    (ACTION + "        m «==» 1\n", "DS0103", None),
     (
         PROCESS + "    action go when m == 0 «&&» m < 3:\n        m = 1\n",
         "DS0104",

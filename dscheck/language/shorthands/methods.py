@@ -65,6 +65,10 @@ class Mutation:
     def rewrite(self, arguments: _Arguments, *, is_result_used: bool = False) -> syntax.Expression | None:
         """Append the statements, and return the value of the call. Return None if it has none, or after an error."""
         self._is_result_used = is_result_used
+        if stars := [one for one in arguments if isinstance(one, syntax.Starred)]:
+            for star in stars:  # The type checker must see it; see `stars`.
+                self._taken(star)
+            return None
         kinds = _KINDS[self._method.name]
         fitting = (kind for kind, (least, most) in kinds.items() if least <= len(arguments) <= most)
         self._kind = self._environment.receivers.get(self._span) or next(fitting, next(iter(kinds)))

@@ -256,14 +256,15 @@ class _Local:
 
     def _report_unread(self, target: syntax.Name, *, is_changed: bool) -> None:
         name = self._name
-        label, fix = did_you_mean(name, target.span, self._environment.changes.state)
+        # There is no fix, since the misspelling may be the bug of a program from which this was copied.
+        label, _ = did_you_mean(name, target.span, self._environment.changes.state)
         advice = f"declare `var {name}: …` in the process to keep its value, or assign to `_` to discard it"
         if is_changed:
             advice = f"an assignment copies, so change the original itself, or declare `var {name}: …` in the process"
-            label, fix = "", None
+            label = ""
         message = f"`{name}` is not a variable, and as a new local it is never read"
         self._environment.findings.error(
-            "DS0201", message, target.span, label or "not declared", advice="" if fix else advice, fix=fix
+            "DS0201", message, target.span, label or "not declared", advice="" if label else advice
         )
 
     def _report_unassigned(self, use: syntax.Name, assigned: syntax.Name) -> None:

@@ -8,7 +8,6 @@ A field or parameter may hide a variable in a member that names the variable wit
 
 from dataclasses import replace
 
-from dscheck.base.diagnostics import Fix
 from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.findings import Findings
@@ -99,5 +98,4 @@ def _report_bare_target(target: syntax.Name, findings: Findings) -> None:
         target.span,
         "the variable, or a new local?",
         advice=f"write `self.{name}` for the variable, or choose another name for a local",
-        fix=Fix(target.span, f"self.{name}", "assign the variable"),
     )

@@ -6,7 +6,7 @@ from typing import assert_never
 from dscheck.language import syntax
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.attributes import infer_attribute
-from dscheck.language.typechecking.calls import infer_call
+from dscheck.language.typechecking.calls import infer_arguments, infer_call
 from dscheck.language.typechecking.collections import (
     infer_aggregate,
     infer_comprehension,
@@ -49,6 +49,9 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
             return infer_index(ctx, node)
         case syntax.Slice():
             return infer_slice(ctx, node)
+        case syntax.Call(_, arguments) | syntax.MemberCall(_, arguments) if syntax.Starred in map(type, arguments):
+            infer_arguments(ctx, arguments)  # The analysis starts again, once it knows how many there are.
+            return Unknown()
         case syntax.Call():
             return infer_call(ctx, node, expected)
         case syntax.ClampedSlice():

@@ -131,12 +131,17 @@ PLAIN = {
         "for x# in list(m.keys()):\n    if m[x#] == 0:\n        del m[x#]",
         *("del l[<int>:]", "del l[:<int>]", "del l[<int>:<int>]", "del l[:]", "del l[o:<int>:2]", "del l[::-2], k[o:]"),
         *("l[<int>:] = <list>", "l[<int>:<int>] = <list>", "l[:] = reversed(l)", "l[k.pop():] = [k.pop()]"),
-        *("s ^= <set>", "b ^= <bool>", "r ^= 1", "x# = (*ts.pop(), <int>)\nr = x#[0] - x#[1] * x#[2]"),
+        *(
+            "s ^= <set>",
+            "b ^= <bool>",
+            "r ^= 1",
+            "l.insert(*<pair>)",
+            "x# = (*ts.pop(), <int>)\nr = x#[0] - x#[1] * x#[2]",
+        ),
         "for x# in <list>:\n    if x# == <int>:\n        y# = x#\n        break\nelse:\n    y# = 7\nr = y#",
         "for x# in <bag>:\n    if x# > <int>:\n        break\nelse:\n    <statement>",
         "for x# in <list>:\n    r += x#\nelse:\n    r += 1",
-        "for x# in l:\n    for y# in k:\n        if x# == y#:\n            break\n"
-        "    else:\n        break\nelse:\n    r = 7",
+        "for x# in l:\n    for y# in k:\n        if x# == y#: break\n    else:\n        break\nelse:\n    r = 7",
         "if <test>:\n    <statement>\nelif <test>:\n    <statement>",
     ],
 }
@@ -174,6 +179,32 @@ RISKY = {
         ),
     ],
 }
+FOREIGN = {
+    "int": [
+        *("~n", "+n", "n << 1", "n >> 1", "n | 1", "n ^ 1", "(x# := n) + x#", "pow(n, 2)", "round(n)", "1_0", "0x2"),
+        *("divmod(n, 2)[0]", "len((n,))", "next(iter(l))", "next(x# for x# in l)", "id(l) - id(l)", "1 if ~b else 2"),
+    ],
+    "bool": ["l is not k", "l[:] is l", "n is r", "b | True", "b & True", "b ^ True", "0 < n in l", "l < k"],
+    "list": ["l * 2", "list(map(abs, l))", "list(filter(None, l))", "[[0]] * 2 == [[0], [0]] and l"],
+    "map": ["{**m}", "{**m, 1: 2}", "dict(**{})", "dict.fromkeys(l, 0)"],
+    "statement": [
+        *(
+            "r **= 2",
+            "r <<= 1",
+            "r >>= 1",
+            "r ^= 3",
+            "r |= 1",
+            "r /= 2",
+            "l *= 2",
+            "r = n = 1",
+            "r = 1; n = 2",
+            "r == 1",
+        ),
+        *("r, = l[:1]", "r, *k = l", "*k, r = l", "l[::2] = l[::2]", "l[1:] += k", "x# = 1,\nr = len(x#)", "t = 1, 2"),
+        *("x# = range(2)\nb = x# == [0, 1]", "for x# in l:\n    del l[0]", "tss = ts", "while r < 2:\n    r += 1"),
+    ],
+}
+"""Python that the language lacks. It is for the test of fixes."""
 _STATEMENT_FOR = {
     "int": "r = {}",
     "bool": "b = {}",

@@ -5,9 +5,10 @@ only the inputs for which CPython raises an exception, and asserts that no body 
 """
 
 import ast
+import warnings
 from copy import deepcopy
 from functools import lru_cache, partial
-from textwrap import indent
+from textwrap import dedent, indent
 
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.limits import SearchEnd
@@ -32,6 +33,43 @@ def is_accepted(body):
     except SpecError:
         return False
     return True
+
+
+def fixed_bodies(body):
+    """Return a body after each fix that is offered for it."""
+    text = f"{_HEAD}    action run:\n{indent(body, ' ' * 8)}\n"
+    return [dedent(fixed.partition("action run:\n")[2]) for fixed in fixed_specs(text)]
+
+
+def fixed_specs(text):
+    """Return a spec after each fix of its errors or warnings."""
+    try:
+        diagnostics = read_spec(SourceFile("body.dsc", text)).warnings
+    except SpecError as error:
+        diagnostics = error.diagnostics
+    fixes = (diagnostic.fix for diagnostic in diagnostics if diagnostic.fix)
+    return [text[: fix.span.start] + fix.replacement + text[fix.span.end :] for fix in fixes]
+
+
+def effect_in_cpython(body, values):
+    """Return the variables after a body, or None if it is not Python or raises an exception."""
+    names = deepcopy(values)
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            exec(body, names)
+    except (
+        ArithmeticError,
+        AttributeError,
+        LookupError,
+        NameError,
+        RuntimeError,
+        StopIteration,
+        SyntaxError,
+        TypeError,
+        ValueError,
+    ):
+        return None
+    return {name: names.get(name) for name in VARIABLES}
 
 
 def result_in_cpython(body, values):

@@ -286,3 +286,31 @@ def test_distinct_recorded_values_differ_without_a_type() -> None:
 
 def test_a_recorded_value_is_shown_as_json_with_sets() -> None:
     assert text_of({"a": {"c2", "c1"}, "b": [None, True, Mode.C1]}) == '{"a": {"c1", "c2"}, "b": [null, true, "c1"]}'
+
+
+DIGIT = Int(0, 9)
+BALLOT = Tuple((DIGIT, NODE))
+ENTRY = Record("Entry", (("term", DIGIT), ("done", Bool())))
+
+
+@pytest.mark.parametrize(
+    ("text", "domain", "expected"),
+    [
+        ("(1, 'b')", BALLOT, [(1, 1)]),
+        ("Some((1,b))", Optional(BALLOT), [(1, 1)]),
+        ("[(1, a), (2, c)]", List(BALLOT, 2), [((1, 0), (2, 2))]),
+        ("(1,)", List(DIGIT, 2), [(1,)]),
+        ("frozenset({2, 1})", Set(DIGIT), [frozenset({1, 2})]),
+        ("set()", Set(DIGIT), [frozenset()]),
+        ("{1: (2, 'a')}", Map(DIGIT, BALLOT), [((1, (2, 0)),)]),
+        ("Entry(done=True, term=3)", ENTRY, [(3, True)]),
+        ("Other(term=3, done=True)", ENTRY, []),
+        ("(1, 'b', 2)", BALLOT, []),
+        ("(1, 'b']", BALLOT, []),
+        ("[1],[2]", List(DIGIT, 2), []),
+        ("{1, 2}", List(DIGIT, 2), []),
+        ("{1: 0, 1: 1}", Map(Int(0, 1), Int(0, 1)), []),
+    ],
+)
+def test_the_text_of_a_collection_is_compared_item_by_item(text, domain, expected):
+    assert list(TypedValues(NAMES).values(text, domain)) == expected

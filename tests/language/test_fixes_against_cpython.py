@@ -1,0 +1,59 @@
+"""A fix that is offered for valid Python keeps its meaning."""
+
+import ast
+import warnings
+from random import Random
+
+import pytest
+
+from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.generators.mutations import pieces
+from tests.support.generators.python_bodies import FOREIGN, PLAIN, RISKY, one_body_for_each, random_body, random_inputs
+from tests.support.oracles.cpython import effect_in_cpython, fixed_bodies
+
+INPUTS = random_inputs(0, 12)
+PLAIN_BODIES = one_body_for_each(PLAIN)
+SIGNS = [":", ",", "*", "**", "~", "+", "<<", "|", "^", "=", "==", " is ", ";", "::"]
+
+
+def changed_meanings(bodies):
+    """Return each body with a fixed one that differs on some input for which the body runs."""
+    return [
+        (body, fixed)
+        for body in bodies
+        for fixed in fixed_bodies(body)
+        if any(effect_in_cpython(body, values) not in (None, effect_in_cpython(fixed, values)) for values in INPUTS)
+    ]
+
+
+def with_another_sign(seed):
+    """Return a plain body with a sign inserted or substituted, which is still Python."""
+    random = Random(seed)
+    while True:
+        found = pieces(random.choice(PLAIN_BODIES))
+        at = random.randrange(len(found))
+        found[at : at + random.randrange(2)] = [random.choice(SIGNS)]
+        try:
+            with warnings.catch_warnings(action="ignore"):
+                ast.parse("".join(found))
+        except SyntaxError:
+            continue
+        return "".join(found)
+
+
+def test_a_sample_of_fixes_keeps_the_meaning():
+    bodies = ["t = 1, 2", "r, = l[:1]", "if ~b:\n    r = 7", "b = l[:] is l", "r == 1", "r = 1\ntss = []"]
+    bodies += ["x = l\nx.append(1)\nr = len(x)", "for x in l:\n    l.remove(x)", "b = range(2) == [0, 1]"]
+    assert fixed_bodies(bodies[0]) == ["t = (1, 2)\n"]
+    assert changed_meanings(bodies) == []
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("forms", [FOREIGN, RISKY], ids=["foreign", "risky"])
+def test_the_fix_of_each_refused_form_keeps_its_meaning(forms):
+    assert changed_meanings(one_body_for_each(forms)) == []
+
+
+@pytest.mark.parametrize("seeds", slow_blocks(range(2000), 200))
+def test_the_fixes_of_generated_bodies_keep_their_meaning(seeds):
+    assert changed_meanings([*map(random_body, seeds), *map(with_another_sign, seeds)]) == []
