@@ -235,7 +235,6 @@ def test_statements_that_would_differ_from_python_are_refused(text, code):
     "text",
     cases(
         [
-            "dones = true",
             "s.append(1)\nassert s == {1, 2}",
             "l.add(3)\nassert l[-1] == 3",
             "let a, b = 1, 2\nassert a < b",

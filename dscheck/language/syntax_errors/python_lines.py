@@ -11,11 +11,10 @@ from dataclasses import replace
 
 from dscheck.base.diagnostics import Diagnostic
 
-# What precedes the statement or expression in a line of a body, a guard or a property.
-_BEFORE_CODE = re.compile(
-    r"[ \t]+(?:el(?=if\b)|(?:let|var|require) +|(?:[\w ]*\b(?:action|on))\b.*?\bwhen +)?"
-    r"|(?:invariant|step|reachable|final)\b[^:]*: *"
+_BEFORE_CONDITION = re.compile(
+    r"[ \t]+(?:require +|[\w ]*\b(?:action|on)\b.*?\bwhen +)|[ \t]*(?:invariant|step|reachable|final)\b[^:]*: *"
 )
+_BEFORE_STATEMENT = re.compile(r"[ \t]+(?:el(?=if\b)|(?:let|var) +)?")
 
 
 def keeping_python(diagnostic: Diagnostic, text: str) -> Diagnostic:
@@ -36,15 +35,15 @@ def keeping_python(diagnostic: Diagnostic, text: str) -> Diagnostic:
 
 def _as_python(line: str) -> str | None:
     """Return a dump of Python's syntax tree for the code in a line, or None if that is not Python."""
-    prefix = _BEFORE_CODE.match(line)
+    condition = _BEFORE_CONDITION.match(line)
+    prefix = condition or _BEFORE_STATEMENT.match(line)
     if prefix is None:
         return None
     code = line[prefix.end() :].partition("#")[0].rstrip()
     for completed in (code.removesuffix(":"), f"{code} pass"):
         try:
-            with warnings.catch_warnings():
-                warnings.simplefilter("ignore")
-                tree = ast.parse(completed)
+            with warnings.catch_warnings(action="ignore"):
+                tree = ast.parse(completed, mode="eval" if condition else "exec")
         except (SyntaxError, ValueError, RecursionError, MemoryError):
             continue
         return ast.dump(tree)
