@@ -1,0 +1,117 @@
+"""Measures how soon `dscheck sweep` finds each of the bugs in `planted_bugs.py`.
+
+    python bench/detection.py [--rows 'no-*'] [--limit 300] [--baseline /path/to/other/bin/dscheck] [--correct]
+
+A sweep is interrupted at its first failed row. The table has that row, the runs that had ended by then, the seconds,
+and the CPU seconds, which include the program under test. Each run has a private network.
+"""
+
+import argparse
+import json
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Sequence
+from fnmatch import fnmatch
+from pathlib import Path
+
+from planted_bugs import BUGS, SURVIVED_KINDS, Bug
+from processes import ProgramFailed, completed, machine
+
+DSCHECK = (sys.executable, "-m", "dscheck")
+
+
+def plant(bug: Bug, program: Path) -> None:
+    """Edit the program of an example.
+
+    Raises:
+        ProgramFailed: the example has changed, so that an edit no longer fits.
+    """
+    text = program.read_text("utf-8")
+    for old, new in bug.edits:
+        if text.count(old) != 1:
+            raise ProgramFailed(f"{program.name} does not have {old!r} exactly once")
+        text = text.replace(old, new)
+    program.write_text(text, "utf-8")
+
+
+def sweep(dscheck: Sequence[str], example: str, bug: Bug | None, options: argparse.Namespace) -> list[str]:
+    """Sweep an example until a row fails or the time is up, and return the cells of the table."""
+    with tempfile.TemporaryDirectory() as name:
+        completed([*dscheck, "examples", f"{example}_run"], Path(name))
+        folder = Path(name, f"{example}_run")
+        if bug:
+            plant(bug, folder / f"{example}.py")
+        command = [*dscheck, "sweep", f"{example}.run.toml", "--set", f"faults.kinds={SURVIVED_KINDS[example]}"]
+        command += ["--seed", str(options.seed), "--jobs", str(options.jobs), "-o", "table.json"]
+        environment = {**os.environ, "TMPDIR": name, "BUG": "1" if bug and not bug.edits else ""}
+        seconds, cpu_seconds = until_failed_row(command, folder, environment, options.limit)
+        table = json.loads((folder / "table.json").read_text("utf-8"))
+    runs = sum(len(row["report"]["runs"]) for row in table["rows"] if row.get("report"))
+    return [result_of(table["rows"]), str(runs), f"{seconds:.0f}", f"{cpu_seconds:.0f}"]
+
+
+def until_failed_row(
+    command: list[str], folder: Path, environment: dict[str, str], limit: float
+) -> tuple[float, float]:
+    """Run a sweep, and return its seconds until a row has failed or it has ended, and its CPU seconds."""
+    start_time = time.perf_counter()
+    earlier = os.times()
+    with subprocess.Popen(command, cwd=folder, env=environment, stderr=subprocess.PIPE, text=True) as process:
+        assert process.stderr is not None
+        timer = threading.Timer(limit, process.send_signal, [signal.SIGINT])
+        timer.start()
+        has_failed = any("FAILED" in line for line in process.stderr)
+        seconds = time.perf_counter() - start_time
+        timer.cancel()
+        if has_failed:
+            process.send_signal(signal.SIGINT)
+        process.communicate()
+    later = os.times()
+    return seconds, later.children_user + later.children_system - earlier.children_user - earlier.children_system
+
+
+def result_of(rows: list[dict[str, str]]) -> str:
+    """Name the first failed row with its reason, or else say whether the sweep has ended."""
+    for row in rows:
+        if row["outcome"] == "failed":
+            return f"`{row['name']}`: {row['reason']}"
+    undecided = [row["name"] for row in rows if row["outcome"] not in ("accepted", "no_effect")]
+    return f"not found; undecided: {', '.join(undecided)}" if undecided else "not found"
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--rows", nargs="+", default=["*"], metavar="PATTERN", help="the names of the bugs")
+    parser.add_argument("--limit", type=float, default=300, help="the seconds after which a sweep is interrupted")
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--jobs", type=int, default=4)
+    parser.add_argument("--baseline", help="another dscheck, which sweeps each program first")
+    parser.add_argument("--only-baseline", action="store_true")
+    parser.add_argument("--correct", action="store_true", help="sweep the examples of these bugs, without them")
+    options = parser.parse_args()
+    bugs = {name: bug for name, bug in BUGS.items() if any(fnmatch(name, pattern) for pattern in options.rows)}
+    if not bugs:
+        parser.error(f"no bug matches; they are {', '.join(BUGS)}")
+    if options.only_baseline and not options.baseline:
+        parser.error("--only-baseline needs --baseline")
+    commands: list[Sequence[str]] = [[options.baseline]] if options.baseline else []
+    if not options.only_baseline:
+        commands.append(DSCHECK)
+    rows: dict[str, tuple[str, Bug | None]] = {name: (bug.example, bug) for name, bug in bugs.items()}
+    if options.correct:
+        rows = {bug.example: (bug.example, None) for bug in bugs.values()}
+    print(machine(), end="\n\n")
+    print("| program |" + " failed row | runs | seconds | CPU |" * len(commands))
+    print("|---|" + "---|--:|--:|--:|" * len(commands))
+    for name, (example, bug) in rows.items():
+        cells = [cell for command in commands for cell in sweep(command, example, bug, options)]
+        print(f"| `{name}` | {' | '.join(cells)} |", flush=True)
+
+
+if __name__ == "__main__":
+    main()
