@@ -9,6 +9,7 @@ and the CPU seconds, which include the program under test. Each run has a privat
 import argparse
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -18,11 +19,21 @@ import time
 from collections.abc import Sequence
 from fnmatch import fnmatch
 from pathlib import Path
+from typing import NamedTuple
 
 from planted_bugs import BUGS, SURVIVED_KINDS, Bug
 from processes import ProgramFailed, completed, machine
 
 DSCHECK = (sys.executable, "-m", "dscheck")
+PRINTED_ROW = re.compile(r"^(?P<name>\S.*?) +(?P<runs>\d+) +(?P<outcome>\S+) *(?P<reason>.*)$", re.MULTILINE)
+
+
+class Stop(NamedTuple):
+    """When a sweep was stopped, and the rows that it had printed by then."""
+
+    seconds: float
+    cpu_seconds: float
+    output: str
 
 
 def plant(bug: Bug, program: Path) -> None:
@@ -49,30 +60,46 @@ def sweep(dscheck: Sequence[str], example: str, bug: Bug | None, options: argpar
         command = [*dscheck, "sweep", f"{example}.run.toml", "--set", f"faults.kinds={SURVIVED_KINDS[example]}"]
         command += ["--seed", str(options.seed), "--jobs", str(options.jobs), "-o", "table.json"]
         environment = {**os.environ, "TMPDIR": name, "BUG": "1" if bug and not bug.edits else ""}
-        seconds, cpu_seconds = until_failed_row(command, folder, environment, options.limit)
-        table = json.loads((folder / "table.json").read_text("utf-8"))
-    runs = sum(len(row["report"]["runs"]) for row in table["rows"] if row.get("report"))
-    return [result_of(table["rows"]), str(runs), f"{seconds:.0f}", f"{cpu_seconds:.0f}"]
+        stop = until_failed_row(command, folder, environment, options.limit)
+        report = folder / "table.json"
+        result, runs = reported_result(report) if report.exists() else printed_result(stop.output)
+    return [result, str(runs), f"{stop.seconds:.0f}", f"{stop.cpu_seconds:.0f}"]
 
 
-def until_failed_row(
-    command: list[str], folder: Path, environment: dict[str, str], limit: float
-) -> tuple[float, float]:
-    """Run a sweep, and return its seconds until a row has failed or it has ended, and its CPU seconds."""
+def until_failed_row(command: list[str], folder: Path, environment: dict[str, str], limit: float) -> Stop:
+    """Run a sweep until a row has failed, it has ended, or `limit` seconds have passed."""
     start_time = time.perf_counter()
     earlier = os.times()
+    lines = []
     with subprocess.Popen(command, cwd=folder, env=environment, stderr=subprocess.PIPE, text=True) as process:
         assert process.stderr is not None
         timer = threading.Timer(limit, process.send_signal, [signal.SIGINT])
         timer.start()
-        has_failed = any("FAILED" in line for line in process.stderr)
+        for line in process.stderr:
+            lines.append(line)
+            if "FAILED" in line:
+                process.send_signal(signal.SIGINT)
+                break
         seconds = time.perf_counter() - start_time
         timer.cancel()
-        if has_failed:
-            process.send_signal(signal.SIGINT)
         process.communicate()
     later = os.times()
-    return seconds, later.children_user + later.children_system - earlier.children_user - earlier.children_system
+    cpu_seconds = later.children_user + later.children_system - earlier.children_user - earlier.children_system
+    return Stop(seconds, cpu_seconds, "".join(lines))
+
+
+def printed_result(output: str) -> tuple[str, int]:
+    """Return the result and the runs of a sweep whose last row has failed. Its interruption may prevent its report."""
+    rows = list(PRINTED_ROW.finditer(output))
+    if not rows or rows[-1]["outcome"] != "FAILED":
+        raise ProgramFailed(f"the sweep has written no report: {output[-600:]}")
+    return f"`{rows[-1]['name']}`: {rows[-1]['reason']}", sum(int(row["runs"]) for row in rows)
+
+
+def reported_result(report: Path) -> tuple[str, int]:
+    """Return the result and the runs of a sweep, including the runs of its unfinished rows."""
+    rows = json.loads(report.read_text("utf-8"))["rows"]
+    return result_of(rows), sum(len(row["report"]["runs"]) for row in rows if row.get("report"))
 
 
 def result_of(rows: list[dict[str, str]]) -> str:
